@@ -220,6 +220,8 @@ impl<S: StateMachine> Chain<S> {
     }
 
     /// Takes the piece that is due. A server that keeps its state writes only the last one.
+    ///
+    /// Spec: ChainReplication!HandleState · §3.5
     fn take_piece(
         &mut self,
         reception: &mut Reception<S>,

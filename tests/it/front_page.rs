@@ -15,6 +15,7 @@ const INTERNAL: &[&str] = &[
     "kv",
     "lecture",
     "Listing",
+    "memory",
     "node_knobs",
     "protocol",
     "say",

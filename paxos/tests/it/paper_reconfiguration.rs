@@ -1,7 +1,8 @@
 //! Reconfiguration through the log, as described in *Paxos Made Simple* (end of §3) and in *Reconfiguring a State Machine* (Lamport, Malkhi
 //! & Zhou 2010), a test per claim.
 //!
-//! `members(ids)` requests new acceptors. That takes effect α slots after the slot in which it is chosen.
+//! `members(ids)` requests new acceptors. That takes effect α slots after the slot in which it is chosen. An earlier slot
+//! introduces each spare that it is the first to name.
 use synod_paxos::{
     QuorumError, QuorumSizes,
     multi::{Config, ConfigError, MultiPaxosEvent, Reconfiguration, Refusal, RoleName, Slot, Timer},
@@ -21,6 +22,13 @@ fn config() -> Config {
     Config { spares: vec![n(4), n(5)], window: ALPHA as usize, ..config }
 }
 
+/// Lets slot 1 introduce the spare 4, so that a change which names it is proposed at once. Slot 2 has a change that is refused.
+fn introduce_4(replicas: &mut Replicas) {
+    let outdated = Reconfiguration { after: Some(0), ..Reconfiguration::to([n(4)]) };
+    ask(replicas, 1, 99, 1, Request::Reconfigure(outdated));
+    assert_eq!(executed(replicas)[0], 2);
+}
+
 fn reconfigured(epoch: u64, from: u64) -> Answer<Response> {
     Answer::Done(Response::Reconfigured { epoch, from: Slot(from) })
 }
@@ -38,6 +46,7 @@ fn acceptors(replicas: &Replicas, id: u32) -> Vec<u32> {
 #[test]
 fn it_takes_effect_alpha_slots_later() {
     let mut replicas = with_leader_of(config());
+    introduce_4(&mut replicas);
     // 2 votes for nothing here: the former ones are 1 and 3, the new ones 1 and 4.
     replicas.crash(2);
     replicas.call(1, 1, 1, put(1, 1));
@@ -46,10 +55,10 @@ fn it_takes_effect_alpha_slots_later() {
     let calls: Vec<_> =
         (3..=5).map(|client| replicas.call(1, client, 1, put(u64::from(client), 1))).collect();
     replicas.deliver_if(|it| it.to != n(4));
-    assert_eq!(replicas.answers_to(change), [&reconfigured(2, 2 + ALPHA)]);
-    assert_eq!(executed(&replicas)[0], 1 + ALPHA, "what the former ones decide, they decide without 4");
+    assert_eq!(replicas.answers_to(change), [&reconfigured(2, 4 + ALPHA)]);
+    assert_eq!(executed(&replicas)[0], 3 + ALPHA, "what the former ones decide, they decide without 4");
     assert_eq!(replicas.answers_to(calls[1]), [&Answer::Done(DONE)]);
-    assert_eq!(replicas.answers_to(calls[2]), [] as [&Answer<_>; 0], "3's vote does not count for slot 5");
+    assert_eq!(replicas.answers_to(calls[2]), [] as [&Answer<_>; 0], "3's vote does not count for slot 7");
     replicas.deliver();
     assert_eq!(replicas.answers_to(calls[2]), [&Answer::Done(DONE)], "4's does");
     assert_eq!(acceptors(&replicas, 1), [1, 2, 4]);
@@ -59,8 +68,8 @@ fn it_takes_effect_alpha_slots_later() {
 #[test]
 fn no_ops_take_the_slots_up_to_it() {
     let mut replicas = with_leader_of(Config { window: 40, max_slots_per_message: 16, ..config() });
-    assert_eq!(ask(&mut replicas, 1, 1, 1, members(&[1, 2, 4])), [reconfigured(2, 41)]);
-    assert_eq!(executed(&replicas)[0], 40);
+    assert_eq!(ask(&mut replicas, 1, 1, 1, members(&[1, 2, 4])), [reconfigured(2, 42)]);
+    assert_eq!(executed(&replicas)[0], 41);
     assert_eq!(acceptors(&replicas, 1), [1, 2, 4]);
     assert!(replicas.node(1).is_leader());
 }
@@ -74,7 +83,7 @@ fn a_server_that_is_down_is_replaced() {
     let change = replicas.call(1, 1, 1, members(&[1, 3, 4]));
     replicas.deliver();
     settle(&mut replicas, 1);
-    assert_eq!(replicas.answers_to(change), [&reconfigured(2, 1 + ALPHA)]);
+    assert_eq!(replicas.answers_to(change), [&reconfigured(2, 2 + ALPHA)]);
     replicas.crash(3);
     let call = replicas.call(1, 2, 1, put(1, 1));
     replicas.deliver();
@@ -94,6 +103,7 @@ fn a_server_that_is_down_is_replaced() {
 #[test]
 fn a_candidate_asks_quorums_of_all_configurations_of_its_window() {
     let mut replicas = with_leader_of(config());
+    introduce_4(&mut replicas);
     replicas.call(1, 1, 1, members(&[1, 2, 4]));
     // 3 hears that this is chosen, with what is proposed next; no follower hears what is chosen then.
     for _ in 0..2 {
@@ -101,14 +111,14 @@ fn a_candidate_asks_quorums_of_all_configurations_of_its_window() {
         replicas.deliver_if(on(3, 1, &["Accepted"]));
     }
     replicas.drop_if(|_| true);
-    assert_eq!(executed(&replicas)[2], 1);
+    assert_eq!(executed(&replicas)[2], 3);
     replicas.crash(1);
     campaign(&mut replicas, 3);
     replicas.deliver_if(|it| it.to != n(4));
     assert!(
         !replicas.node(3).is_leader(),
         "2 and 3 are no quorum of 1, 2, 4, who decide from slot {}",
-        1 + ALPHA
+        3 + ALPHA
     );
     replicas.fire(3, Timer::Election);
     replicas.deliver();
@@ -119,6 +129,7 @@ fn a_candidate_asks_quorums_of_all_configurations_of_its_window() {
 #[test]
 fn a_quorum_of_the_next_acceptors_alone_is_not_enough() {
     let mut replicas = with_leader_of(config());
+    introduce_4(&mut replicas);
     replicas.call(1, 1, 1, members(&[1, 2, 4]));
     // 4 hears that this is chosen, with what is proposed next.
     for _ in 0..2 {
@@ -127,12 +138,12 @@ fn a_quorum_of_the_next_acceptors_alone_is_not_enough() {
         replicas.deliver_if(on(2, 1, &["Accepted"]));
     }
     replicas.drop_if(|_| true);
-    assert_eq!(executed(&replicas)[3], 1);
+    assert_eq!(executed(&replicas)[3], 3);
     replicas.crash(1);
     replicas.restart(1);
     campaign(&mut replicas, 4);
     replicas.deliver_if(|it| it.to == n(1) || it.to == n(4));
-    assert!(!replicas.node(4).is_leader(), "1 and 4 are no quorum of 1, 2, 3, who decide up to slot {ALPHA}");
+    assert!(!replicas.node(4).is_leader(), "1 and 4 are no quorum of 1, 2, 3, who decide up to slot 5");
     replicas.fire(4, Timer::Election);
     replicas.deliver();
     assert!(replicas.node(4).is_leader(), "with 2 they are quorums of both");
@@ -181,11 +192,7 @@ fn a_leader_that_cannot_win_over_the_next_acceptors_steps_down() {
     assert!(replicas.node(2).is_leader());
     let other = replicas.call(2, 3, 1, put(7, 2));
     replicas.deliver_if(|it| it.from != n(4) && it.to != n(4));
-    assert_eq!(
-        executed(&replicas)[1],
-        ALPHA,
-        "it executed the wish, and what was voted for up to its effect"
-    );
+    assert_eq!(executed(&replicas)[1], 3, "it executed both introductions and the change");
     assert_eq!(replicas.node(2).role_name(), RoleName::Follower);
     assert_eq!(replicas.answers_to(other), [&Answer::Elsewhere(None)]);
     elect(&mut replicas, 4);
@@ -223,17 +230,17 @@ fn a_wish_takes_effect_once() {
     let mut replicas = with_leader_of(config());
     let change = replicas.call(1, 1, 1, members(&[1, 2, 4]));
     replicas.deliver();
-    assert_eq!(ask(&mut replicas, 1, 2, 1, members(&[1, 2, 5])), [reconfigured(3, 4 + ALPHA)]);
+    assert_eq!(ask(&mut replicas, 1, 2, 1, members(&[1, 2, 5])), [reconfigured(3, 6 + ALPHA)]);
     ask(&mut replicas, 1, 1, 1, members(&[1, 2, 4]));
-    assert_eq!(replicas.answers_to(change), [&reconfigured(2, 1 + ALPHA); 2]);
+    assert_eq!(replicas.answers_to(change), [&reconfigured(2, 2 + ALPHA); 2]);
     assert_eq!(acceptors(&replicas, 1), [1, 2, 5]);
     // With another command under its number it is the same call.
     replicas.call(1, 1, 1, put(1, 1));
-    assert_eq!(replicas.answers_to(change), [&reconfigured(2, 1 + ALPHA); 3]);
+    assert_eq!(replicas.answers_to(change), [&reconfigured(2, 2 + ALPHA); 3]);
     settle(&mut replicas, 1);
     // Every server that executed it knows its outcome.
     let elsewhere = replicas.call(3, 2, 1, members(&[1, 2, 5]));
-    assert_eq!(replicas.answers_to(elsewhere), [&reconfigured(3, 4 + ALPHA)]);
+    assert_eq!(replicas.answers_to(elsewhere), [&reconfigured(3, 6 + ALPHA)]);
 }
 
 /// An invalid reconfiguration is refused with a reason, and changes nothing.

@@ -286,7 +286,7 @@ fn a_lease_is_kept_when_the_former_acceptors_elect_another() {
     replicas.isolate(2);
     ask(&mut replicas, 1, 1, 1, members(&[1, 4, 5]));
     settle(&mut replicas, 1);
-    assert_eq!(executed(&replicas), [3, 0, 3, 3, 3], "1, 4 and 5 decide from now on");
+    assert_eq!(executed(&replicas), [5, 0, 5, 5, 5], "1, 4 and 5 decide from now on");
     // Now only they hear 1, and 2 hears all others.
     replicas.heal();
     set_clock_ms(&mut replicas, 1900);

@@ -199,6 +199,9 @@ impl Words for ManySlots {
 }
 
 fn value(value: &multi::Value<Command>) -> String {
+    if let Some(server) = value.introduces() {
+        return format!("introduce {server}");
+    }
     match value {
         multi::Value::NoOp => "no-op".into(),
         multi::Value::Command { command, .. } => Request::to_string(command),

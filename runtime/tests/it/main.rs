@@ -10,6 +10,7 @@ mod hostile;
 mod calls;
 mod overload;
 mod health;
+mod recency;
 mod restore;
 mod signing;
 mod spans;
