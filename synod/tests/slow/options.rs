@@ -79,7 +79,10 @@ fn a_model_check_follows_its_options() {
     let check = |text| ModelCheck::<Three>::new(budget(text));
     assert_eq!(check("requests=1").client([Ask::Put(7)]).run(), Ok(None));
     let incomplete = check("requests=2,timers=1").client([Ask::Put(7), Ask::Put(8)]).max_states(5).run();
-    assert_snapshot!(incomplete.expect("nothing is violated").expect("it has a note"), @"cargo test options::a_model_check_follows_its_options: no violation found; the search is incomplete: exhaustive to depth 1 (5 states), then random walks (5 steps). Use a smaller budget or fewer requests for an exhaustive search");
+    assert_snapshot!(incomplete.expect("nothing is violated").expect("it has a note"), @r"
+    cargo test options::a_model_check_follows_its_options: no violation found; the search is incomplete: exhaustive to depth 1 (5 states), then random walks (5 steps). Use a smaller budget or fewer requests for an exhaustive search
+    cargo test options::a_model_check_follows_its_options: not checked: call 2 of client 1 (Put(8)): never made; allow more `requests`, or what it takes to answer the call before
+    ");
     assert_snapshot!(headline(check("crashes=1").run()), @"✗ Up violated: n1 is down");
     assert_snapshot!(check("").run().expect("nothing is violated").expect("it has a note"), @"cargo test options::a_model_check_follows_its_options: warning: this check tests almost nothing: no node sends a message when it starts, and the budget has neither `timers` nor `requests`");
     // The start state is the only state of this check.
