@@ -37,6 +37,9 @@ pub struct Mutant {
     /// The model checker's configuration, for the detector `check`.
     scope: Option<String>,
     test: Option<String>,
+    /// The `NAME=VALUE` settings of the sweep that catches it.
+    #[serde(default)]
+    pub(super) set: Vec<String>,
     /// Whether a sweep may catch it with a counterexample that depends on timing.
     #[serde(default)]
     pub(super) timed: bool,

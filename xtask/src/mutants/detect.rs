@@ -185,7 +185,8 @@ impl<'a> Bench<'a> {
     fn sweep(&mut self, mutant: &Mutant, detector: &Detector, unmutated: &Path) -> Result<Verdict> {
         let seeds = self.options.seeds.clone();
         let out = self.empty_folder(&mutant.name)?;
-        let line = |from: u64, to: u64| format!("sweep {} --seeds {from}..{to}", mutant.algorithm);
+        let settings = String::from_iter(mutant.set.iter().flat_map(|setting| [" --set ", setting]));
+        let line = |from: u64, to: u64| format!("sweep {} --seeds {from}..{to}{settings}", mutant.algorithm);
         let mut from = seeds.start;
         let mut timed_seeds = 0;
         let quick_end = seeds.end.min(from.saturating_add(QUICK_SEEDS));
