@@ -95,10 +95,11 @@ pub(super) fn find_cluster(
         }
         if !joins {
             // No answer is needed if a peer's folder is on this machine. None will come from an earlier release, or from a new cluster.
-            // A program that embeds the node may start the peers only after it.
+            // A program that embeds the node may start the peers only after it. A config of two nodes is refused later, with its remedy.
+            let may_wait = !is_embedded && config.nodes.len() > 2;
             let mut peers = config.nodes.iter().filter(|peer| !is_unused(&peer.data));
             let first_members = peers.find_map(|peer| stored_first_members(config, peer.id));
-            if first_members.is_some() || is_unsupported || not_begun == failures.len() || is_embedded {
+            if first_members.is_some() || is_unsupported || not_begun == failures.len() || !may_wait {
                 return Ok(Known { first_members: first_members.or(stored), ..Known::default() });
             }
         }
