@@ -104,7 +104,7 @@ pub(crate) fn with_changes(before: &[Section], after: &[Section]) -> String {
 }
 
 /// Shows each node's view, because the Explorer prints this text. [`State::node`] gives the whole node.
-impl<N: Node, W> fmt::Debug for State<N, W> {
+impl<N: fmt::Debug + Node, W: fmt::Debug> fmt::Debug for State<N, W> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let sections = Views::default().sections(self);
         f.write_str(&with_changes(&sections, &sections))
