@@ -7,7 +7,7 @@
 use std::sync::atomic::Ordering;
 
 use synod_model_check::{
-    ActionPath, Call, CheckError, Checked, Cluster, Counts, Coverage, FaultModel, Progress, Promise, WalkPlan,
+    ActionPath, Call, CheckError, Checked, Cluster, Counts, Coverage, FaultModel, Progress, Promise,
 };
 pub use synod_model_check::{Budget, Engine, Limits, Moment, Opening, Scope, Seen, Symmetry, Watch};
 use synod_protocol::{
@@ -32,7 +32,7 @@ pub use faults::split_wipes;
 
 pub(crate) mod recovery;
 #[doc(hidden)]
-pub use recovery::Recovery;
+pub use crate::data::model_check::{ExtraOptions, Recovery};
 #[cfg(feature = "stateright")]
 pub(crate) mod for_stateright;
 #[cfg(feature = "stateright")]
@@ -61,17 +61,6 @@ pub trait Explored: Simulated {
     fn resized_opening(part: &mut OpeningOf<Self>, config: &ConfigOf<Self>) {
         let _ = (part, config);
     }
-}
-
-/// The options of a check beyond those of [`Options`], which users construct and which therefore cannot gain fields.
-#[doc(hidden)]
-#[derive(Clone, Copy, Debug, Default)]
-#[non_exhaustive]
-pub struct ExtraOptions {
-    /// The random walks that accompany a breadth-first search.
-    pub walks: Option<WalkPlan>,
-    /// The progress that is required from each quiescent state.
-    pub recovery: Option<Recovery>,
 }
 
 /// One step of the opening of this algorithm's scopes.

@@ -222,6 +222,9 @@ pub(crate) fn serves_within<A: Simulated>() -> Option<Duration> {
     A::load(&WorkloadParams::new()).ok()?.serves_within
 }
 
+/// The property that fails if the healed cluster does not answer its calls, finish its work and converge.
+pub(crate) const CAN_RECOVER: &str = "Can Recover";
+
 /// The property that fails if the other nodes make no progress while a crashed minority stays down. A user's invariant is unlikely to
 /// have this name, which tells a replay to leave those nodes down.
 pub(crate) const NON_BLOCKING: &str = "Non-blocking Progress";

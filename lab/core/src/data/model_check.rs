@@ -1,7 +1,7 @@
 //! The options, errors and result of `synod check`, which the module `explore` re-exports.
 //!
 //! The command explores one of an algorithm's named scopes: a small cluster with a budget of faults, and perhaps some fixed opening steps.
-use synod_model_check::{BudgetError, CheckError, Counts, Engine, GoalResult, Limits};
+use synod_model_check::{BudgetError, CheckError, Counts, Engine, GoalResult, Limits, WalkPlan};
 use synod_protocol::{
     Violation,
     verdicts::{Verdict, Verdicts},
@@ -9,10 +9,7 @@ use synod_protocol::{
 use thiserror::Error;
 
 use super::Counterexample;
-use crate::{
-    explore::recovery::CAN_RECOVER,
-    verdict::{NON_BLOCKING, is_liveness_failure},
-};
+use crate::verdict::{CAN_RECOVER, NON_BLOCKING, is_liveness_failure};
 
 /// The options of `synod check`.
 #[derive(Clone, Debug)]
@@ -32,6 +29,27 @@ pub struct Options {
     pub limits: Limits,
     /// The coverage goal to which a path is wanted. Only a breadth-first search finds one.
     pub show: Option<String>,
+}
+
+/// The options of a check beyond those of [`Options`], which users construct and which therefore cannot gain fields.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, Default)]
+#[non_exhaustive]
+pub struct ExtraOptions {
+    /// The random walks that accompany a breadth-first search.
+    pub walks: Option<WalkPlan>,
+    /// The progress that is required from each quiescent state.
+    pub recovery: Option<Recovery>,
+}
+
+/// The progress that a check requires after the faults end.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Recovery {
+    /// The cluster makes progress when all nodes are up again.
+    Healed,
+    /// It also makes progress while a minority stays down.
+    NonBlocking,
 }
 
 /// An invalid option of a model check.

@@ -13,22 +13,10 @@ use synod_simulator::{
 
 use super::to_actions::{Translator, name_by_age, replay_checker};
 use crate::{
+    data::model_check::Recovery,
     simulated::Simulated,
-    verdict::{CLIENTS, NON_BLOCKING, UntimedChecker, serves_with},
+    verdict::{CAN_RECOVER, CLIENTS, NON_BLOCKING, UntimedChecker, serves_with},
 };
-
-/// The property that fails if the healed cluster does not answer its calls, finish its work and converge.
-pub(crate) const CAN_RECOVER: &str = "Can Recover";
-
-/// The progress that a check requires after the faults end.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Recovery {
-    /// The cluster makes progress when all nodes are up again.
-    Healed,
-    /// It also makes progress while a minority stays down.
-    NonBlocking,
-}
 
 impl Recovery {
     fn properties(self) -> &'static [&'static str] {

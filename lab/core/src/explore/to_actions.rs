@@ -12,9 +12,9 @@ use synod_simulator::untimed::{self, Address, Judge as _, play};
 use crate::{
     byzantine::with_plan,
     counterexample::{Counterexample, Schedule, actions, no_violation, search},
-    explore::recovery::{CAN_RECOVER, dead_end},
+    explore::recovery::dead_end,
     simulated::{Simulated, to_json},
-    verdict::{NON_BLOCKING, UntimedChecker},
+    verdict::{CAN_RECOVER, NON_BLOCKING, UntimedChecker},
 };
 
 /// Shrinking may execute this many actions. The list is already short, so the limit is low.

@@ -25,9 +25,8 @@ use super::{
 use crate::{
     data::{
         AutoSteps, ConvertedSteps, Counterexample, Line, Scene, Schedule,
-        model_check::{CheckReport, Exploration, OptionError, Options},
+        model_check::{CheckReport, Exploration, ExtraOptions, OptionError, Options},
     },
-    explore::ExtraOptions,
     verdict::RunResult,
 };
 

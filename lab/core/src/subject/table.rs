@@ -16,9 +16,8 @@ use crate::{
     data::{
         ConvertedSteps, Counterexample, Line as ActionLine,
         live::Cluster,
-        model_check::{CheckReport, OptionError, Options},
+        model_check::{CheckReport, ExtraOptions, OptionError, Options},
     },
-    explore::ExtraOptions,
     simulated::Mixing,
 };
 
