@@ -96,7 +96,7 @@ fn the_option_for_a_replaced_disk_is_refused_where_it_cannot_work() {
     assert_snapshot!(errors.join("\n"), @"
     error: n1 cannot rejoin after the loss of its disk: too few other nodes are left to let it in. If the cluster has grown, put a running member into the config
     error: n1 cannot rejoin after the loss of its disk: too few other nodes are left to let it in. If the cluster has grown, put a running member into the config
-    error: a node of multipaxos cannot rejoin after the loss of its disk; continue without n1
+    error: a node of multipaxos cannot rejoin after the loss of its disk; continue without n1, and put a node with a new id in its place by `synod admin members`
     error: a node of chain can rejoin after the loss of its disk only with the setting rejoins = true
     error: n1 is a master of this craq cluster, and cannot rejoin after the loss of its disk: no server knows what it decided
     error: a node of chain can rejoin after the loss of its disk only with the setting rejoins = true
