@@ -141,14 +141,14 @@ pub(crate) struct Reception<S: StateMachine> {
     own_state: OwnState<S>,
 }
 
-/// What a joining server knows about the state that it had before the transfer.
+/// A joining server's knowledge of the state that it had before the transfer.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 enum OwnState<S: StateMachine> {
     /// No chain will need it, so the pieces overwrite it.
     Dispensable,
     /// The server knows that the updates of the pieces are committed, and has applied them.
     Committed,
-    /// Its own uncommitted updates lead to `state`, which has matched the pieces up to this command and this client.
+    /// The server's uncommitted updates lead to `state`, which has matched the pieces up to this command and this client.
     Matching { state: Replicated<S>, command: Option<S::Command>, client: Option<ClientId> },
 }
 

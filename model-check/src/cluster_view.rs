@@ -27,7 +27,7 @@ impl<'a, N: Node> ClusterView<'a, N> {
     /// Returns a node, or `None` if it is down, is Byzantine or does not exist.
     pub fn node(&self, id: NodeId) -> Option<&'a N> {
         let server = self.servers.get((id.0 as usize).checked_sub(1)?)?;
-        server.node().filter(|_| !self.scope.liars.is_liar(id))
+        if self.scope.liars.is_liar(id) { None } else { server.node() }
     }
 
     /// Returns the correct nodes that are up, in the order of their ids.

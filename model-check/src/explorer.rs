@@ -1,4 +1,4 @@
-//! What stateright's Explorer shows of a path: the name of each action, what it changed, and a sequence diagram.
+//! Describes a path for stateright's Explorer: the name of each action, what it changed, and a sequence diagram.
 use std::collections::BTreeSet;
 
 use synod_protocol::{ClientId, Node, NodeId, Place};

@@ -1,4 +1,4 @@
-//! What the log proves about the transactions of one resource.
+//! A [`Ledger`] holds what the log proves about the transactions of one resource.
 //!
 //! Presumed abort forgets a commit when no resource lists it any more, and aborts whatever it does not know. That is wrong if the list
 //! came from another database, or if the log is an old copy. So a ledger presumes nothing:

@@ -164,7 +164,7 @@ fn list_scopes<N: Node>(scopes: Vec<Scope<N>>) -> Vec<Listed> {
 /// Builds the model of a scope, with the check of the algorithm's consistency guarantee.
 pub(crate) fn cluster<A: Simulated, M: Watch<A::Node>>(scope: Scope<A::Node>) -> Cluster<A::Node, M> {
     let promise = Promise { name: A::promise().property(), judge: |calls| promise_violation::<A>(calls) };
-    Cluster::new(scope, Some(promise).filter(|_| !A::promise().is_nothing()))
+    Cluster::new(scope, if A::promise().is_nothing() { None } else { Some(promise) })
 }
 
 /// Returns the violation if these calls break what clients were promised.

@@ -48,7 +48,7 @@ pub struct ExtraOptions {
 pub enum Recovery {
     /// The cluster makes progress when all nodes are up again.
     Healed,
-    /// It also makes progress while a minority stays down.
+    /// The cluster also makes progress while a minority stays down.
     NonBlocking,
 }
 

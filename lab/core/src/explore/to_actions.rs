@@ -115,7 +115,9 @@ impl Translator {
     pub(super) fn translate<N: Node>(scope: &Scope<N>, path: &[Action<N>]) -> Vec<untimed::Action<N>> {
         let mut translator = Translator::default();
         let mut actions = Vec::new();
-        path.iter().for_each(|action| translator.add(scope, action, &mut actions));
+        for action in path {
+            translator.add(scope, action, &mut actions);
+        }
         actions
     }
 
