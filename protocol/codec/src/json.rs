@@ -85,15 +85,17 @@ fn find_suspects<'a>(
     pointer: &mut String,
     suspects: &mut BTreeMap<Suspect<'a>, String>,
 ) {
+    if stored == again {
+        return;
+    }
+
     let length = pointer.len();
     match stored {
-        Value::String(name) if again.is_string() && again != stored => {
-            add(suspects, Suspect::Variant(name), pointer)
-        }
+        Value::String(name) if again.is_string() => add(suspects, Suspect::Variant(name), pointer),
         Value::Array(elements) => {
-            for (index, element) in elements.iter().enumerate() {
+            for (index, counterpart) in changed_elements(elements, again) {
                 *pointer += &format!("/{index}");
-                find_suspects(element, &again[index], pointer, suspects);
+                find_suspects(&elements[index], counterpart, pointer, suspects);
                 pointer.truncate(length);
             }
         }
@@ -109,6 +111,37 @@ fn find_suspects<'a>(
         }
         _ => {}
     }
+}
+
+/// Returns the index of each element that `again` lacks, with the element in its place. A hash set comes back in another order, and an
+/// element that has only moved is no suspect.
+fn changed_elements<'a>(stored: &[Value], again: &'a Value) -> Vec<(usize, &'a Value)> {
+    let mut unmatched = BTreeMap::<String, usize>::new();
+    for element in again.as_array().into_iter().flatten() {
+        *unmatched.entry(sorted_text(element)).or_default() += 1;
+    }
+
+    let mut changed = Vec::new();
+    for (index, element) in stored.iter().enumerate() {
+        match unmatched.get_mut(&sorted_text(element)) {
+            Some(count) if *count > 0 => *count -= 1,
+            _ => changed.push((index, &again[index])),
+        }
+    }
+    changed
+}
+
+/// Returns a text that is the same for values that differ only in the order of their parts.
+fn sorted_text(value: &Value) -> String {
+    let mut parts: Vec<_> = match value {
+        Value::Array(elements) => elements.iter().map(sorted_text).collect(),
+        Value::Object(fields) => {
+            fields.iter().map(|(name, it)| format!("{name:?}:{}", sorted_text(it))).collect()
+        }
+        _ => return value.to_string(),
+    };
+    parts.sort_unstable();
+    format!("[{}]", parts.join(","))
 }
 
 /// Each kind has its own limit, so that many changed texts hide no field.

@@ -1,5 +1,9 @@
 //! One version of a program writes a value, and another reads it with the same meaning or names what it does not know.
-use std::fmt::Debug;
+use std::{
+    collections::BTreeSet,
+    fmt::Debug,
+    sync::atomic::{AtomicUsize, Ordering::Relaxed},
+};
 
 use serde::{Deserialize, Serialize};
 use synod_protocol_codec::{Exact, read_strictly, write, write_exactly};
@@ -157,4 +161,23 @@ fn a_variant_that_other_would_take_is_refused_and_an_alias_is_not() {
     let ([alias, _], [unknown, _]) = (read_by(&After::Shut), read_by::<Before>(&After::Freeze));
     assert_eq!(alias, Ok(Before::Close));
     assert_names([unknown], "unknown variant `Freeze`");
+}
+
+#[test]
+fn a_set_that_comes_back_in_another_order_is_decoded_once() {
+    static DECODES: AtomicUsize = AtomicUsize::new(0);
+
+    #[derive(Serialize)]
+    struct Counted;
+
+    impl<'de> Deserialize<'de> for Counted {
+        fn deserialize<D: serde::Deserializer<'de>>(reader: D) -> Result<Counted, D::Error> {
+            DECODES.fetch_add(1, Relaxed);
+            <()>::deserialize(reader).map(|()| Counted)
+        }
+    }
+
+    let text = br#"j[null,[["d","c"],["b","a"]]]"#;
+    read_strictly::<(Counted, BTreeSet<BTreeSet<String>>)>(text).expect("nothing is unknown");
+    assert_eq!(DECODES.load(Relaxed), 1);
 }
