@@ -54,3 +54,18 @@ const fn are_equal(one: &[u8], other: &[u8]) -> bool {
     }
     at == one.len() && at == other.len()
 }
+
+/// `#[data]` requires this of a field that names a hash table or a float, so that the compiler says what to use instead.
+#[doc(hidden)]
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` cannot be a field of a `#[data]` type",
+    label = "this type lacks `Eq` or `Hash`",
+    note = "use `BTreeMap` for `HashMap` and `BTreeSet` for `HashSet`: their order is the same on every replica",
+    note = "use an integer, such as cents or milliseconds, for `f32` and `f64`, or `ordered_float::NotNan`"
+)]
+pub trait DataField {}
+#[diagnostic::do_not_recommend]
+impl<T: Eq + core::hash::Hash + ?Sized> DataField for T {}
+
+#[doc(hidden)]
+pub const fn check_field<T: DataField + ?Sized>() {}

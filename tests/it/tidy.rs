@@ -206,11 +206,15 @@ fn pure_crates_name_nothing_that_differs_from_run_to_run() {
         fails(is_deterministic, "protocol/src/a.rs", &format!("//! A.\nlet a = {name}();\n"));
     }
     passes(is_deterministic, "protocol/src/a.rs", "//! A.\n// No HashMap here.\nlet a = BTreeMap::new();\n");
+    passes(is_deterministic, "protocol/src/a.rs", "//! A.\nlet advice = \"use no HashMap\";\n");
 }
 
 fn is_deterministic(file: &File) -> Option<String> {
     let (_, text) = pure_source(file)?;
-    names_any_of(text, &["HashMap", "HashSet", "Instant::now", "SystemTime"])
+    // A string, such as the advice of a compiler's message, uses no type.
+    let without_strings = |line: &str| line.split('"').step_by(2).chain(["\n"]).collect::<String>();
+    let code: String = text.lines().map(without_strings).collect();
+    names_any_of(&code, &["HashMap", "HashSet", "Instant::now", "SystemTime"])
 }
 
 #[test]

@@ -10,12 +10,35 @@ use syn::{Attribute, Data, DeriveInput, Error, Fields, LitStr, Member, Result, T
 #[proc_macro_attribute]
 pub fn data(more: TokenStream, item: TokenStream) -> TokenStream {
     let more = Code::from(more);
+    let checks = syn::parse(item.clone()).map(|input| field_checks(&input)).unwrap_or_default();
     let item = Code::from(item);
     TokenStream::from(quote! {
+        #checks
         #[derive(Clone, Debug, PartialEq, Eq, Hash, ::synod::__serde::Serialize, ::synod::__serde::Deserialize, #more)]
         #[serde(crate = "::synod::__serde")]
         #item
     })
+}
+
+/// Repeats what the derives require of hash tables and floats, with advice. A name proves nothing by itself, as `NotNan<f64>` shows.
+fn field_checks(input: &DeriveInput) -> Code {
+    // The checks stand outside the item, where its parameters and conditions do not apply.
+    if !input.generics.params.is_empty() || mentions(&quote!(#input), &["Self", "cfg"]) {
+        return Code::new();
+    }
+
+    let fields: Vec<_> = match &input.data {
+        Data::Struct(it) => it.fields.iter().collect(),
+        Data::Enum(it) => it.variants.iter().flat_map(|variant| &variant.fields).collect(),
+        Data::Union(_) => Vec::new(),
+    };
+    let types = fields.into_iter().map(|field| &field.ty);
+    let suspects = types.filter(|ty| mentions(&quote!(#ty), &["HashMap", "HashSet", "f32", "f64"]));
+    quote!(#(const _: () = ::synod::protocol::macros::check_field::<#suspects>();)*)
+}
+
+fn mentions(code: &Code, names: &[&str]) -> bool {
+    code.to_string().split(|letter: char| !letter.is_alphanumeric()).any(|word| names.contains(&word))
 }
 
 #[proc_macro_derive(Message, attributes(message))]

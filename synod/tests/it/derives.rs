@@ -36,3 +36,12 @@ fn a_nested_field_supplies_the_names_and_each_kind_is_listed_once() {
 fn an_algorithm_takes_its_kinds_from_its_messages() {
     assert_eq!(crate::Register::KINDS, ["Copy", "Copied"]);
 }
+
+/// `#[data]` adds advice to the error for a float, and must not refuse a type that only names one.
+#[test]
+fn a_field_may_name_a_float_if_it_has_eq_and_hash() {
+    #[data(Default)]
+    struct Scaled(u64, std::marker::PhantomData<f64>);
+
+    assert_eq!(serde_json::to_string(&Scaled::default()).expect("it is written"), "[0,null]");
+}
