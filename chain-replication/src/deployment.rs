@@ -1,13 +1,15 @@
 //! Describes a node to real nodes, and to tests and clients that know only its state machine.
 use alloc::{vec, vec::Vec};
+use core::mem;
 
 use synod_protocol::{
-    NodeId, StateMachine,
+    Caller, Effects, NodeId, Replicated, Stable, StateMachine,
     deployment::{Deployment, Need, Report},
+    host::{CallId, HostedReplica, OUTPUT_LIFETIME, Progress},
     replica::Replica,
 };
 
-use crate::{Chain, Config, Configurations, Reads, RoleName};
+use crate::{Chain, Config, Configurations, Index, Persistent, Reads, RoleName};
 
 impl<S: StateMachine> Replica for Chain<S> {
     type Machine = S;
@@ -26,6 +28,44 @@ impl<S: StateMachine> Replica for Chain<S> {
 
     fn output_in(response: &S::Output) -> Option<&S::Output> {
         Some(response)
+    }
+}
+
+impl<S: StateMachine> HostedReplica for Chain<S> {
+    fn progress(&self) -> Progress {
+        // A server that receives a state in pieces is at index 0 until it has the last one.
+        let is_whole = self.acked() > Index::ZERO || self.configuration.is_member(self.id);
+        let head = if self.configuration.serves { self.configuration.head() } else { None };
+        Progress {
+            holds_state: self.is_server(),
+            position: is_whole.then_some(self.acked().0),
+            leader: head.map(|head| (head, self.epoch().0)),
+            output_lifetime: Some(OUTPUT_LIFETIME),
+        }
+    }
+
+    fn replicated(&self) -> &Replicated<S> {
+        &self.persistent.replicated
+    }
+
+    fn ask_read_index(&mut self, caller: Caller, placeholder: &S::Command, out: &mut Effects<Self>) {
+        if self.confirms_reads().is_some() {
+            self.on_read(caller, placeholder, out);
+        } else {
+            out.redirect(caller, None);
+        }
+    }
+
+    fn expire_outputs(&mut self, calls: &[CallId]) {
+        // This needs no record, because an output that returns after a crash does no harm.
+        let mut durable =
+            mem::replace(&mut self.persistent, Stable::recovered(Persistent::default())).into_durable();
+        Self::expire_stored_outputs(&mut durable, calls);
+        self.persistent = Stable::recovered(durable);
+    }
+
+    fn expire_stored_outputs(durable: &mut Persistent<S>, calls: &[CallId]) {
+        durable.replicated.expire_outputs(calls);
     }
 }
 

@@ -72,7 +72,7 @@ impl<S: StateMachine> Transfer<S> {
 impl<S: StateMachine> Chain<S> {
     /// Returns whether the state is too large for one message.
     pub(crate) fn sends_pieces(&self, out: &Effects<Self>) -> bool {
-        self.state_machine().size() > Some(out.threshold("large_bytes", LARGE))
+        self.replicated().size_in_pieces() > Some(out.threshold("large_bytes", LARGE))
     }
 
     /// Returns whether the pieces in flight replace a copy that ends here.

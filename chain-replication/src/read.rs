@@ -103,7 +103,7 @@ impl<S: StateMachine> Chain<S> {
     pub(crate) fn on_read(&mut self, from: Caller, command: &S::Command, out: &mut Effects<Self>) {
         if self.config.reads == Reads::Eventual {
             out.note(ChainEvent::AnsweredAnyhow { epoch: self.epoch() });
-            return out.reply(from, self.newest(command));
+            return out.reply_to_read(from, self.last().0, || self.newest(command));
         }
         if !self.answers_reads() {
             return out.redirect(from, self.configuration.tail().filter(|_| self.configuration.serves));
@@ -174,7 +174,7 @@ impl<S: StateMachine> Chain<S> {
         out.note(ChainEvent::AnsweredReads { epoch: self.epoch(), clean, dirty });
         self.reads.answered.extend(reads.iter().map(|(caller, _)| (caller.client, caller.number)));
         for (caller, command) in &reads {
-            out.reply(*caller, self.state_machine().query(command));
+            out.reply_to_read(*caller, self.last().0, || self.state_machine().query(command));
         }
     }
 

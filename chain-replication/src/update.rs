@@ -173,8 +173,17 @@ impl<S: StateMachine> Chain<S> {
 
     /// Marks the updates up to `index` as clean, and returns them.
     fn commit(&mut self, index: Index, out: &mut Effects<Self>) -> Vec<Entry<S::Command>> {
-        let entries = self.persistent.sent.iter().take(index.since(self.acked())).cloned().collect();
+        let before = self.acked();
+        let entries: Vec<_> = self.persistent.sent.iter().take(index.since(before)).cloned().collect();
         self.persistent.write(Record::Committed { index }, out);
+
+        // The head appends no call twice, so each update has taken effect.
+        if let Some(host) = out.host() {
+            for entry in &entries {
+                host.executed(&*entry.command);
+            }
+            host.advanced(before.0, self.acked().0, self.state_machine());
+        }
         entries
     }
 

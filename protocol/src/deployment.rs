@@ -40,6 +40,9 @@ pub struct Deployment<N: Node> {
     /// See [`Deployment::alternatives`].
     #[doc(hidden)]
     pub alternatives: fn(&N::Config) -> Vec<N::Config>,
+    /// A node that replicates a user's state machine has these functions, and gets a host.
+    #[doc(hidden)]
+    pub replica: Option<crate::host::ReplicaFunctions<N>>,
 }
 
 type Check<T> = fn(&T) -> Result<(), String>;
@@ -54,6 +57,7 @@ impl<N: Node> Default for Deployment<N> {
             check_request: None,
             old_disks_return: true,
             alternatives: |_| Vec::new(),
+            replica: None,
         }
     }
 }

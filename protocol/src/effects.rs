@@ -8,9 +8,12 @@ use core::{
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Answer, Caller, Choice, DiskId, Event, Garbage, Keys, Node, NodeId, Time, choice::Chooser};
+use crate::{
+    Answer, Caller, Choice, DiskId, Event, Garbage, Keys, Node, NodeId, Time, choice::Chooser, host::Host,
+};
 
 mod byzantine;
+mod hosted;
 
 /// One input to a node.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -113,6 +116,9 @@ pub struct Effects<N: Node> {
     /// The plan of Byzantine faults, by which `follow_plan` rewrites the sends of each step.
     lying: Option<Box<byzantine::Lying<N::Message>>>,
     thresholds: Option<Arc<[(String, usize)]>>,
+    host: Option<Arc<dyn Host>>,
+    /// The host's log takes this in place of the step's only record.
+    stand_in: Option<Box<N::Record>>,
     disk: DiskId,
     now: Time,
     clock_was_read: bool,
@@ -136,6 +142,8 @@ impl<N: Node> Default for Effects<N> {
             keys: None,
             lying: None,
             thresholds: None,
+            host: None,
+            stand_in: None,
             disk: DiskId::new(0),
             now: Time::ZERO,
             clock_was_read: false,

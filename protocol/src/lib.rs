@@ -124,6 +124,10 @@ pub use state_machine::StateMachine;
 mod replicated;
 pub use replicated::{Image, Replicated, Seen};
 pub mod replica;
+#[doc(hidden)]
+pub mod host;
+#[doc(hidden)]
+pub mod state_digest;
 
 mod piece;
 pub use piece::fill_piece;

@@ -11,6 +11,8 @@ use crate::{ClientId, StateMachine};
 
 mod frozen;
 use frozen::Frozen;
+mod session;
+use session::Session;
 
 /// A state machine, with each client's latest call and its result.
 ///
@@ -26,13 +28,6 @@ pub struct Replicated<S: StateMachine> {
 }
 
 type Sessions<O> = BTreeMap<ClientId, Session<O>>;
-
-/// A client's latest call that took effect. Earlier ones need no memory: a client has one call open.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-struct Session<O> {
-    number: u64,
-    output: O,
-}
 
 /// A snapshot of the state machine and its client sessions. It is built once and shared, so keep it behind an `Arc`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -56,7 +51,8 @@ pub enum Seen<'a, O> {
     Never,
     /// The call took effect with this result.
     Latest(&'a O),
-    /// A later call of the same client took effect, so the client no longer waits for this one.
+    /// A later call of the same client took effect, so the client no longer waits for this one. On a real node, the
+    /// call may also be so old that its output has expired.
     Outdated,
 }
 
@@ -75,7 +71,9 @@ impl<S: StateMachine> Replicated<S> {
     /// Looks a call up in the session table, which detects duplicates.
     pub fn seen(&self, client: ClientId, number: u64) -> Seen<'_, S::Output> {
         match self.sessions.get(&client) {
-            Some(session) if session.number == number => Seen::Latest(&session.output),
+            Some(session) if session.number == number => {
+                session.output.as_ref().map_or(Seen::Outdated, Seen::Latest)
+            }
             Some(session) if session.number > number => Seen::Outdated,
             _ => Seen::Never,
         }
@@ -87,16 +85,16 @@ impl<S: StateMachine> Replicated<S> {
         let session = match self.sessions.entry(client) {
             Entry::Occupied(session) => session.into_mut(),
             Entry::Vacant(first) => {
-                let output = self.state_machine.apply(command);
-                return Some(first.insert(Session { number, output }).output.clone());
+                let output = Some(self.state_machine.apply(command));
+                return first.insert(Session { number, output }).output.clone();
             }
         };
         match number.cmp(&session.number) {
             Ordering::Less => None,
-            Ordering::Equal => Some(session.output.clone()),
+            Ordering::Equal => session.output.clone(),
             Ordering::Greater => {
-                *session = Session { number, output: self.state_machine.apply(command) };
-                Some(session.output.clone())
+                *session = Session { number, output: Some(self.state_machine.apply(command)) };
+                session.output.clone()
             }
         }
     }
@@ -111,18 +109,48 @@ impl<S: StateMachine> Replicated<S> {
         self.sessions.remove(&client);
     }
 
+    /// Returns whether applying this call would execute its command.
+    #[doc(hidden)]
+    pub fn is_new(&self, client: ClientId, number: u64) -> bool {
+        matches!(self.seen(client, number), Seen::Never)
+    }
+
+    /// Drops the outputs of these calls. Their numbers stay, so the same commands take effect, and each replica may do this at its own time.
+    ///
+    /// A piece cannot carry a session without an output, so a machine that may be copied in pieces keeps them all.
+    #[doc(hidden)]
+    pub fn expire_outputs(&mut self, calls: &[(ClientId, u64)]) {
+        if self.state_machine.size().is_some() {
+            return;
+        }
+        for (client, number) in calls {
+            if let Some(session) = self.sessions.get_mut(client)
+                && session.number == *number
+            {
+                session.output = None;
+            }
+        }
+    }
+
+    /// Returns the state machine's size, if it can be copied in pieces. Outputs may have expired before it began to report a size.
+    #[doc(hidden)]
+    pub fn size_in_pieces(&self) -> Option<usize> {
+        let size = self.state_machine.size()?;
+        self.sessions.values().all(|session| session.output.is_some()).then_some(size)
+    }
+
     /// Returns the sessions of the clients after this one, each with the number and the result of its latest call.
     pub fn sessions_after(
         &self,
         client: Option<ClientId>,
     ) -> impl Iterator<Item = (ClientId, u64, &S::Output)> {
         let later = self.sessions.range((client.map_or(Bound::Unbounded, Bound::Excluded), Bound::Unbounded));
-        later.map(|(client, session)| (*client, session.number, &session.output))
+        later.filter_map(|(client, session)| Some((*client, session.number, session.output.as_ref()?)))
     }
 
     /// Takes a session of [`sessions_after`](Replicated::sessions_after), for a copy that is made in pieces.
     pub fn rebuild_session(&mut self, client: ClientId, number: u64, output: S::Output) {
-        self.sessions.insert(client, Session { number, output });
+        self.sessions.insert(client, Session { number, output: Some(output) });
     }
 
     /// Takes a command of [`StateMachine::commands_after`], for a copy that is made in pieces.

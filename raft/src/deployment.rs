@@ -2,8 +2,9 @@
 use alloc::{format, string::String};
 
 use synod_protocol::{
-    Node, StateMachine,
+    Caller, Effects, Node, Replicated, StateMachine,
     deployment::{Deployment, Need, Report},
+    host::{CallId, HostedReplica, Progress},
     replica::Replica,
 };
 
@@ -26,6 +27,36 @@ impl<S: StateMachine> Replica for Server<S> {
 
     fn output_in(response: &Response<S::Output>) -> Option<&S::Output> {
         if let Response::Output(output) = response { Some(output) } else { None }
+    }
+}
+
+impl<S: StateMachine> HostedReplica for Server<S> {
+    fn progress(&self) -> Progress {
+        let term = self.current_term();
+        let is_catching_up = self.is_leader() && self.log().term(self.last_applied) != Some(term);
+        let leader = if is_catching_up { None } else { self.leader() };
+        Progress {
+            holds_state: true,
+            position: Some(self.last_applied.0),
+            leader: leader.map(|leader| (leader, term.0)),
+            output_lifetime: self.settings.session_timeout,
+        }
+    }
+
+    fn replicated(&self) -> &Replicated<S> {
+        &self.replicated
+    }
+
+    fn ask_read_index(&mut self, caller: Caller, placeholder: &S::Command, out: &mut Effects<Self>) {
+        if self.is_leader() {
+            self.on_read(caller, placeholder, out);
+        } else {
+            out.redirect(caller, self.leader());
+        }
+    }
+
+    fn expire_outputs(&mut self, calls: &[CallId]) {
+        self.replicated.expire_outputs(calls);
     }
 }
 

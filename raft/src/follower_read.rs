@@ -54,7 +54,9 @@ impl<S: StateMachine> Server<S> {
             let committed = self.log().up_to(self.commit_index);
             self.send_as_leader(caller.via, Body::ReadIndexReply { caller, command, committed }, out);
         } else {
-            out.reply(caller, Response::Output(self.state_machine().query(command)));
+            out.reply_to_read(caller, self.last_applied.0, || {
+                Response::Output(self.state_machine().query(command))
+            });
         }
     }
 
@@ -92,7 +94,8 @@ impl<S: StateMachine> Server<S> {
         for read in self.follower_reads.extract_if(.., |read| read.index <= self.last_applied) {
             let Caller { client, number, .. } = read.caller;
             out.note(RaftEvent::AnsweredFollowerRead { index: read.index, client, number });
-            out.reply(read.caller, Response::Output(self.replicated.state_machine().query(&read.command)));
+            let machine = self.replicated.state_machine();
+            out.reply_to_read(read.caller, read.index.0, || Response::Output(machine.query(&read.command)));
         }
     }
 

@@ -76,7 +76,7 @@ impl<S: StateMachine> Server<S> {
     /// Returns the size of a piece, if the state is larger than one.
     pub(crate) fn piece_bytes(&self) -> Option<usize> {
         let sessions = self.replicated.sessions().len().saturating_mul(SESSION_BYTES);
-        let size = self.state_machine().size()?.saturating_add(sessions);
+        let size = self.replicated.size_in_pieces()?.saturating_add(sessions);
         self.settings.snapshot_piece_bytes.filter(|piece| size > *piece)
     }
 

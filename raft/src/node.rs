@@ -263,7 +263,9 @@ impl<S: StateMachine> Node for Server<S> {
                 self.answer_reads(out);
             }
             Timer::Snapshot => {
-                self.take_snapshot(out);
+                if !self.snapshot_in_background(out) {
+                    self.take_snapshot(out);
+                }
                 self.answer_compaction(out);
             }
             Timer::CatchUp => self.on_catch_up_timeout(out),

@@ -65,6 +65,11 @@ impl Expiry {
 }
 
 impl<S: StateMachine> Server<S> {
+    /// Returns whether applying this call would execute its command.
+    pub(crate) fn takes_effect(&self, client: ClientId, number: u64) -> bool {
+        self.replicated.is_new(client, number) && self.expiry.denial(client, &self.replicated).is_none()
+    }
+
     pub(crate) fn arm_session_timeout(&self, out: &mut Effects<Self>) {
         if let Some(timeout) = self.settings.session_timeout {
             out.set_timer(Timer::Sessions, timeout..timeout);

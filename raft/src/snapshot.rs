@@ -3,7 +3,8 @@
 //! A snapshot is due when the entries since the last one outweigh it (dissertation §5.1.3). So the time for snapshots is in proportion
 //! to what clients write, and the disk holds a few times the state, however large that is.
 //!
-//! This file takes a snapshot in one step, as JSON. `large_state.rs` takes that of a large state in many steps.
+//! This file takes a snapshot in one step, as JSON. `large_state.rs` takes that of a large state in many steps, and
+//! `snapshot/background.rs` that of a user's state on another thread of a real node.
 use alloc::{string::String, sync::Arc};
 use core::{hash::Hasher, time::Duration};
 
@@ -16,6 +17,7 @@ use crate::{
 };
 
 mod any_state;
+mod background;
 
 /// The replicated state after some entry.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]

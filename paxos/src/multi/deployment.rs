@@ -2,13 +2,17 @@
 use alloc::vec::Vec;
 
 use synod_protocol::{
-    Node, StateMachine,
+    Caller, Effects, Node, Replicated, StateMachine,
     deployment::{Deployment, Report},
+    host::{CallId, HostedReplica, OUTPUT_LIFETIME, Progress},
     replica::Replica,
 };
 
-use super::{Config, MultiPaxos, Request, Response};
+use super::{Config, MultiPaxos, Request, Response, node::Role};
 use crate::QuorumSizes;
+
+/// Two leaders may share a round, so a term also has the proposer. The id of a real node is below this number.
+const TERMS_PER_ROUND: u64 = 1_000;
 
 impl<S: StateMachine> Replica for MultiPaxos<S> {
     type Machine = S;
@@ -27,6 +31,36 @@ impl<S: StateMachine> Replica for MultiPaxos<S> {
 
     fn output_in(response: &Response<S::Output>) -> Option<&S::Output> {
         if let Response::Output(output) = response { Some(output) } else { None }
+    }
+}
+
+impl<S: StateMachine> HostedReplica for MultiPaxos<S> {
+    fn progress(&self) -> Progress {
+        let ballot = self.promised();
+        let term = ballot.round.saturating_mul(TERMS_PER_ROUND).saturating_add(ballot.proposer.0.into());
+        let is_catching_up =
+            matches!(&self.role, Role::Leader(leadership) if self.executed < leadership.recovered);
+        let has_leader = !is_catching_up && self.leader() == Some(ballot.proposer);
+        Progress {
+            holds_state: true,
+            position: Some(self.executed.0),
+            leader: has_leader.then_some((ballot.proposer, term)),
+            output_lifetime: Some(OUTPUT_LIFETIME),
+        }
+    }
+
+    fn replicated(&self) -> &Replicated<S> {
+        &self.replicated
+    }
+
+    fn ask_read_index(&mut self, caller: Caller, placeholder: &S::Command, out: &mut Effects<Self>) {
+        let Role::Leader(leadership) = &mut self.role else { return out.redirect(caller, self.leader()) };
+        leadership.reads.ask(caller, placeholder.clone(), leadership.round);
+        self.answer_reads(out);
+    }
+
+    fn expire_outputs(&mut self, calls: &[CallId]) {
+        self.replicated.expire_outputs(calls);
     }
 }
 

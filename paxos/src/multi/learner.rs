@@ -2,7 +2,7 @@
 use alloc::sync::Arc;
 use core::{mem, time::Duration};
 
-use synod_protocol::{Caller, ClientId, Effects, Replicated, StateMachine, weight};
+use synod_protocol::{Caller, ClientId, Effects, Replicated, StateMachine, host::Host, weight};
 
 use super::{
     MultiPaxos, MultiPaxosEvent, Reconfiguration, Record, Request, Response, Schedule, Slot, Snapshot, Timer,
@@ -54,7 +54,10 @@ impl Weights {
         state: &Replicated<S>,
         out: &Effects<MultiPaxos<S>>,
     ) -> Weights {
-        let due = large_size(state, out).map_or_else(|| weight(&snapshot.image), |size| size / SNAPSHOT_RATE);
+        let due = match large_size(state, out) {
+            Some(size) => size / SNAPSHOT_RATE,
+            None => weight(&snapshot.image).max(out.host().map_or(0, Host::state_bytes)),
+        };
         Weights { due, log: 0 }
     }
 }
@@ -119,11 +122,23 @@ impl<S: StateMachine> MultiPaxos<S> {
             assert!(*slot == executed.next(), "Agreement: a slot is executed after the one before it");
             executed = *slot;
             self.weights.log += weight(vote);
-            let Value::Command { client, number, command } = &vote.value else { continue };
-            self.weights.log += weight(&**command);
+            let Value::Command { client, number, command } = &vote.value else {
+                self.report_slot(*slot, out);
+                continue;
+            };
+            let bytes = weight(&**command);
+            self.weights.log += bytes;
             let client = *client;
             let number = *number;
             let call = (client, number);
+
+            if let (Some(host), Request::Command(command)) = (out.host(), &**command) {
+                // The weight comes from `Hash`, which may leave most of a user's command out.
+                self.weights.log += host.command_bytes(command).saturating_sub(bytes);
+                if recall(&self.replicated, &self.schedule, client, number).is_none() {
+                    host.executed(command);
+                }
+            }
 
             let mut stranger = None;
             for server in unknown_to_the_log(command, &self.config, &self.replicated, &self.schedule) {
@@ -141,6 +156,7 @@ impl<S: StateMachine> MultiPaxos<S> {
                 outcome
             };
             let response = execute_call(&mut self.replicated, &mut self.schedule, call, command, reconfigure);
+            self.report_slot(*slot, out);
             // `waiting` has the number of the call that this server proposed for the client. Answer that call if this is it, and drop it
             // if the client has moved on to a later one.
             if self.waiting.get(&client).is_some_and(|(waiting, _)| *waiting <= number) {
@@ -160,6 +176,13 @@ impl<S: StateMachine> MultiPaxos<S> {
             out.set_timer(Timer::Execute, Duration::ZERO..Duration::ZERO);
         } else {
             self.take_snapshot(out);
+        }
+    }
+
+    /// Tells a real node that this slot is executed.
+    fn report_slot(&self, slot: Slot, out: &Effects<Self>) {
+        if let Some(host) = out.host() {
+            host.advanced(slot.0 - 1, slot.0, self.state_machine());
         }
     }
 
@@ -185,9 +208,10 @@ impl<S: StateMachine> MultiPaxos<S> {
         let image = self.replicated.image();
         let snapshot = Arc::new(Snapshot { through, schedule, image });
         self.weights = Weights::after(&snapshot, &self.replicated, out);
+        // A user's state may be large without saying so. Its host then encodes the image only for a checkpoint, on another thread.
         let record = match large_size(&self.replicated, out) {
-            None => Record::Snapshot { snapshot, cut },
-            Some(_) => Record::LargeSnapshot { snapshot, cut },
+            None if out.host().is_none() => Record::Snapshot { snapshot, cut },
+            _ => Record::LargeSnapshot { snapshot, cut },
         };
         self.persistent.write(record, out);
     }

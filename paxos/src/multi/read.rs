@@ -79,7 +79,8 @@ impl<S: StateMachine> MultiPaxos<S> {
             if ready > 0 {
                 out.note(MultiPaxosEvent::AnsweredReads { ballot, reads: ready as u64 });
                 for (_, caller, command) in asked.drain(..ready) {
-                    out.reply(caller, Response::Output(self.replicated.state_machine().query(&command)));
+                    let machine = self.replicated.state_machine();
+                    out.reply_to_read(caller, self.chosen.0, || Response::Output(machine.query(&command)));
                 }
             }
             // Broadcasts in flight will confirm some reads, and then this function runs again.

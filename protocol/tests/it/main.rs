@@ -8,6 +8,7 @@ mod wrong;
 mod distribution;
 mod durable;
 mod replicated;
+mod state_digest;
 mod shared;
 mod effects;
 mod liars;

@@ -61,3 +61,22 @@ fn an_image_is_the_whole_of_it() {
     assert_eq!(again.apply(A, 3, &5), Some(5), "the sessions are part of it");
     assert_eq!(again.state_machine(), &Sum(15));
 }
+
+#[test]
+fn a_call_whose_output_has_expired_is_not_executed_again() {
+    let mut sum = Replicated::<Sum>::default();
+    sum.apply(A, 3, &5);
+    sum.apply(B, 2, &10);
+    sum.expire_outputs(&[(A, 3), (B, 1)]);
+
+    let written = serde_json::to_string(&sum.image()).expect("it can be written");
+    assert_eq!(
+        written,
+        r#"{"state_machine":15,"sessions":{"1":{"expired_number":3},"2":{"number":2,"output":15}}}"#
+    );
+
+    let mut again = Replicated::<Sum>::restore(&serde_json::from_str(&written).expect("it was written"));
+    assert_eq!(again.seen(A, 3), Seen::Outdated);
+    assert_eq!(again.apply(A, 3, &5), None);
+    assert_eq!(again.apply(A, 4, &1), Some(16));
+}

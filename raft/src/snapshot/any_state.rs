@@ -28,14 +28,19 @@ impl Snapshot {
         Ok(Snapshot::of_text(text, settings, last, Arc::new(Members::new(&settings.members, &[]))))
     }
 
-    fn of_text(text: String, settings: &Settings, last: LastLog, members: Arc<Members>) -> Snapshot {
+    pub(super) fn of_text(
+        text: String,
+        settings: &Settings,
+        last: LastLog,
+        members: Arc<Members>,
+    ) -> Snapshot {
         let (bytes, checksum) = (text.len(), checksum(&text));
         let head = SnapshotHead { cluster: settings.cluster, last, members, bytes, checksum };
         Snapshot { head: Arc::new(head), state: Shared::new(text) }
     }
 }
 
-fn encode<S: StateMachine>(replicated: &Replicated<S>, expiry: &Expiry) -> Result<String, String> {
+pub(super) fn encode<S: StateMachine>(replicated: &Replicated<S>, expiry: &Expiry) -> Result<String, String> {
     let state = State { replicated: replicated.image(), expiry: expiry.clone() };
     let text = codec::to_text_if(&state, &|read| Replicated::restore(&read.replicated) == *replicated)?;
     // Compaction is irreversible, so the text must pass the very reader of a boot.
