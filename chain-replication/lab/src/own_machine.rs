@@ -3,14 +3,14 @@ use std::marker::PhantomData;
 
 use synod_chain_replication::{ChainEvent, ChainMessage, Config, Watch, invariants::PROPERTIES};
 use synod_model_check::{Opening, Scope};
-use synod_protocol::{Algorithm, Node, deployment::Deployment};
+use synod_protocol::{Algorithm, deployment::Deployment};
 use synod_simulator::{Draws, Fault, Tolerance};
 
 use crate::{
     Simulated,
     chain::{self, Chain as BuiltIn, state_view},
     explore::Explored,
-    machine::{self, MachineChecks, Name, Replication, Workload},
+    machine::{self, ApplicationInvariants, MachineChecks, Name, PropertyNames, Replication, Workload},
     readable,
 };
 
@@ -18,8 +18,6 @@ use crate::{
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Chain<M>(PhantomData<M>);
-
-const ALL_PROPERTIES: [&str; PROPERTIES.len() + 3] = machine::with_machine_properties(PROPERTIES);
 
 impl<M: Workload> Algorithm for Chain<M> {
     type Node = synod_chain_replication::Chain<M>;
@@ -44,8 +42,8 @@ impl<M: Workload> Simulated for Chain<M> {
         request: machine::request::<Self::Node>,
         typed: machine::typed::<Self::Node>,
         promise: machine::linearizable(),
-        invariants: (MachineChecks::<M>::new(machine::check_state), Watch::<M>::default()),
-        properties: &ALL_PROPERTIES,
+        invariants: (MachineChecks::<M>::new(machine::check_state), (Watch::<M>::default(), ApplicationInvariants::default())),
+        properties: const { &PropertyNames::of::<M>(PROPERTIES) }.as_slice(),
         describe: ChainEvent::describe,
         label: |message: &ChainMessage<M>| format!("{} in epoch {}", readable(&message.body), message.epoch),
         holds: |node: &Self::Node| state_view::updates(node, |command| readable(command)),
@@ -87,7 +85,7 @@ impl<M: Workload> Simulated for Chain<M> {
     }
 
     fn deployment() -> Deployment<Self::Node> {
-        Self::Node::default_deployment()
+        machine::deployment()
     }
 }
 

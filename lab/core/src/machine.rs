@@ -6,6 +6,8 @@
 use synod_model_check::{Budget, Opening, Scope};
 use synod_protocol::{
     Algorithm, ClientId, StateMachine,
+    deployment::Deployment,
+    host::{self, HostedReplica, ReplicaFunctions},
     replica::{CommandOf, Replica},
 };
 use synod_protocol_codec as codec;
@@ -15,7 +17,10 @@ use crate::{Entry, Listing, ModelCheck, explore::Explored, readable};
 
 mod checks;
 #[doc(hidden)]
-pub use checks::{MachineChecks, check_snapshot, check_state, with_machine_properties};
+pub use checks::{MachineChecks, check_snapshot, check_state};
+mod invariants;
+#[doc(hidden)]
+pub use invariants::{ApplicationInvariants, PropertyNames};
 mod linearizable;
 #[doc(hidden)]
 pub use linearizable::linearizable;
@@ -34,11 +39,18 @@ pub trait Workload: StateMachine {
     /// Replaces the whole name. Set it to keep the data folders of a cluster that had an [`Algorithm::NAME`] of its own.
     const FULL_NAME: Option<&'static str> = None;
 
+    /// The rules of the application, such as `("No job is leased twice", |queue| …)`. Sweeps and model checks test each replica's state
+    /// against them after every step that changes it. Real nodes do not.
+    const INVARIANTS: &'static [Invariant<Self>] = &[];
+
     /// Draws a command. Equal draws must give equal commands.
     ///
     /// Use few keys, so that commands conflict. Draw reads too: they show lost writes, and a backup begins with one.
     fn draw(draws: &mut Draws) -> Self::Command;
 }
+
+/// The name of a rule, and a function that says whether a state keeps it.
+pub type Invariant<M> = (&'static str, fn(&M) -> bool);
 
 /// An algorithm that replicates a user's state machine, such as `Raft<Bank>`. The supertrait lets it be model-checked.
 pub trait Replication: Explored<Node: Replica<Machine: Workload>> {
@@ -111,6 +123,22 @@ pub const fn listing<A: Replication>() -> Listing {
         restorable: A::RESTORABLE,
         ..Listing::of(Entry::of::<A>(A::ABOUT).explored::<A>())
     }
+}
+
+/// Implements [`Simulated::deployment`](crate::Simulated::deployment).
+#[doc(hidden)]
+pub fn deployment<N: HostedReplica<Machine: Workload>>() -> Deployment<N> {
+    // Traces show the placeholder as a call, so a read is preferred.
+    let placeholder = || {
+        let command = [true, false].into_iter().find_map(example_command::<N::Machine>);
+        N::request_for(command.expect("a command is a read or a write"))
+    };
+
+    let mut deployment = N::default_deployment();
+    deployment.replica = Some(ReplicaFunctions::new(placeholder, |command| {
+        codec::rough_length(host::typed::<CommandOf<N>>(command), u64::MAX) as usize
+    }));
+    deployment
 }
 
 /// Implements [`Simulated::request`](crate::Simulated::request).

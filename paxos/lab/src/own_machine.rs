@@ -6,13 +6,13 @@ use synod_model_check::{Opening, Scope};
 use synod_paxos::multi::{
     self, Config, MultiPaxosEvent, Request, Response, Timer, Watch, invariants::PROPERTIES,
 };
-use synod_protocol::{Algorithm, Node, NodeId, deployment::Deployment};
+use synod_protocol::{Algorithm, NodeId, deployment::Deployment};
 use synod_simulator::Draws;
 
 use crate::{
     Simulated,
     explore::Explored,
-    machine::{self, MachineChecks, Name, Replication, Workload},
+    machine::{self, ApplicationInvariants, MachineChecks, Name, PropertyNames, Replication, Workload},
     multi_paxos::{MultiPaxos as BuiltIn, state_view},
     readable,
 };
@@ -21,8 +21,6 @@ use crate::{
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct MultiPaxos<M>(PhantomData<M>);
-
-const ALL_PROPERTIES: [&str; PROPERTIES.len() + 3] = machine::with_machine_properties(PROPERTIES);
 
 impl<M: Workload> Algorithm for MultiPaxos<M> {
     type Node = multi::MultiPaxos<M>;
@@ -48,8 +46,8 @@ impl<M: Workload> Simulated for MultiPaxos<M> {
         request: machine::request::<Self::Node>,
         typed: machine::typed::<Self::Node>,
         promise: machine::linearizable(),
-        invariants: (MachineChecks::<M>::new(machine::check_snapshot), Watch::<M>::default()),
-        properties: &ALL_PROPERTIES,
+        invariants: (MachineChecks::<M>::new(machine::check_snapshot), (Watch::<M>::default(), ApplicationInvariants::default())),
+        properties: const { &PropertyNames::of::<M>(PROPERTIES) }.as_slice(),
         describe: MultiPaxosEvent::describe,
         label: ToString::to_string,
         holds: |node: &Self::Node| state_view::votes(node, |command| readable(command)),
@@ -87,7 +85,7 @@ impl<M: Workload> Simulated for MultiPaxos<M> {
     }
 
     fn deployment() -> Deployment<Self::Node> {
-        Self::Node::default_deployment()
+        machine::deployment()
     }
 }
 

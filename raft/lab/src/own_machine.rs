@@ -2,7 +2,7 @@
 use std::marker::PhantomData;
 
 use synod_model_check::{Opening, Scope};
-use synod_protocol::{Algorithm, Node, NodeId, deployment::Deployment, replica::Replica};
+use synod_protocol::{Algorithm, NodeId, deployment::Deployment, replica::Replica};
 use synod_raft::{
     Denial, RaftEvent, Request, Response, Server, Settings, Timer, Watch, invariants::PROPERTIES,
 };
@@ -11,7 +11,7 @@ use synod_simulator::{Draws, Fault};
 use crate::{
     Simulated,
     explore::Explored,
-    machine::{self, MachineChecks, Name, Replication, Workload},
+    machine::{self, ApplicationInvariants, MachineChecks, Name, PropertyNames, Replication, Workload},
     raft::{FullRaft, state_view},
     readable,
 };
@@ -20,8 +20,6 @@ use crate::{
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Raft<M>(PhantomData<M>);
-
-const ALL_PROPERTIES: [&str; PROPERTIES.len() + 3] = machine::with_machine_properties(PROPERTIES);
 
 impl<M: Workload> Algorithm for Raft<M> {
     type Node = Server<M>;
@@ -49,8 +47,8 @@ impl<M: Workload> Simulated for Raft<M> {
         request: machine::request::<Self::Node>,
         typed: machine::typed::<Self::Node>,
         promise: machine::linearizable(),
-        invariants: (MachineChecks::<M>::new(|_| Ok(())), Watch::<M>::default()),
-        properties: &ALL_PROPERTIES,
+        invariants: (MachineChecks::<M>::new(|_| Ok(())), (Watch::<M>::default(), ApplicationInvariants::default())),
+        properties: const { &PropertyNames::of::<M>(PROPERTIES) }.as_slice(),
         describe: RaftEvent::describe,
         label: ToString::to_string,
         holds: |node: &Server<M>| state_view::log(node, |command| readable(command)),
@@ -101,7 +99,7 @@ impl<M: Workload> Simulated for Raft<M> {
     }
 
     fn deployment() -> Deployment<Server<M>> {
-        Server::default_deployment()
+        machine::deployment()
     }
 }
 

@@ -20,6 +20,7 @@ use crate::readable;
 const ENCODING: &str = "Values Survive Encoding";
 const RESTORE: &str = "Restore Undoes Snapshot";
 const BEHAVES_AS_DECLARED: &str = "Commands Behave As Declared";
+pub(super) const PROPERTIES: [&str; 3] = [ENCODING, RESTORE, BEHAVES_AS_DECLARED];
 
 /// Checks that copy the state are sampled: they run the first `SAMPLE_INTERVAL` times, and then once in every `SAMPLE_INTERVAL`.
 const SAMPLE_INTERVAL: u64 = 32;
@@ -29,15 +30,6 @@ const RECENT_COMMANDS: usize = 8;
 const MAX_EXTRA_COMMANDS: usize = 1_000;
 /// A message quotes this many characters of a value.
 const MAX_QUOTED: usize = 200;
-
-/// Appends the names of these checks to those of an algorithm. `N` is the length of the result.
-pub const fn with_machine_properties<const N: usize>(algorithm: &[&'static str]) -> [&'static str; N] {
-    let mut all = [""; N];
-    let (first, rest) = all.split_at_mut(algorithm.len());
-    first.copy_from_slice(algorithm);
-    rest.copy_from_slice(&[ENCODING, RESTORE, BEHAVES_AS_DECLARED]);
-    all
-}
 
 /// Observes a cluster of the machine `M`.
 #[derive(Clone, Debug)]
