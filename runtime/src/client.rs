@@ -8,12 +8,13 @@ use std::{
     time::Duration,
 };
 
+use prost::Message;
 use synod_protocol::NodeId;
 use thiserror::Error;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 use tonic::{
     Code, Request, Response, Status,
-    metadata::AsciiMetadataValue,
+    metadata::{AsciiMetadataValue, BinaryMetadataValue},
     service::{Interceptor, interceptor::InterceptedService},
 };
 use tonic_types::StatusExt;
@@ -30,6 +31,7 @@ mod blocking;
 pub use blocking::Client;
 mod typed;
 pub use typed::{CommandError, TypedClient};
+pub(crate) use typed::{DEFAULT_TIMEOUT, MAX_TIMEOUT};
 mod discovery;
 pub use discovery::Discovery;
 mod operation;
@@ -57,6 +59,10 @@ pub(crate) const NEVER: &str = "never";
 pub(crate) const FORCE: &str = "synod-force";
 /// A call with this metadata is a command, and its client also takes an answer that JSON cannot express.
 pub(crate) const TYPED_CLIENT: &str = "synod-typed";
+/// A call with this metadata has no request. Its answer is the position up to which a replica must apply the log for a linearizable read.
+pub(crate) const READ_INDEX: &str = "synod-read-index";
+/// `Open` gives a session back in this metadata, when its call has been answered.
+pub(crate) const FINISHED: &str = "synod-finished-bin";
 /// The response to `Open` names the leader and its address in this metadata.
 pub(crate) const LEADER: &str = "synod-leader";
 pub(crate) const LEADER_ADDRESS: &str = "synod-leader-address";
@@ -151,6 +157,8 @@ pub(crate) struct Connections {
     silent_nodes: BTreeSet<usize>,
     /// The value of `OTHER_CLUSTER_AT` that came with the last session.
     other_cluster_at: Option<String>,
+    /// The next call gives this session back.
+    finished: Option<Session>,
 }
 
 impl Connections {
@@ -188,6 +196,7 @@ impl Connections {
             pacing: Pacing::new(),
             silent_nodes: BTreeSet::new(),
             other_cluster_at: None,
+            finished: None,
         };
         config.nodes.iter().try_for_each(|node| connections.add(node.id, &node.address))?;
         Ok(connections)
@@ -308,7 +317,7 @@ impl Connections {
             // A node reuses a small set of client ids, so a busy one may have outdated this session during the backoff. Nothing has taken
             // effect yet, so a new session is safe.
             if may_start_over {
-                let opened = open(channel.clone()).await?.into_inner();
+                let opened = open(channel.clone(), None).await?.into_inner();
                 *session.lock().expect("only this call has the lock") = opened;
             }
             let session = *session.lock().expect("only this call has the lock");
@@ -317,10 +326,13 @@ impl Connections {
         self.retry(deadline, first_timeout, may_write, attempt).await.inspect(|_| self.pacing.on_success())
     }
 
-    /// Any node can issue a session. So the client gives up early if all refuse the connection, but waits for one that may be slow.
+    /// Any node can issue a session. So a command-line client gives up early if all refuse the connection, but waits for one that may be
+    /// slow. A typed client is part of a program that may start before its nodes, and waits for its whole timeout.
     async fn open_session(&mut self, deadline: Instant) -> Result<Response<Session>, CallError> {
-        let attempt = |channel, _| open(channel);
-        let early_deadline = deadline.min(Instant::now() + ATTEMPT_TIMEOUT * self.channels.len() as u32);
+        let finished = self.finished.take();
+        let attempt = |channel, _| open(channel, finished);
+        let after_one_round = Instant::now() + ATTEMPT_TIMEOUT * self.channels.len() as u32;
+        let early_deadline = if self.metadata.is_typed { deadline } else { deadline.min(after_one_round) };
         let may_write = false;
         let mut opened = self.retry(early_deadline, ATTEMPT_TIMEOUT, may_write, attempt).await;
         if early_deadline < deadline
@@ -428,8 +440,14 @@ impl Connections {
     }
 }
 
-async fn open(channel: Channel) -> Result<Response<Session>, Status> {
-    CallsClient::new(channel).open(proto::OpenRequest {}).await
+async fn open(channel: Channel, finished: Option<Session>) -> Result<Response<Session>, Status> {
+    let mut request = Request::new(proto::OpenRequest {});
+    if let Some(session) = finished {
+        request
+            .metadata_mut()
+            .insert_bin(FINISHED, BinaryMetadataValue::from_bytes(&session.encode_to_vec()));
+    }
+    CallsClient::new(channel).open(request).await
 }
 
 /// Returns an error if no retry can help. `may_have_written` says whether an earlier attempt may have taken effect.

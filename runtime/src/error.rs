@@ -67,3 +67,9 @@ pub(crate) fn reason(status: &tonic::Status) -> String {
 pub(crate) fn printable(text: &str) -> String {
     text.chars().take(400).map(|c| if c.is_control() { ' ' } else { c }).collect()
 }
+
+/// Returns the text of a panic that was caught.
+pub(crate) fn panic_message(panic: &dyn std::any::Any) -> &str {
+    let formatted = panic.downcast_ref::<String>().map(String::as_str);
+    formatted.or(panic.downcast_ref::<&str>().copied()).unwrap_or("it has no message")
+}

@@ -34,9 +34,11 @@ pub(crate) enum Reason {
     StoreLimit,
     /// The algorithm cannot parse the request.
     UnknownRequest,
+    /// The state machine's `query` has panicked on this read.
+    QueryPanicked,
 }
 
-const NAMES_AND_CODES: [(Reason, &str, Code); 15] = [
+const NAMES_AND_CODES: [(Reason, &str, Code); 16] = [
     (Reason::NotLeader, "NOT_LEADER", Code::FailedPrecondition),
     (Reason::NoLeader, "NOT_LEADER", Code::Unavailable),
     (Reason::NoAnswer, "NO_ANSWER", Code::DeadlineExceeded),
@@ -52,6 +54,7 @@ const NAMES_AND_CODES: [(Reason, &str, Code); 15] = [
     (Reason::NoLiveMajority, "NO_LIVE_MAJORITY", Code::FailedPrecondition),
     (Reason::StoreLimit, "STORE_LIMIT", Code::ResourceExhausted),
     (Reason::UnknownRequest, "UNKNOWN_REQUEST", Code::InvalidArgument),
+    (Reason::QueryPanicked, "QUERY_PANICKED", Code::Aborted),
 ];
 
 impl Reason {

@@ -18,6 +18,8 @@ pub use node::{
     Booting, EmbeddedChannels, LAYOUT, NodeOptions, RunningNode, ServeOptions, is_unused, next_disk, serve,
     serve_file, stored_first_members,
 };
+mod handle;
+pub use handle::{HandleChannels, HandleError, Leadership, ReplicaHandle};
 pub mod metrics;
 
 mod tls;
@@ -42,7 +44,7 @@ pub mod torture;
 
 mod markers;
 #[doc(hidden)]
-pub use markers::OTHER_CLUSTER_DETAIL;
+pub use markers::{DIVERGED_DETAIL, OTHER_CLUSTER_DETAIL};
 mod diagnostics;
 pub use diagnostics::{flush_log, log_to_stderr, warn};
 
@@ -61,4 +63,13 @@ pub mod proto {
 fn runtime() -> Result<tokio::runtime::Runtime, Error> {
     let built = tokio::runtime::Builder::new_current_thread().enable_all().build();
     built.map_err(|error| Error::Machine(format!("the runtime cannot start: {error}")))
+}
+
+/// Starts a thread that handles a user's values. Those may be nested deeply, so it gets the stack of a main thread.
+fn spawn_thread<T: Send + 'static>(
+    name: &str,
+    run: impl FnOnce() -> T + Send + 'static,
+) -> Result<std::thread::JoinHandle<T>, Error> {
+    let spawned = std::thread::Builder::new().name(name.into()).stack_size(8 << 20).spawn(run);
+    spawned.map_err(|error| Error::Machine(format!("no thread can be started: {error}")))
 }

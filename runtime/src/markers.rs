@@ -15,3 +15,5 @@ pub(crate) const WAS_REPLACED: &str = " was replaced";
 pub const OTHER_CLUSTER_DETAIL: &str = "other_cluster_at";
 /// Begins the reason why a node with a hung disk is not ready.
 pub(crate) const DISK_HANGS: &str = "its disk hangs";
+/// Names the detail of a status that lists the peers whose states differ from this node's.
+pub const DIVERGED_DETAIL: &str = "diverged_from";

@@ -43,6 +43,8 @@ mod members;
 mod meta;
 mod event_loop;
 mod calls;
+mod sessions;
+mod replica;
 mod backlog;
 mod shedder;
 mod disk;
@@ -134,6 +136,8 @@ struct NodeInfo {
     may_leave_loopback: bool,
     /// The latencies and status codes of clients' calls, for the metrics.
     calls: Arc<Mutex<services::CallStats>>,
+    /// Only the replica of a user's state machine has a host.
+    host: Option<Arc<replica::ReplicaHost>>,
 }
 
 impl NodeInfo {
@@ -210,7 +214,7 @@ impl ServeOptions {
 fn run(
     mut options: NodeOptions,
     mut unbooted: Booting,
-    ServeOptions { file, embedding, has_lost_disk }: ServeOptions,
+    ServeOptions { file, mut embedding, has_lost_disk }: ServeOptions,
     locked_folder: &mut Option<Weak<dyn Folder>>,
 ) -> Result<(), Error> {
     if unbooted.needs_connections() {
@@ -233,6 +237,8 @@ fn run(
         LiveConfig::watch(id, config, Tls::of_node(config, id)?, file.clone(), nodes_may_change)?;
     // Fail early if the process may open too few files for its connections.
     slots::check_descriptors(config.nodes.len() - 1)?;
+    let (updates, reads) =
+        embedding.as_mut().and_then(|it| it.handle.take()).map(|it| (it.updates, it.reads)).unzip();
     // A program that embeds the node brings the control channel, and is told when the node has started. Otherwise signals stop the node.
     let (channel, mut started_sender) = embedding.map(|it| (it.control, it.listens)).unzip();
     let (control, mut controls) = channel.unwrap_or_else(mpsc::unbounded_channel);
@@ -341,6 +347,12 @@ fn run(
         Recorder::create(folder, &recording_header).map_err(unwritable)
     });
 
+    let host =
+        unbooted.machine_functions().map(|functions| replica::ReplicaHost::new(id, functions, updates));
+    if let Some(host) = &host {
+        unbooted.set_host(host.clone());
+    }
+
     let info = Arc::new(NodeInfo {
         config: config.clone(),
         live_config: live_config.clone(),
@@ -358,6 +370,7 @@ fn run(
         store_limit,
         may_leave_loopback,
         calls: Arc::default(),
+        host: host.clone(),
     });
     let peers = outbound::Peers::start(&info, &control)?;
     let mut outputs = Outputs {
@@ -366,6 +379,7 @@ fn run(
         peers,
         // This budget limits the bytes of large responses to clients.
         long_answers: client_limits::LongAnswerBudget::new(),
+        host,
     };
     let seed = RandomState::new().hash_one(incarnation_number);
     let machine = unbooted.boot(
@@ -398,6 +412,9 @@ fn run(
     let shared = services::Shared::new(id, peer_table.clone(), outbound_links.clone());
     let client_services =
         services::Services { info: info.clone(), call_queue, control: control.clone(), shared };
+    if let Some(reads) = reads {
+        tokio::spawn(client_services.clone().serve_read_indexes(reads));
+    }
     // The shedder lets the gRPC server refuse calls during an overload, before they reach the event loop.
     let server = listener::serve(listener, peer_service, client_services, outputs.calls.shedder.clone())?;
     if let Some(listener) = metrics_listener {
@@ -431,7 +448,7 @@ fn run(
 /// Sends a request to the event loop. Returns `None` if the loop has ended.
 async fn ask_event_loop<T>(
     control: &mpsc::UnboundedSender<Control>,
-    request: fn(oneshot::Sender<T>) -> Control,
+    request: impl FnOnce(oneshot::Sender<T>) -> Control,
 ) -> Option<T> {
     let (sender, answer) = oneshot::channel();
     control.send(request(sender)).ok()?;

@@ -7,10 +7,10 @@
 //! |---|---|
 //! | `raft`, `paxos`, `chain` | `Raft<M>`, `MultiPaxos<M>` and `Chain<M>`, for [`Sweep`](crate::Sweep) and [`model_check`] |
 //! | `program` | `main`, with the subcommands of `synod`, such as the debugger |
-//! | `nodes` | the subcommands of real nodes, `Client` and `EmbeddedNode` |
+//! | `nodes` | the subcommands of real nodes, `Client`, `EmbeddedNode` and its `ReplicaHandle` |
 #[doc(hidden)]
 pub use synod_lab::Listing;
-pub use synod_lab::machine::{Command, Replication, Workload, listing, model_check};
+pub use synod_lab::machine::{Command, Invariant, Replication, Workload, listing, model_check};
 pub use synod_lab::protocol::replica::Replica;
 
 #[cfg(feature = "chain")]
@@ -32,7 +32,9 @@ pub fn main<A: Replication>() -> std::process::ExitCode {
 #[cfg(feature = "nodes")]
 pub use synod_cli::EmbeddedNode;
 #[cfg(feature = "nodes")]
-pub use synod_runtime::{CommandError, Config, Error, RunningNode, TypedClient as Client};
+pub use synod_runtime::{
+    CommandError, Config, Error, HandleError, Leadership, ReplicaHandle, RunningNode, TypedClient as Client,
+};
 #[cfg(feature = "nodes")]
 #[doc(hidden)]
 pub use synod_runtime::{ConfigError, LogError, Member};

@@ -11,7 +11,7 @@ use synod_protocol::{Caller, DiskId, Loss, NodeId, PacketId, Place, Time, deploy
 use synod_runtime_log::frame;
 
 use crate::{
-    Boot, Context, Encode, EncodeParts, Machine, Parcel, Status, Wire,
+    Boot, Context, DecodedRequest, Encode, EncodeParts, Machine, Parcel, ReplicaMachine, Status, Wire,
     fragments::{self, Fragments},
     hosted::{AnyAnswer, AnyMessage, BootInputs, DriverStep, Effects, Hosted, Input, StepLog},
     packet,
@@ -315,13 +315,30 @@ impl Machine for Driver {
         parent: Option<Context>,
         wire: &mut dyn Wire,
     ) -> Result<(), String> {
-        self.steps.now = now;
         let request = self.node.decode_request(request)?;
+        let decoded = DecodedRequest { request, is_read: false, asks_for_read_index: false };
+        self.submit(now, caller, decoded, parent, wire);
+        Ok(())
+    }
+
+    fn replica(&mut self) -> Option<&mut dyn ReplicaMachine> {
+        self.node.replica()
+    }
+
+    fn submit(
+        &mut self,
+        now: Time,
+        caller: Caller,
+        DecodedRequest { request, asks_for_read_index, .. }: DecodedRequest,
+        parent: Option<Context>,
+        wire: &mut dyn Wire,
+    ) {
+        self.steps.now = now;
         let packet = self.next_packet();
         let call =
             self.node.emit(&mut self.steps, DriverStep::Called { packet, caller, request: &request, parent });
-        self.handle(Input::Request(packet, caller, request), call, wire);
-        Ok(())
+        let input = if asks_for_read_index { Input::ReadIndex } else { Input::Request };
+        self.handle(input(packet, caller, request), call, wire);
     }
 
     /// Tells the tracer the gRPC method of the next request.

@@ -89,7 +89,12 @@ impl Encoding for Named {
 
     /// Leaves a margin of a factor of four, because the binary encoding with names can be several times as long as the JSON.
     fn is_long<T: Data>(message: &T) -> bool {
-        codec::json_length(message) > MAX_UNFRAGMENTED_BYTES / 4
+        const LIMIT: u64 = MAX_UNFRAGMENTED_BYTES / 4;
+        const LONGEST_ESCAPE: u64 = 6;
+
+        // Counting the escapes reads each byte, so it is done only if they can decide.
+        let unescaped = codec::rough_length(message, LIMIT);
+        unescaped > LIMIT || unescaped * LONGEST_ESCAPE > LIMIT && codec::json_length(message) > LIMIT
     }
 
     fn to_text<T: Data>(value: &T) -> Option<String> {

@@ -12,11 +12,13 @@ use synod_protocol::{
 use synod_runtime_log::codec;
 
 use crate::{
-    Context, Encode, EncodeParts, Recorder, Tracer,
+    Context, Encode, EncodeParts, Recorder, ReplicaMachine, Tracer,
     encoding::Encoding,
     setup::{Replaying, Setup},
     snapshot_worker::SnapshotWorker,
 };
+
+mod replica;
 
 /// A node as the driver sees it.
 pub(crate) trait Hosted {
@@ -63,6 +65,8 @@ pub(crate) trait Hosted {
     /// Returns a function that encodes the durable state.
     fn snapshot(&self) -> Encode;
     fn snapshot_in_parts(&self) -> EncodeParts;
+
+    fn replica(&mut self) -> Option<&mut dyn ReplicaMachine>;
 }
 
 /// Takes the effects of a step. `index` is an effect's position in the step. An early send does not wait for the disk.
@@ -131,6 +135,8 @@ const DOWNCAST_CANNOT_FAIL: &str = "the driver hands back what this node has mad
 pub(crate) enum Input {
     Message(PacketId, NodeId, Box<dyn AnyMessage>),
     Request(PacketId, Caller, AnyRequest),
+    /// The request is a placeholder.
+    ReadIndex(PacketId, Caller, AnyRequest),
     /// The timer that `take_due_timer` disarmed last.
     Timer,
 }
@@ -178,6 +184,8 @@ pub(crate) struct TypedNode<N: Node, E> {
     timers: Vec<(N::Timer, Time)>,
     /// The timers that were taken in this tick.
     fired: Vec<N::Timer>,
+    /// The request that stands for each read index, once one was asked for.
+    placeholder: Option<N::Request>,
     emitter: StepEmitter<N>,
     encoding: PhantomData<E>,
 }
@@ -221,6 +229,7 @@ impl<N: Node, E: Encoding> TypedNode<N, E> {
             clock_at_boot: clock,
             keys: signing_keys,
             disk_nonce,
+            host,
             ..
         } = replaying;
         let mut effects = protocol::Effects::default();
@@ -228,6 +237,9 @@ impl<N: Node, E: Encoding> TypedNode<N, E> {
         effects.set_disk_id(DiskId::new(disk).with_nonce(disk_nonce));
         if let Some(keys) = signing_keys {
             effects.set_keys(keys);
+        }
+        if let Some(host) = host {
+            effects.set_host(host);
         }
         effects.seed_choices(choices);
         let node = effects.boot(clock, steps.id, &config, durable.clone());
@@ -243,6 +255,7 @@ impl<N: Node, E: Encoding> TypedNode<N, E> {
             snapshot_worker,
             timers: Vec::new(),
             fired: Vec::new(),
+            placeholder: None,
             emitter,
             encoding: PhantomData,
         };
@@ -288,20 +301,26 @@ impl<N: Node, E: Encoding> Hosted for TypedNode<N, E> {
         input: Input,
         parent: Option<Context>,
     ) {
+        let asks_for_read_index = matches!(input, Input::ReadIndex(..));
         let (packet, input) = match input {
             Input::Message(packet, from, message) => {
                 let typed: Box<TypedMessage<N::Message, E>> =
                     (message as Box<dyn Any>).downcast().expect(DOWNCAST_CANNOT_FAIL);
                 (Some(packet), protocol::Input::Message(from, typed.0))
             }
-            Input::Request(packet, caller, request) => (
+            Input::Request(packet, caller, request) | Input::ReadIndex(packet, caller, request) => (
                 Some(packet),
                 protocol::Input::Request(caller, *request.0.downcast().expect(DOWNCAST_CANNOT_FAIL)),
             ),
             Input::Timer => (None, protocol::Input::Timer(*self.fired.last().expect("a timer was taken"))),
         };
         self.effects.seed_choices(choice_seed);
-        self.effects.step(clock, &mut self.node, &input);
+        if asks_for_read_index && let protocol::Input::Request(caller, placeholder) = &input {
+            self.effects.begin(clock);
+            (self.functions().ask_read_index)(&mut self.node, *caller, placeholder, &mut self.effects);
+        } else {
+            self.effects.step(clock, &mut self.node, &input);
+        }
         self.report_choices(steps);
         self.emitter.emit(steps, Place::Node(steps.id), parent, &mut || {
             let input = Cow::Borrowed(&input);
@@ -311,6 +330,7 @@ impl<N: Node, E: Encoding> Hosted for TypedNode<N, E> {
     }
 
     fn take_effects(&mut self, now: Time, to: &mut dyn Effects) {
+        let mut stand_in = self.effects.take_stand_in();
         let (list, is_early) = self.effects.drain_with_early();
         for (effect, index) in list.zip(0..) {
             match effect {
@@ -322,7 +342,7 @@ impl<N: Node, E: Encoding> Hosted for TypedNode<N, E> {
                 }
                 Effect::Persist(record) => {
                     // The algorithm may offer a shorter form of the record for the log.
-                    let short = N::shortened(&record);
+                    let short = stand_in.take().or_else(|| N::shortened(&record));
                     let length = to.persist(&|bytes| E::write(bytes, short.as_ref().unwrap_or(&record)));
                     self.snapshot_worker.apply(record, length);
                 }
@@ -456,5 +476,10 @@ impl<N: Node, E: Encoding> Hosted for TypedNode<N, E> {
 
     fn snapshot_in_parts(&self) -> EncodeParts {
         self.snapshot_worker.encode_in_parts::<E>()
+    }
+
+    fn replica(&mut self) -> Option<&mut dyn ReplicaMachine> {
+        // The constant spares the built-in algorithms the code.
+        if E::HAS_NAMES && self.deployment.replica.is_some() { Some(self) } else { None }
     }
 }

@@ -10,6 +10,10 @@ pub use machine::{
     Boot, Context, Encode, Headers, Machine, Method, Parcel, Status, Tracer, Unbooted, Wire, packet,
 };
 
+mod replica;
+#[doc(hidden)]
+pub use replica::{DecodedRequest, ReplicaMachine};
+
 // These modules encode snapshots, records and messages, and split long messages into fragments.
 mod snapshot_worker;
 pub use snapshot_worker::{EncodeParts, Parts};

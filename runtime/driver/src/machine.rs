@@ -8,10 +8,11 @@ use serde_json::Value as Json;
 use synod_protocol::{
     Answer, Caller, DiskId, Keys, Loss, Node, NodeId, PacketId, Step, Time,
     deployment::{Report, Settings},
+    host::{Host, MachineFunctions},
 };
 use synod_runtime_log::Replay;
 
-use crate::Recorder;
+use crate::{DecodedRequest, Recorder, ReplicaMachine};
 
 mod context;
 pub use context::{Context, Headers};
@@ -32,6 +33,15 @@ pub trait Unbooted: Replay {
     /// Sets the [nonce](DiskId::nonce) of the disk that the node boots from: a random number that tells two replacement disks apart.
     #[doc(hidden)]
     fn set_disk_nonce(&mut self, _nonce: u32) {}
+
+    /// Returns the operations on the user's state machine, if the node replicates one. Such a node takes a host.
+    #[doc(hidden)]
+    fn machine_functions(&self) -> Option<MachineFunctions> {
+        None
+    }
+
+    #[doc(hidden)]
+    fn set_host(&mut self, _: Arc<dyn Host>) {}
 
     /// Boots the node from what was replayed. Its clock reads zero, unless it starts from the wall clock.
     fn boot(self: Box<Self>, boot: Boot, wire: &mut dyn Wire) -> Box<dyn Machine>;
@@ -129,6 +139,16 @@ pub trait Machine {
         parent: Option<Context>,
         wire: &mut dyn Wire,
     ) -> Result<(), String>;
+
+    /// Returns the node as a replica of a user's state machine, if it is one.
+    #[doc(hidden)]
+    fn replica(&mut self) -> Option<&mut dyn ReplicaMachine> {
+        None
+    }
+
+    /// Delivers a request that the [`replica`](Machine::replica) has decoded.
+    #[doc(hidden)]
+    fn submit(&mut self, _: Time, _: Caller, _: DecodedRequest, _: Option<Context>, _: &mut dyn Wire) {}
 
     /// Sets the gRPC method of the next request, for the tracer.
     #[doc(hidden)]

@@ -7,6 +7,7 @@ use std::{marker::PhantomData, sync::Arc, time::Duration};
 use synod_protocol::{
     Durable, Keys, Node, Time,
     deployment::{Deployment, Settings},
+    host::{Host, MachineFunctions},
 };
 use synod_runtime_log::{Replay, codec};
 
@@ -53,6 +54,7 @@ impl<N: Node> Setup<N> {
             clock_at_boot: Time::ZERO,
             keys: None,
             disk_nonce: 0,
+            host: None,
             has_read_compact: false,
             encoding: PhantomData,
         }
@@ -71,6 +73,7 @@ pub(crate) struct Replaying<N: Node, E> {
     pub(crate) keys: Option<Arc<dyn Keys>>,
     /// A number that tells this disk from other disks of the same node, or 0 if it has none.
     pub(crate) disk_nonce: u32,
+    pub(crate) host: Option<Arc<dyn Host>>,
     /// Whether the snapshot or some record was stored without names.
     has_read_compact: bool,
     encoding: PhantomData<E>,
@@ -111,6 +114,14 @@ impl<N: Node, E: Encoding> Unbooted for Replaying<N, E> {
 
     fn set_keys(&mut self, keys: Arc<dyn Keys>) {
         self.keys = Some(keys);
+    }
+
+    fn machine_functions(&self) -> Option<MachineFunctions> {
+        if E::HAS_NAMES { Some(self.deployment.replica.as_ref()?.machine) } else { None }
+    }
+
+    fn set_host(&mut self, host: Arc<dyn Host>) {
+        self.host = Some(host);
     }
 
     fn set_disk_nonce(&mut self, nonce: u32) {

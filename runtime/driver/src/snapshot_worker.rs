@@ -67,13 +67,21 @@ impl<D: Durable> SnapshotWorker<D> {
     /// Ends a step. If the batch of records is full or the node has discarded values (`garbage`), hands both to the thread.
     pub(crate) fn end_step(&mut self, garbage: Vec<Garbage>) {
         if self.bytes >= BATCH_BYTES || !garbage.is_empty() {
-            self.bytes = 0;
-            let batch = std::mem::take(&mut self.batch);
-            self.thread.run(Box::new(move |state| {
-                batch.iter().for_each(|record| downcast::<D>(state).apply(record));
-                drop(garbage);
-            }));
+            self.after_batch(move |_| drop(garbage));
         }
+    }
+
+    /// Has the thread apply the batch of records, and then run `job`.
+    pub(crate) fn after_batch(&mut self, job: impl FnOnce(&mut D) + Send + 'static) {
+        self.bytes = 0;
+        let batch = std::mem::take(&mut self.batch);
+        self.thread.run(Box::new(move |state| {
+            let durable = downcast::<D>(state);
+            for record in &batch {
+                durable.apply(record);
+            }
+            job(durable);
+        }));
     }
 
     /// Returns a closure that waits for the state after all records so far.

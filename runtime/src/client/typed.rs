@@ -19,11 +19,11 @@ use tokio::{
 };
 
 use super::{ATTEMPT_TIMEOUT, CallError, Connections, Operation, Outcome, attempt_once};
-use crate::{Config, Error};
+use crate::{Config, Error, proto::Session};
 
-const DEFAULT_TIMEOUT: Duration = Duration::from_secs(10);
+pub(crate) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(10);
 /// A longer timeout could overflow the clock.
-const MAX_TIMEOUT: Duration = Duration::from_secs(365 * 24 * 3600);
+pub(crate) const MAX_TIMEOUT: Duration = Duration::from_secs(365 * 24 * 3600);
 /// Further calls wait in the client. A node has only 1,024 sessions to give out, and refuses more open calls than that.
 const MAX_OPEN_CALLS: usize = 256;
 
@@ -54,6 +54,8 @@ struct Shared {
     /// Each call works on a copy, and leaves it here, so that the next one begins at the leader.
     connections: Mutex<Connections>,
     open_calls: Semaphore,
+    /// The sessions of answered writes. Each later write gives one back, so the cluster keeps few outputs for this client.
+    finished: Mutex<Vec<Session>>,
 }
 
 impl<N: Replica, A: Algorithm<Node = N>> TypedClient<A> {
@@ -80,7 +82,11 @@ impl<N: Replica, A: Algorithm<Node = N>> TypedClient<A> {
         let mut connections = Connections::to(config, pinned_node)?;
         // This flag asks the nodes for answers that decode to the exact Rust value, even where JSON cannot express it.
         connections.metadata.is_typed = true;
-        let shared = Shared { connections: connections.into(), open_calls: Semaphore::new(MAX_OPEN_CALLS) };
+        let shared = Shared {
+            connections: connections.into(),
+            open_calls: Semaphore::new(MAX_OPEN_CALLS),
+            finished: Mutex::default(),
+        };
         Ok(TypedClient { shared: Arc::new(shared), timeout: DEFAULT_TIMEOUT, algorithm: PhantomData })
     }
 
@@ -115,6 +121,29 @@ impl Shared {
         self.connections.lock().expect("no thread panics with the lock")
     }
 
+    fn finished(&self) -> MutexGuard<'_, Vec<Session>> {
+        self.finished.lock().expect("no thread panics with the lock")
+    }
+
+    /// All attempts that may take effect share one session (a client id and a call number), so the cluster recognises retries.
+    async fn write(
+        &self,
+        connections: &mut Connections,
+        operation: &Operation,
+        deadline: Instant,
+    ) -> Result<Outcome, CallError> {
+        let attempt = |channel, session| async move {
+            Ok((attempt_once(channel, Some(session), operation.clone()).await?, session))
+        };
+        let may_write = true;
+
+        connections.finished = self.finished().pop();
+        let (outcome, session) =
+            connections.call_in_new_session(deadline, ATTEMPT_TIMEOUT, may_write, attempt).await?;
+        self.finished().push(session);
+        Ok(outcome)
+    }
+
     async fn call(
         &self,
         request: String,
@@ -127,10 +156,15 @@ impl Shared {
             .await
             .map_err(|_| CommandError::NotExecuted(busy()))?;
         let mut connections = self.connections().clone();
-        let attempt =
-            |channel, session| attempt_once(channel, Some(session), Operation::Call(request.clone()));
-        // All attempts that may take effect share one session (a client id and a call number), so the cluster recognises retries.
-        let outcome = connections.call_in_new_session(deadline, ATTEMPT_TIMEOUT, may_write, attempt).await;
+        let operation = Operation::Call(request);
+        let outcome = if may_write {
+            self.write(&mut connections, &operation, deadline).await
+        } else {
+            // A read may be repeated, so it needs no session.
+            let attempt = |channel, _| attempt_once(channel, None, operation.clone());
+            let outcome = connections.retry(deadline, ATTEMPT_TIMEOUT, may_write, attempt).await;
+            outcome.inspect(|_| connections.pacing.on_success())
+        };
         *self.connections() = connections;
         match outcome {
             Ok(Outcome::Json(response)) => Ok(response),

@@ -62,6 +62,7 @@ impl Service {
                 request,
                 // The answer is not decoded to the algorithm's own type, and the call has no parent span.
                 is_typed: false,
+                asks_for_read_index: false,
                 parent: None,
                 deadline: None,
                 reply,

@@ -1,4 +1,4 @@
-//! The calls of clients that wait for the node's answer, and the sessions that the node gives out.
+//! The calls of clients that wait for the node's answer.
 //!
 //! A session is a client id and a call number, by which the algorithm recognizes a retry. `Backlog` estimates how long a new call would
 //! wait, so that the node can refuse one that would miss its deadline.
@@ -15,7 +15,11 @@ use synod_runtime_driver::Context;
 use tokio::sync::oneshot;
 use tonic::Status;
 
-use super::{backlog::Backlog, shedder::Shedder};
+use super::{
+    backlog::Backlog,
+    sessions::{self, Sessions},
+    shedder::Shedder,
+};
 use crate::{
     client::{EXPECTED_WAIT, REFUSED_BY},
     error_reason::Reason,
@@ -43,6 +47,8 @@ pub(super) struct QueuedCall {
     pub(super) request: String,
     /// The client decodes the answer to the algorithm's own type.
     pub(super) is_typed: bool,
+    /// The call asks for a read index, and has no request.
+    pub(super) asks_for_read_index: bool,
     /// The trace context of the call's parent span.
     pub(super) parent: Option<Context>,
     pub(super) deadline: Option<Instant>,
@@ -54,12 +60,7 @@ pub(super) type Reply = oneshot::Sender<Result<(Session, Option<Answer<String>>)
 
 pub(super) struct Calls {
     id: NodeId,
-    /// How often the node's disk was replaced.
-    disk: u64,
-    /// The reserved call numbers for new sessions. The first is used once with each of the node's client ids, and then the range advances.
-    pub(super) numbers: Range<u64>,
-    /// The index of the client id for the next session, below `MAX_CALLS`.
-    next_client_slot: u32,
+    pub(super) sessions: Sessions,
     /// Says which of the algorithm's coordinators this node reaches, if each client has a fixed one: its id modulo their number.
     pub(super) is_coordinator_up: Vec<bool>,
     waiting: HashMap<Caller, WaitingCall>,
@@ -80,6 +81,8 @@ struct WaitingCall {
     since: Instant,
     reply: Reply,
     is_typed: bool,
+    /// A user's state machine says this of the request. For other algorithms, only the answer shows it.
+    is_read: Option<bool>,
 }
 
 /// Returns the overload error for an attempt that the algorithm has not seen. It names its node, because an older follower passes it on
@@ -120,9 +123,7 @@ impl Calls {
         let backlog = Backlog::new(Instant::now());
         Calls {
             id,
-            disk,
-            numbers,
-            next_client_slot: 0,
+            sessions: Sessions::new(id, disk, numbers),
             is_coordinator_up: Vec::new(),
             waiting,
             latest_write,
@@ -137,35 +138,22 @@ impl Calls {
 
     /// Returns a new session. It skips those whose calls would wait for a coordinator that is down.
     pub(super) fn open(&mut self) -> Session {
+        let is_read = false;
         let coordinators = self.is_coordinator_up.len();
         // The ids wrap around at most once, so two rounds meet every coordinator.
         for _ in 0..2 * coordinators {
-            let session = self.next_session();
+            let session = self.sessions.open(is_read);
             if self.is_coordinator_up[session.client as usize % coordinators] {
                 return session;
             }
         }
-        self.next_session()
+        self.sessions.open(is_read)
     }
 
-    /// Makes a session that no other call has or had. Its client is one of a fixed set, so that the replicated table of sessions stays
-    /// small, and is above the ids that nodes use as clients ([`ClientId::of_node`]), so that it never expires.
-    ///
-    /// Each disk has a set of its own, so a replaced disk need not know the numbers of the lost one. The first release gave out clients
-    /// without bit 29.
-    fn next_session(&mut self) -> Session {
-        // From the top: 3 marker bits, 12 bits for the count of disk replacements, 7 for the node, and 10 for the slot.
-        let client = 0b111 << 29 | (self.disk as u32 & 0xfff) << 17 | self.id.0 << 10 | self.next_client_slot;
-        let session = Session { client, number: self.numbers.start };
-        self.next_client_slot = (self.next_client_slot + 1) % MAX_CALLS as u32;
-        self.numbers.start += u64::from(self.next_client_slot == 0);
-        session
-    }
-
-    /// Returns whether more numbers must be reserved. One spare number is enough: it makes `MAX_CALLS` sessions, which is more than one
-    /// iteration of the event loop gives out. Each coordinator may make the node skip as many again.
+    /// Returns whether more numbers must be reserved. One iteration of the event loop gives an id out at most twice. Each coordinator may
+    /// make the node skip it once more.
     pub(super) fn needs_session_numbers(&self) -> bool {
-        self.numbers.start + 1 + self.is_coordinator_up.len() as u64 >= self.numbers.end
+        self.sessions.spare_numbers() <= 2 + self.is_coordinator_up.len() as u64
     }
 
     /// Admits a call, or refuses it.
@@ -195,7 +183,8 @@ impl Calls {
         let caller = self.caller(session);
         self.backlog.on_admission(caller, now);
         // An earlier try of the same call ends without an answer.
-        if let Some(earlier) = self.waiting.insert(caller, WaitingCall { since: now, reply, is_typed: false })
+        if let Some(earlier) =
+            self.waiting.insert(caller, WaitingCall { since: now, reply, is_typed: false, is_read: None })
         {
             let _ = earlier.reply.send(Ok((session, None)));
         }
@@ -203,8 +192,11 @@ impl Calls {
         Some(caller)
     }
 
-    pub(super) fn set_typed(&mut self, caller: Caller) {
-        self.waiting.entry(caller).and_modify(|call| call.is_typed = true);
+    pub(super) fn describe(&mut self, caller: Caller, is_typed: bool, is_read: Option<bool>) {
+        if let Some(call) = self.waiting.get_mut(&caller) {
+            call.is_typed = is_typed;
+            call.is_read = is_read;
+        }
     }
 
     pub(super) fn is_typed(&self, caller: Caller) -> bool {
@@ -255,11 +247,18 @@ impl Calls {
 
     /// Passes the algorithm's answer on, and returns whether the client was still waiting.
     pub(super) fn answer(&mut self, caller: Caller, answer: Answer<String>, now: Instant) -> bool {
-        let is_awaited = self.waiting.get(&caller).is_some_and(|call| !call.reply.is_closed());
+        let call = self.waiting.get(&caller);
+        let is_read = if sessions::is_for_reads(caller.client) {
+            Some(true)
+        } else {
+            call.and_then(|call| call.is_read)
+        };
+        let is_awaited = call.is_some_and(|call| !call.reply.is_closed());
         if !is_awaited && matches!(answer, Answer::Done(_)) && self.backlog.contains(caller) {
             self.last_late_answer = Some(now);
         }
-        let is_write = matches!(&answer, Answer::Done(json) if !answers_a_read(json));
+        let is_write =
+            matches!(&answer, Answer::Done(json) if !is_read.unwrap_or_else(|| answers_a_read(json)));
         self.backlog.on_answer(caller, is_write, now);
         // Reads leave no mark in the replicated sessions, so an earlier call is still answered after them.
         if is_write {

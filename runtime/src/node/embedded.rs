@@ -9,7 +9,7 @@ use synod_runtime_log::Folder;
 use tokio::sync::{mpsc, oneshot};
 
 use super::event_loop::Control;
-use crate::Error;
+use crate::{Error, handle::HandleChannels};
 
 /// A node that has ended waits this long for a snapshot that is still being written.
 const UNLOCK_WITHIN: Duration = Duration::from_secs(10);
@@ -29,6 +29,8 @@ pub struct EmbeddedChannels {
     pub(super) control: (mpsc::UnboundedSender<Control>, mpsc::UnboundedReceiver<Control>),
     /// Tells the program that the node has started.
     pub(super) listens: oneshot::Sender<()>,
+    /// The node publishes its state through these, if the program wants a handle on it.
+    pub handle: Option<HandleChannels>,
 }
 
 /// The program may start the node again at once, and then needs the folder's lock.
@@ -51,11 +53,8 @@ impl RunningNode {
         let (control, controls) = mpsc::unbounded_channel();
         let (listens, listening) = oneshot::channel();
         let (ends, result) = oneshot::channel();
-        let embedding = EmbeddedChannels { control: (control.clone(), controls), listens };
-        // The algorithm's types may be nested deeply, so the node gets the stack of a main thread.
-        let thread = thread::Builder::new().name("node".into()).stack_size(8 << 20);
-        let spawned = thread.spawn(move || drop(ends.send(serve(embedding))));
-        spawned.map_err(|error| Error::Machine(format!("no thread can be started: {error}")))?;
+        let embedding = EmbeddedChannels { control: (control.clone(), controls), listens, handle: None };
+        crate::spawn_thread("node", move || drop(ends.send(serve(embedding))))?;
         let mut node = RunningNode { control, result: Some(result) };
         if listening.await.is_err() {
             node.ended().await?;

@@ -30,10 +30,11 @@ use super::{
     peer_table::PeerTable,
     profile::{Refusal, disk_id},
     readiness::Readiness,
+    replica::ReplicaHost,
 };
-use crate::{
-    Error, error::printable, error_reason::Reason, kv_json, markers::DISK_HANGS, metrics::Metric, proto, warn,
-};
+use crate::{Error, error::printable, markers::DISK_HANGS, metrics::Metric, proto, warn};
+
+mod client_calls;
 
 /// The loop wakes at least this often, to send spans and to end calls that took too long.
 const CHECK_INTERVAL: Duration = Duration::from_millis(100);
@@ -47,8 +48,6 @@ const DRAIN_TIMEOUT: Duration = Duration::from_secs(1);
 /// A disk hangs when a write has waited for this many checks. Elapsed time would wrongly blame the disk after the whole process was
 /// suspended.
 const HUNG_AFTER_CHECKS: u32 = 50;
-/// From this request length on, `check_store_limit` asks for the store's current size. Below it, the size at the last check will do.
-const LONG_REQUEST_BYTES: usize = 1 << 10;
 
 /// A message to the loop from another part of this process. Unlike the inputs of peers and clients, it is taken even while the node is
 /// full.
@@ -58,8 +57,8 @@ pub(super) enum Control {
     /// Asks for the algorithm's report, and for the peers that the node reaches.
     Report(oneshot::Sender<(Report, Vec<NodeId>)>),
     Metrics(oneshot::Sender<Vec<Metric>>),
-    /// Asks for a new session, and for the leader that the node knows.
-    OpenSession(oneshot::Sender<(proto::Session, Option<u64>)>),
+    /// Asks for a new session, and for the leader that the node knows. The client may give back a session that it has finished with.
+    OpenSession(Option<proto::Session>, oneshot::Sender<(proto::Session, Option<u64>)>),
     Snapshot(disk::SnapshotWaiter),
     Stop,
     /// A peer refuses the data folder of this node.
@@ -77,6 +76,7 @@ pub(super) struct Outputs {
     pub(super) calls: Calls,
     /// Bounds the bytes of long answers that are not yet sent.
     pub(super) long_answers: LongAnswerBudget,
+    pub(super) host: Option<Arc<ReplicaHost>>,
 }
 
 /// The algorithm's messages and answers leave through this trait. `send` and `answer` only fill queues. Other tasks of this thread empty
@@ -87,6 +87,15 @@ impl Wire for Outputs {
     }
 
     fn answer(&mut self, caller: Caller, answer: Answer<String>) -> bool {
+        let answer = match self.host.as_ref().and_then(|host| host.take_result(caller)) {
+            None => answer,
+            Some(Ok(read_index)) => Answer::Done(read_index.to_string()),
+            Some(Err(panic)) => {
+                self.calls.fail(caller, panic, Instant::now());
+                return false;
+            }
+        };
+
         if let Answer::Done(json) = &answer
             && let Err(refusal) = self.long_answers.admit(json.len())
         {
@@ -193,30 +202,31 @@ impl EventLoop {
             }
             let accepts_input = self.accepts_input();
             tokio::select! {
-                Some(control) = inputs.controls.recv() => {
-                    let was_stopping = self.shutdown_deadline.is_some();
-                    self.handle_control(control)?;
-                    if self.shutdown_deadline.is_some() && !was_stopping {
-                        self.readiness.is_stopping = true;
-                        self.update_readiness();
-                        self.begin_hand_over();
-                        self.flush()?;
-                    }
-                }
-                Some(message) = inputs.peers.recv(), if accepts_input => self.deliver_message(message),
-                Some(call) = inputs.clients.recv(), if accepts_input => self.deliver_call(call),
-                () = &mut timer, if next_tick.is_some() && !is_due_now => {}
-                () = tokio::task::yield_now(), if is_due_now => {}
-                _ = periodic_check.tick() => {
-                    self.outputs.calls.expire(Instant::now());
-                    self.count_disk_stalls();
-                    let leads = self.machine.status().leads;
-                    if std::mem::replace(&mut was_leader, leads) != leads {
-                        tracing::info!("{} {}", self.info.id, if leads { "leads" } else { "no longer leads" });
-                    }
-                    self.update_readiness();
-                }
-            }
+                           Some(control) = inputs.controls.recv() => {
+                               let was_stopping = self.shutdown_deadline.is_some();
+                               self.handle_control(control)?;
+                               if self.shutdown_deadline.is_some() && !was_stopping {
+                                   self.readiness.is_stopping = true;
+                                   self.update_readiness();
+                                   self.begin_hand_over();
+                                   self.flush()?;
+                               }
+                           }
+                           Some(message) = inputs.peers.recv(), if accepts_input => self.deliver_message(message),
+                           Some(call) = inputs.clients.recv(), if accepts_input => self.deliver_call(call),
+                           () = &mut timer, if next_tick.is_some() && !is_due_now => {}
+                           () = tokio::task::yield_now(), if is_due_now => {}
+                           _ = periodic_check.tick() => {
+                               self.outputs.calls.expire(Instant::now());
+                               self.count_disk_stalls();
+            self.check_replica();
+                               let leads = self.machine.status().leads;
+                               if std::mem::replace(&mut was_leader, leads) != leads {
+                                   tracing::info!("{} {}", self.info.id, if leads { "leads" } else { "no longer leads" });
+                               }
+                               self.update_readiness();
+                           }
+                       }
             if *server.is_ready.borrow() != self.readiness.not_ready_reason.is_none() {
                 server.is_ready.send_replace(self.readiness.not_ready_reason.is_none());
             }
@@ -350,12 +360,13 @@ impl EventLoop {
         let (frames, records) =
             self.machine.flush(self.now()).map_err(|error| Error::Machine(error.to_string()))?;
         self.disk.write(frames, records);
+        self.publish_replica(records);
         if self.disk.wants_snapshot() {
             self.disk.snapshot(self.machine.snapshot_in_parts());
         }
         self.meta.note_progress(&self.last_report)?;
         if self.outputs.calls.needs_session_numbers() {
-            self.outputs.calls.numbers = self.meta.reserve_session_numbers()?;
+            self.outputs.calls.sessions.numbers = self.meta.reserve_session_numbers()?;
         }
         Ok(())
     }
@@ -377,11 +388,13 @@ impl EventLoop {
             }
             Control::Report(answer) => {
                 self.update_report();
-                let reached = self.outputs.peers.reachable().into_iter().map(|(peer, _)| peer);
-                drop(answer.send((self.last_report.clone(), reached.collect())));
+                drop(answer.send((self.last_report.clone(), self.reachable_peers())));
             }
             Control::Metrics(answer) => drop(answer.send(self.metrics())),
-            Control::OpenSession(answer) => {
+            Control::OpenSession(finished, answer) => {
+                if let Some(finished) = finished {
+                    self.outputs.calls.sessions.release(finished);
+                }
                 _ = answer.send((self.outputs.calls.open(), self.last_report.leader.map(|it| it.0.into())))
             }
             Control::Snapshot(waiter) => self.disk.ask_for_snapshot(waiter),
@@ -426,61 +439,6 @@ impl EventLoop {
                     printable(&why)
                 )));
             }
-        }
-    }
-
-    /// Refuses a write that could take the store past `store_limit`. A follower leaves that to its leader, whose store is newer.
-    fn check_store_limit(&self, request: &str) -> Result<(), Status> {
-        let enforces_limit = self.last_report.leader.is_none_or(|leader| leader == self.info.id);
-        let Some(limit) = self.info.store_limit.filter(|_| enforces_limit) else { return Ok(()) };
-        let bytes = if request.len() < LONG_REQUEST_BYTES {
-            self.last_report.store_bytes
-        } else {
-            self.report().store_bytes
-        };
-        // The master of a chain has no store, and passes writes on to the servers.
-        let bytes = bytes.map(|own| {
-            if own == 0 && self.last_report.leader.is_none() {
-                self.outputs.peers.largest_store()
-            } else {
-                own
-            }
-        });
-        let is_full = |bytes: &u64| bytes + request.len() as u64 > limit;
-        match bytes.filter(is_full).filter(|_| serde_json::from_str(request).is_ok_and(|it| kv_json::may_grow(&it))) {
-            Some(bytes) => Err(Reason::StoreLimit.status(
-                format!("the store has {bytes} bytes, and this write could take it past {limit}; delete keys, or raise `store_limit`"),
-                [],
-            )),
-            None => Ok(()),
-        }
-    }
-
-    /// Delivers a client's call, or refuses it.
-    fn deliver_call(
-        &mut self,
-        QueuedCall { session, method, request, is_typed, parent, deadline, reply }: QueuedCall,
-    ) {
-        if self.shutdown_deadline.is_some() {
-            return drop(reply.send(Err(Status::unavailable("this node is shutting down; ask another one"))));
-        }
-        let pause_refusal = self
-            .pause_reason
-            .as_ref()
-            .map(|why| Status::unavailable(format!("this node takes no calls, because {why}")));
-        if let Some(refusal) = pause_refusal.or_else(|| self.check_store_limit(&request).err()) {
-            return drop(reply.send(Err(refusal)));
-        }
-        // `admit` itself replies to a call that has expired, has an unusable session, or would overload the node.
-        let Some(caller) = self.outputs.calls.admit(session, deadline, reply, Instant::now()) else { return };
-        if is_typed {
-            self.outputs.calls.set_typed(caller);
-        }
-        // The gRPC method and the caller's span (`parent`) serve only for tracing.
-        self.machine.set_method(method);
-        if let Err(why) = self.machine.request(self.now(), caller, &request, parent, &mut self.outputs) {
-            let why = format!("this is not a request of {}: {}", self.info.algorithm, printable(&why));
-            self.outputs.calls.fail(caller, Reason::UnknownRequest.status(why, []), Instant::now());
         }
     }
 }

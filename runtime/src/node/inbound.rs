@@ -189,6 +189,9 @@ impl Progress for Service {
         if let Some(link) = self.link_to(&handshake) {
             // The link stores the peer's standing, and what `PAUSED`, `STORE_BYTES` and `READS_FIELD_NAMES` say.
             link.note_peer_report(standing, request.metadata());
+            if let Some(host) = &self.info.host {
+                host.digests().receive(NodeId(handshake.hello.from), request.metadata());
+            }
         }
         let mut response = self.response_with_profile(&handshake, Nothing {});
         // The response carries this node's time, from which the peer estimates the offset between their clocks.

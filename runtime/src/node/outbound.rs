@@ -37,6 +37,7 @@ use super::{
     inbound::{MAX_ENVELOPE_BYTES, PAUSED, READS_FIELD_NAMES, STORE_BYTES},
     readiness::ReachablePeer,
     reload::LiveConfig,
+    replica::{DIGESTS, ReplicaHost},
 };
 use crate::{
     Error,
@@ -94,6 +95,7 @@ pub(super) struct Link {
     /// How many records of this node are durable, or 0 before its first sync.
     synced: AtomicU64,
     clock: Clock,
+    host: Option<Arc<ReplicaHost>>,
     state: Mutex<LinkState>,
 }
 
@@ -118,7 +120,7 @@ struct LinkState {
 }
 
 impl Link {
-    fn new(clock: Clock) -> Link {
+    fn new(clock: Clock, host: Option<Arc<ReplicaHost>>) -> Link {
         let (sender, queue) = mpsc::channel(QUEUE_ENVELOPES);
         Link {
             sender,
@@ -130,6 +132,7 @@ impl Link {
             redial: Notify::new(),
             synced: 0.into(),
             clock,
+            host,
             state: Mutex::new(LinkState { peer_standing: Some(Standing::default()), ..LinkState::default() }),
         }
     }
@@ -192,7 +195,7 @@ impl Links {
 
     /// Opens a link to each node that has got an address, and closes those to nodes that have none any more.
     pub(super) fn update(&self) -> Result<(), Error> {
-        let NodeInfo { live_config, greeting, clock, slots, .. } = &*self.info;
+        let NodeInfo { live_config, greeting, clock, slots, host, .. } = &*self.info;
         let mut open = self.lock();
         let current = live_config.get();
         for (_, (link, task)) in open.extract_if(.., |peer, _| current.config.member(*peer).is_none()) {
@@ -207,7 +210,7 @@ impl Links {
                 && let Some((greeting, endpoint)) =
                     greeting.for_peer(peer, &current.config, current.tls.as_ref()).transpose()?
             {
-                let link = Arc::new(Link::new(*clock));
+                let link = Arc::new(Link::new(*clock, host.clone()));
                 let task =
                     keep_open(link.clone(), live_config.clone(), endpoint, greeting, self.control.clone());
                 open.insert(peer, (link, tokio::spawn(task).abort_handle()));
@@ -435,11 +438,14 @@ async fn run_stream(link: &Arc<Link>, endpoint: &Endpoint, greeting: &Greeting) 
 async fn report_progress(link: &Link, channel: Channel, greeting: &Greeting) -> Result<(), Status> {
     let mut client = ProgressClient::new(channel);
     let mut last_sent = None;
+    let mut sent_digests = None;
     let mut clocks_compared_at = Instant::now();
     loop {
         let LinkState { own_standing, is_paused, store_bytes, .. } = *link.state();
         let progress = Synced { records: link.synced.load(Relaxed), standing: Some(own_standing) };
+        let digests = link.host.as_ref().and_then(|host| host.digests().to_metadata());
         if last_sent.replace((progress, is_paused, store_bytes)) != Some((progress, is_paused, store_bytes))
+            || digests != sent_digests
             || clocks_compared_at.elapsed() > link.clock.interval()
         {
             let mut request = greeting.request(progress);
@@ -447,6 +453,12 @@ async fn report_progress(link: &Link, channel: Channel, greeting: &Greeting) -> 
             request.metadata_mut().insert(STORE_BYTES, store_bytes.into());
             if is_paused {
                 request.metadata_mut().insert(PAUSED, MetadataValue::from_static("true"));
+            }
+            if digests != sent_digests
+                && let Some(digests) = digests
+            {
+                request.metadata_mut().insert(DIGESTS, digests.clone());
+                sent_digests = Some(digests);
             }
             let answer = match client.report(request).await {
                 Ok(answer) => answer,

@@ -43,10 +43,14 @@ fn report_from_view(view: &Json, node_config: &Json) -> Report {
 impl EventLoop {
     /// Returns the algorithm's report. If another cluster answers at the addresses of some peers, the report also lists those.
     pub(super) fn report(&self) -> Report {
-        let report = self
+        let mut report = self
             .machine
             .report()
             .unwrap_or_else(|| report_from_view(&self.machine.status().view, &self.info.node_config));
+        if let Some(host) = &self.info.host {
+            report.details.extend(host.digests().details(&self.reachable_peers()));
+        }
+
         let peers_of_other_cluster = self.outputs.peers.peers_of_other_cluster();
         if peers_of_other_cluster.is_empty() {
             report
@@ -54,6 +58,10 @@ impl EventLoop {
             // `list` adds the nodes to the report under this label.
             report.list(crate::OTHER_CLUSTER_DETAIL, peers_of_other_cluster)
         }
+    }
+
+    pub(super) fn reachable_peers(&self) -> Vec<NodeId> {
+        self.outputs.peers.reachable().into_iter().map(|(peer, _)| peer).collect()
     }
 
     pub(super) fn status(&self) -> StatusResponse {
@@ -237,6 +245,9 @@ impl EventLoop {
                 labelled("field", name, gauge("synod_view", "The numbers in the algorithm's view.", value))
             };
             metrics.extend(value.as_u64().map(metric));
+        }
+        if let Some(host) = &self.info.host {
+            metrics.extend(host.digests().metrics(&self.reachable_peers()));
         }
         metrics.extend(crate::metrics::dropped_spans());
         metrics

@@ -27,7 +27,7 @@ use super::{
     peer_table::PeerTable,
 };
 use crate::{
-    client::{LEADER, LEADER_ADDRESS, OTHER_CLUSTER_AT, TYPED_CLIENT},
+    client::{FINISHED, LEADER, LEADER_ADDRESS, OTHER_CLUSTER_AT, READ_INDEX, TYPED_CLIENT},
     error_reason::Reason,
     kv_json::{self, Op},
     proto::{self, Done, Session, admin_server::Admin, calls_server::Calls, kv_server::Kv},
@@ -38,6 +38,7 @@ mod forward;
 mod members;
 mod reconfigure;
 mod snapshot;
+mod read_index;
 pub(super) use codes::CallStats;
 use codes::Deadline;
 use forward::Forwarder;
@@ -145,6 +146,7 @@ impl Services {
         let parent = trace_parent(rpc);
         // A typed client decodes the answer to the algorithm's own Rust type, so the answer need not be JSON.
         let is_typed = self.has_user_types() && rpc.metadata().contains_key(TYPED_CLIENT);
+        let asks_for_read_index = rpc.metadata().contains_key(READ_INDEX);
         let (reply, answer) = oneshot::channel();
         let queue_error = |error| match error {
             TrySendError::Closed(_) => shut_down_error(),
@@ -154,7 +156,16 @@ impl Services {
             }
         };
         self.call_queue
-            .try_send(QueuedCall { session, method, request, is_typed, parent, deadline, reply })
+            .try_send(QueuedCall {
+                session,
+                method,
+                request,
+                is_typed,
+                asks_for_read_index,
+                parent,
+                deadline,
+                reply,
+            })
             .map_err(queue_error)?;
         match answer.await.map_err(|_| shut_down_error())?? {
             (_, Some(Answer::Done(response))) => Ok(response),
@@ -447,9 +458,13 @@ impl Admin for Services {
 
 #[tonic::async_trait]
 impl Calls for Services {
-    async fn open(&self, _: Request<proto::OpenRequest>) -> RpcResult<Session> {
+    async fn open(&self, request: Request<proto::OpenRequest>) -> RpcResult<Session> {
+        let finished =
+            request.metadata().get_bin(FINISHED).and_then(|it| Session::decode(it.to_bytes().ok()?).ok());
         let (session, leader) =
-            ask_event_loop(&self.control, Control::OpenSession).await.ok_or_else(shut_down_error)?;
+            ask_event_loop(&self.control, |answer| Control::OpenSession(finished, answer))
+                .await
+                .ok_or_else(shut_down_error)?;
         let mut response = Response::new(session);
         if let Some(peers) = self.shared.peer_table.other_cluster_at().and_then(|peers| peers.parse().ok()) {
             response.metadata_mut().insert(OTHER_CLUSTER_AT, peers);

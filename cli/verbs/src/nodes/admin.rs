@@ -108,11 +108,15 @@ fn status(config: &Config, as_json: bool) -> Result<Exit, Failure> {
     let client = Client::new(&config)?;
     let (statuses, conflicts) = client.statuses_and_conflicts();
     let has_namesake = std::cell::Cell::new(false);
+    let has_diverged = std::cell::Cell::new(false);
     let described = |status: &StatusResponse| {
         let Description { role: declared, details } = client.describe(NodeId(status.id)).unwrap_or_default();
         has_namesake.update(|before| {
             before || details.iter().any(|it| it.name == synod_runtime::OTHER_CLUSTER_DETAIL)
         });
+        if details.iter().any(|it| it.name == synod_runtime::DIVERGED_DETAIL) {
+            has_diverged.set(true);
+        }
         (declared.unwrap_or_else(|| role(status)), details.into_iter().map(|it| (it.name, it.value)))
     };
     let nodes = config.nodes.iter().zip(&statuses);
@@ -183,6 +187,13 @@ fn status(config: &Config, as_json: bool) -> Result<Exit, Failure> {
         eprintln!(
             "{}\nCheck the config's addresses. If they are right, keep all folders, and see docs/recovery.md",
             conflicts.join("\n")
+        );
+        return Ok(Exit::Violated);
+    }
+    if has_diverged.get() {
+        eprintln!(
+            "the replicas have diverged: the same log has given them different states. Check that `apply` is deterministic, and see \
+             docs/service.md"
         );
         return Ok(Exit::Violated);
     }

@@ -1,8 +1,9 @@
 //! Runs what `synod node` does inside another program.
 use std::{marker::PhantomData, path::PathBuf};
 
-use synod_lab_core::{Entry, Simulated};
-use synod_runtime::{Error, RunningNode};
+use synod_lab_core::{Entry, Simulated, machine::Replication};
+use synod_protocol::replica::Replica;
+use synod_runtime::{Error, HandleChannels, ReplicaHandle, RunningNode};
 
 use super::{
     ConfigArg, TelemetryArgs,
@@ -61,7 +62,27 @@ impl<A: Simulated> EmbeddedNode<A> {
     /// # Errors
     /// The config is invalid, the port or the data folder is in use, or the log cannot be read.
     pub async fn start(self) -> Result<RunningNode, Error> {
-        RunningNode::spawn(move |embedding| {
+        self.spawn(None).await
+    }
+
+    /// Works like [`start`](Self::start), and also returns a handle that reads the replica and follows its leadership. The handle keeps a
+    /// second copy of the state.
+    ///
+    /// # Errors
+    /// The node cannot start.
+    pub async fn start_with_handle(
+        self,
+    ) -> Result<(RunningNode, ReplicaHandle<<A::Node as Replica>::Machine>), Error>
+    where
+        A: Replication,
+    {
+        let (handle, channels) = ReplicaHandle::new()?;
+        Ok((self.spawn(Some(channels)).await?, handle))
+    }
+
+    async fn spawn(self, handle: Option<HandleChannels>) -> Result<RunningNode, Error> {
+        RunningNode::spawn(move |mut embedding| {
+            embedding.handle = handle;
             serve(self.args, Some(embedding)).map_err(|failure| match failure.exit {
                 Exit::Usage => Error::Setup(error_chain(&failure.error)),
                 _ => Error::Machine(error_chain(&failure.error)),

@@ -3,11 +3,27 @@ use std::{
     collections::BTreeMap,
     fs,
     path::{Path, PathBuf},
-    time::Duration,
+    time::{Duration, Instant},
 };
 
-use synod::machine::{Client, Replication};
+use synod::machine::{Client, Config, EmbeddedNode, Replica, ReplicaHandle, Replication, RunningNode};
 use synod_tests_child::{Child, Program};
+
+/// A test fails if it has waited this long for something.
+const PATIENCE: Duration = Duration::from_secs(120);
+
+pub(crate) async fn in_time<T>(future: impl Future<Output = T>) -> T {
+    tokio::time::timeout(PATIENCE, future).await.expect("it ends in time")
+}
+
+#[track_caller]
+pub(crate) fn eventually(mut holds: impl FnMut() -> bool) {
+    let began = Instant::now();
+    while !holds() {
+        assert!(began.elapsed() < PATIENCE, "the condition never holds");
+        synod_tests_child::pause_between_polls();
+    }
+}
 
 pub(crate) struct Folder {
     pub(crate) path: PathBuf,
@@ -47,6 +63,24 @@ impl Folder {
     /// The timeout is long, so that a busy machine leaves no outcome open.
     pub(crate) async fn client<A: Replication>(&self) -> Client<A> {
         Client::<A>::connect(self.config()).await.expect("it is valid").with_timeout(Duration::from_secs(60))
+    }
+
+    /// Starts the first nodes of the config in this process.
+    pub(crate) async fn embed<A: Replication>(
+        &self,
+        count: u32,
+    ) -> (Vec<RunningNode>, Vec<ReplicaHandle<<A::Node as Replica>::Machine>>) {
+        let mut started = Vec::new();
+        for id in 1..=count {
+            let (node, handle) =
+                EmbeddedNode::<A>::new(self.config(), id).start_with_handle().await.expect("it starts");
+            started.push((node, handle.with_timeout(Duration::from_secs(60))));
+        }
+        started.into_iter().unzip()
+    }
+
+    pub(crate) fn operator(&self) -> synod_runtime::Client {
+        synod_runtime::Client::new(&Config::read(&self.config()).expect("it is valid")).expect("it is made")
     }
 
     fn bank(&self, line: &str) -> Program {

@@ -1,84 +1,14 @@
 //! Nodes inside a tokio program carry each of serde's representations through the wire, the log, a snapshot and a restart.
 use synod::{
-    machine::{
-        Chain, Client, CommandError, Config, EmbeddedNode, MultiPaxos, Raft, Replica, Replication, Workload,
-    },
+    machine::{Chain, Client, CommandError, Config, EmbeddedNode, MultiPaxos, Raft, Replica, Replication},
     prelude::*,
 };
 use synod_runtime::{CallError, Operation};
 
-use crate::cluster::Folder;
-
-/// Remembers all commands, under keys that JSON cannot express.
-#[data(Default)]
-struct Journal(BTreeMap<(usize, bool), Entry>);
-
-#[data]
-#[serde(rename_all = "snake_case")]
-enum Entry {
-    Booking(Booking),
-    Close(Reason),
-    Wide(u128),
-    Edit(Option<Option<u8>>),
-    /// These have the JSON of Raft's own requests, and of a write to the built-in store.
-    CancelMembersChange,
-    ChangeMembers(u8),
-    Put {
-        key: u64,
-        value: u64,
-    },
-    Read,
-}
-
-#[data]
-#[serde(untagged)]
-enum Booking {
-    Credit { credit: u64 },
-    Debit { debit: u64 },
-}
-
-#[data]
-#[serde(tag = "type", content = "data")]
-enum Reason {
-    Moved { to: u32 },
-}
-
-impl StateMachine for Journal {
-    type Command = Entry;
-    type Output = Journal;
-    type Snapshot = Journal;
-
-    fn apply(&mut self, entry: &Entry) -> Journal {
-        if !Journal::is_read_only(entry) {
-            self.0.insert((self.0.len(), true), entry.clone());
-        }
-        self.clone()
-    }
-
-    fn is_read_only(entry: &Entry) -> bool {
-        *entry == Entry::Read
-    }
-
-    fn query(&self, _: &Entry) -> Journal {
-        self.clone()
-    }
-
-    fn snapshot(&self) -> Journal {
-        self.clone()
-    }
-
-    fn restore(snapshot: &Journal) -> Journal {
-        snapshot.clone()
-    }
-}
-
-impl Workload for Journal {
-    const NAME: &'static str = "journal";
-
-    fn draw(_: &mut Draws) -> Entry {
-        Entry::Read
-    }
-}
+use crate::{
+    cluster::Folder,
+    journal::{Booking, Entry, Journal, Reason},
+};
 
 async fn carries_all_values<A: Replication<Node: Replica<Machine = Journal>>>(settings: &str) {
     let folder = Folder::new("embedded", A::NAME, 3);

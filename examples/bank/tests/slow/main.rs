@@ -12,3 +12,11 @@ mod operations;
 mod upgrades;
 #[cfg(unix)]
 mod released_folder;
+#[cfg(unix)]
+mod journal;
+#[cfg(unix)]
+mod handle;
+#[cfg(unix)]
+mod service;
+#[cfg(unix)]
+mod locks;

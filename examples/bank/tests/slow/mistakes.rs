@@ -1,7 +1,7 @@
 //! A default sweep finds the mistakes of a state machine, and does not pass if it could check little.
 use serde::{Deserialize, Serialize};
 use synod::{
-    machine::{Chain, Workload},
+    machine::{Chain, Invariant, Workload, model_check},
     prelude::*,
     properties::Judged,
 };
@@ -20,6 +20,7 @@ enum Mistake {
     WrittenSnapshotDiffers,
     Panics,
     CommandWithoutJson,
+    Overdraws,
 }
 
 #[data(Default)]
@@ -104,6 +105,8 @@ const MISTAKE: &str = "BANK_MISTAKE";
 
 impl Workload for Total {
     const NAME: &'static str = "total";
+    const INVARIANTS: &'static [Invariant<Total>] =
+        &[("Within the limit", |total| total.mistake != Mistake::Overdraws || total.sum < 10)];
 
     fn draw(draws: &mut Draws) -> Ask {
         let named = std::env::var(MISTAKE).ok().and_then(|json| serde_json::from_str(&json).ok());
@@ -146,8 +149,18 @@ fn each_mistake_of_a_machine_is_named() {
         (Mistake::WrittenSnapshotDiffers, "`write_snapshot` differs"),
         (Mistake::Panics, "too much"),
         (Mistake::CommandWithoutJson, "key must be a string"),
+        (Mistake::Overdraws, "Within the limit violated"),
     ];
     assert_found("each_mistake_of_a_machine_is_named", &mistakes, || sweep::<Chain<Total>>(3));
+}
+
+#[test]
+fn a_model_check_tests_the_invariants_of_the_application() {
+    let add =
+        |amount| model_check::<Chain<Total>>([[Ask::Add(Mistake::Overdraws, Amount::Euros(amount))]]).run();
+    add(9).expect("it is within the limit");
+    let report = add(10).expect_err("it is not");
+    assert!(report.contains("Within the limit violated"), "{report}");
 }
 
 /// These algorithms are set up by hand, with the library's settings, under which a short run would take no snapshot.

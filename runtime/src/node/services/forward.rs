@@ -19,7 +19,7 @@ use tonic_prost::ProstCodec;
 use super::codes::Deadline;
 use crate::{
     Config,
-    client::{CLUSTER, FORCE, FORWARD, NEVER, TYPED_CLIENT},
+    client::{CLUSTER, FORCE, FORWARD, NEVER, READ_INDEX, TYPED_CLIENT},
     error::reason,
     node::calls::{CALL_TIMEOUT, MAX_CALLS},
     tls::{self, Tls},
@@ -27,8 +27,9 @@ use crate::{
 
 /// The leader gets this much longer than the call has, so that the follower's own timer ends the call.
 const GRACE: Duration = Duration::from_millis(100);
-/// The leader gets the trace context, the flag that forces a change of members, and the flag of a client that decodes Rust types.
-const FORWARDED_METADATA: [&str; 5] = ["traceparent", "tracestate", "baggage", FORCE, TYPED_CLIENT];
+/// The leader gets the trace context, and the flags that say what the call asks for.
+const FORWARDED_METADATA: [&str; 6] =
+    ["traceparent", "tracestate", "baggage", FORCE, TYPED_CLIENT, READ_INDEX];
 
 pub(super) struct Forwarder {
     id: NodeId,

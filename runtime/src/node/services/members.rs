@@ -262,8 +262,9 @@ impl Services {
         }
 
         // A redirect carries the call's session, so a call without one gets a new one.
-        let (new_session, _) =
-            ask_event_loop(&self.control, Control::OpenSession).await.ok_or_else(shut_down_error)?;
+        let (new_session, _) = ask_event_loop(&self.control, |answer| Control::OpenSession(None, answer))
+            .await
+            .ok_or_else(shut_down_error)?;
         Err(Unanswered::Elsewhere(rpc.get_ref().session().unwrap_or(new_session), report.leader))
     }
 
