@@ -21,7 +21,11 @@ use crate::{spawn_thread, warn};
 /// A replica takes at most one digest in a period.
 const MIN_PERIOD: Duration = Duration::from_secs(1);
 /// A period is at least this many times as long as the last digest took.
-const PERIODS_PER_COST: u32 = 50;
+const COSTS_PER_PERIOD: u32 = 50;
+/// A clone that takes this long may cause an election, so such a state gets the long period. A small one is slow only on a busy machine.
+const SLOW_CLONE: Duration = Duration::from_millis(50);
+const SMALL_BYTES: u64 = 1 << 20;
+const LONG_PERIOD: Duration = Duration::from_secs(600);
 
 #[derive(Clone, Copy, Serialize, Deserialize)]
 pub(in crate::node) struct Sample {
@@ -40,7 +44,7 @@ pub(super) struct Sampler {
     /// The next digest is taken at the first position from here on.
     target: Option<u64>,
     last_sampled: Option<u64>,
-    /// The job also returns how long it took.
+    /// The job also returns the next period.
     job: Option<JoinHandle<Option<(Sample, Duration)>>>,
 }
 
@@ -87,11 +91,11 @@ impl Sampler {
     }
 
     fn take_sample(&mut self) -> Option<Sample> {
-        let Ok(Some((sample, cost))) = self.job.take_if(|job| job.is_finished())?.join() else {
+        let Ok(Some((sample, period))) = self.job.take_if(|job| job.is_finished())?.join() else {
             warn("the replicas are not compared, because the state's snapshot cannot be serialized");
             return None;
         };
-        self.period = MIN_PERIOD.max(cost * PERIODS_PER_COST);
+        self.period = period;
         Some(sample)
     }
 
@@ -104,12 +108,17 @@ impl Sampler {
         let began = Instant::now();
         let MachineFunctions { type_name, clone_state, digest, .. } = self.functions;
         let state = clone_state(machine);
+        let pause = began.elapsed();
+
         let program = self.program.clone();
         let job = move || {
             let digest = digest(&*state)?;
-            let cost = began.elapsed();
+            let is_slow = pause > SLOW_CLONE && digest.bytes > SMALL_BYTES;
+            let least_period = if is_slow { LONG_PERIOD } else { MIN_PERIOD };
+            let period = least_period.max(began.elapsed() * COSTS_PER_PERIOD);
+
             let program = *program.id.get_or_init(|| program.read_id(type_name));
-            Some((Sample { position, program, digest }, cost))
+            Some((Sample { position, program, digest }, period))
         };
         self.job = spawn_thread("digest", job).ok();
     }
