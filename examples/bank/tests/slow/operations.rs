@@ -7,6 +7,8 @@ use crate::cluster::Folder;
 async fn is_backed_up_and_restored<A: Replication<Node: Replica<Machine = Bank>>>() {
     let test = format!("backup-{}", A::NAME);
     let old = Folder::new(&test, "old", 3);
+    // An earlier run has left the backup of a namesake, which `admin backup` would not replace.
+    let _ = std::fs::remove_file(old.path.join("../monday.backup"));
     let nodes = ["1", "2", "3"].map(|id| old.start(A::NAME, id));
     let deposit = Command::Deposit { account: 7, amount: 100 };
     assert_eq!(old.client::<A>().await.call(deposit.clone()).await, Ok(Receipt::Balance(100)));
