@@ -158,7 +158,7 @@ impl<M: StateMachine> ReplicaHandle<M> {
     /// The node has stopped or holds no state, or the closure panics.
     pub async fn read_local<T>(&self, read: impl FnOnce(&M) -> T) -> Result<T, HandleError> {
         self.reach(0).await?;
-        let state = self.state.lock().await.clone();
+        let state = self.current_state().await?;
         catch_unwind(AssertUnwindSafe(|| read(&state)))
             .map_err(|panic| HandleError::Panicked(panic_message(&*panic).into()))
     }
@@ -184,6 +184,18 @@ impl<M: StateMachine> ReplicaHandle<M> {
                 return Ok(found);
             }
         }
+    }
+
+    async fn current_state(&self) -> Result<Arc<M>, HandleError> {
+        if let Ok(state) = self.state.try_lock() {
+            return Ok(state.clone());
+        }
+
+        // A future that queues for the lock would hold it while it is not polled, so a thread waits instead.
+        let state = self.state.clone();
+        tokio::task::spawn_blocking(move || state.blocking_lock().clone())
+            .await
+            .map_err(|_| HandleError::Stopped)
     }
 
     /// Gets a read index, and waits until the state is there. `obstacle` says what it is waiting for.
@@ -235,5 +247,49 @@ fn own_term(leadership: Option<Leadership>) -> Option<u64> {
 impl<M> fmt::Debug for ReplicaHandle<M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("ReplicaHandle").field("timeout", &self.timeout).finish_non_exhaustive()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::{
+        pin::pin,
+        task::{Context, Waker},
+    };
+
+    use super::*;
+
+    #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
+    struct Stateless;
+
+    impl StateMachine for Stateless {
+        type Command = ();
+        type Output = ();
+        type Snapshot = ();
+
+        fn apply(&mut self, (): &()) {}
+
+        fn is_read_only((): &()) -> bool {
+            true
+        }
+
+        fn query(&self, (): &()) {}
+
+        fn snapshot(&self) {}
+
+        fn restore((): &()) -> Stateless {
+            Stateless
+        }
+    }
+
+    #[tokio::test]
+    async fn a_read_that_is_not_polled_holds_up_no_other() {
+        let (handle, _channels) = ReplicaHandle::<Stateless>::new().expect("a thread starts");
+        let applying = handle.state.lock().await;
+        let mut neglected = pin!(handle.current_state());
+        assert!(neglected.as_mut().poll(&mut Context::from_waker(Waker::noop())).is_pending());
+        drop(applying);
+
+        assert!(timeout(DEFAULT_TIMEOUT, handle.current_state()).await.is_ok());
     }
 }

@@ -202,31 +202,31 @@ impl EventLoop {
             }
             let accepts_input = self.accepts_input();
             tokio::select! {
-                           Some(control) = inputs.controls.recv() => {
-                               let was_stopping = self.shutdown_deadline.is_some();
-                               self.handle_control(control)?;
-                               if self.shutdown_deadline.is_some() && !was_stopping {
-                                   self.readiness.is_stopping = true;
-                                   self.update_readiness();
-                                   self.begin_hand_over();
-                                   self.flush()?;
-                               }
-                           }
-                           Some(message) = inputs.peers.recv(), if accepts_input => self.deliver_message(message),
-                           Some(call) = inputs.clients.recv(), if accepts_input => self.deliver_call(call),
-                           () = &mut timer, if next_tick.is_some() && !is_due_now => {}
-                           () = tokio::task::yield_now(), if is_due_now => {}
-                           _ = periodic_check.tick() => {
-                               self.outputs.calls.expire(Instant::now());
-                               self.count_disk_stalls();
-            self.check_replica();
-                               let leads = self.machine.status().leads;
-                               if std::mem::replace(&mut was_leader, leads) != leads {
-                                   tracing::info!("{} {}", self.info.id, if leads { "leads" } else { "no longer leads" });
-                               }
-                               self.update_readiness();
-                           }
-                       }
+                Some(control) = inputs.controls.recv() => {
+                    let was_stopping = self.shutdown_deadline.is_some();
+                    self.handle_control(control)?;
+                    if self.shutdown_deadline.is_some() && !was_stopping {
+                        self.readiness.is_stopping = true;
+                        self.update_readiness();
+                        self.begin_hand_over();
+                        self.flush()?;
+                    }
+                }
+                Some(message) = inputs.peers.recv(), if accepts_input => self.deliver_message(message),
+                Some(call) = inputs.clients.recv(), if accepts_input => self.deliver_call(call),
+                () = &mut timer, if next_tick.is_some() && !is_due_now => {}
+                () = tokio::task::yield_now(), if is_due_now => {}
+                _ = periodic_check.tick() => {
+                    self.outputs.calls.expire(Instant::now());
+                    self.count_disk_stalls();
+                    self.check_replica();
+                    let leads = self.machine.status().leads;
+                    if std::mem::replace(&mut was_leader, leads) != leads {
+                        tracing::info!("{} {}", self.info.id, if leads { "leads" } else { "no longer leads" });
+                    }
+                    self.update_readiness();
+                }
+            }
             if *server.is_ready.borrow() != self.readiness.not_ready_reason.is_none() {
                 server.is_ready.send_replace(self.readiness.not_ready_reason.is_none());
             }

@@ -1,7 +1,7 @@
 //! Sends a replica's commands and its leader to the program's handles.
 //!
 //! An algorithm may apply a command, or begin to lead, before its own record of that is durable. So an update waits for the disk, as a reply
-//! does. Only the end of a leadership is told at once.
+//! does. Only the end of a leadership does not wait for the disk.
 use std::{any::Any, collections::VecDeque, mem, sync::mpsc};
 
 use synod_protocol::host::{AnyValue, MachineFunctions, Progress};
