@@ -17,7 +17,7 @@ use crate::{Entry, Listing, ModelCheck, explore::Explored, readable};
 
 mod checks;
 #[doc(hidden)]
-pub use checks::{MachineChecks, check_snapshot, check_state};
+pub use checks::{MachineChecks, check_snapshot, check_state, with_machine_properties};
 mod invariants;
 #[doc(hidden)]
 pub use invariants::{ApplicationInvariants, PropertyNames};
