@@ -127,6 +127,18 @@ impl Diagram<'_> {
         self
     }
 
+    /// Draws no lanes, but only the rows of [`with_state`](Diagram::with_state) after each of these steps, under its caption.
+    #[doc(hidden)]
+    pub fn stages(&self, stages: &[(u64, String)]) -> String {
+        let mut drawn = Vec::new();
+        for (step, caption) in stages {
+            let end = self.film.range_of(Some((0, *step))).end;
+            drawn.push((caption.as_str(), state::tables(&self.film.recording, &self.state, end, "After")));
+        }
+        drawing::draw_stages(&drawn, self.title.as_deref().unwrap_or_default())
+            .expect("writing to a string cannot fail")
+    }
+
     /// Draws the diagram. It is 700 pixels wide, unless it has too many lanes for that.
     ///
     /// # Errors

@@ -17,14 +17,23 @@ pub(crate) fn draw(
     entries: &'static [Entry],
 ) -> Result<String, String> {
     let outcome = figure.outcome.map(|number| &lesson.outcomes[number - 1]);
-    let steps = lesson.steps[..figure.to.unwrap_or(lesson.steps.len())].iter().map(|step| &step.commands);
+    let steps = lesson.steps[..figure.to.unwrap_or(lesson.steps.len())]
+        .iter()
+        .map(|step| (&step.commands, &step.say));
     let mut session = lesson.open(entries, outcome)?;
     let mut first = 0;
-    for (number, commands) in (1..).zip(steps.chain(outcome.map(|outcome| &outcome.commands))) {
+    let mut stages = Vec::new();
+    for (number, (commands, caption)) in
+        (1..).zip(steps.chain(outcome.map(|outcome| (&outcome.commands, &outcome.answer))))
+    {
         if number == figure.from.unwrap_or(1) {
             first = session.film().ok_or(UNREADABLE)?.last_step().map_or(0, |last| last + 1);
         }
         execute(&mut session, commands)?;
+        if figure.stages && number >= figure.from.unwrap_or(1) {
+            let last_step = session.film().ok_or(UNREADABLE)?.last_step().unwrap_or_default();
+            stages.push((last_step, caption.to_string().replace('`', "")));
+        }
     }
     let film = session.film().ok_or(UNREADABLE)?;
     let mut diagram = film.diagram().narrow().steps(first, u64::MAX).title(lesson.title.to_string());
@@ -55,6 +64,13 @@ pub(crate) fn draw(
     for name in &figure.state {
         one_of(name, "row", diagram.row_names().iter()).map_err(|why| format!("state: {why}"))?;
         diagram = diagram.with_state(name);
+    }
+
+    if figure.stages && figure.state.is_empty() {
+        return Err("stages: name the rows to draw, as in `state = [\"log\"]`".to_owned());
+    }
+    if figure.stages {
+        return Ok(diagram.stages(&stages));
     }
     diagram.svg().map_err(|_| "nothing happens in these steps; begin at an earlier one".to_owned())
 }

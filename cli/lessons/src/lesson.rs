@@ -131,6 +131,9 @@ pub struct LabelledFigure {
     /// The names of the nodes' rows that are drawn before and after, such as `log`.
     #[serde(default)]
     pub state: Vec<String>,
+    /// Whether the figure shows these rows after each step, and no messages.
+    #[serde(default)]
+    pub stages: bool,
 }
 
 /// A [`LabelledFigure`] without its labels and rows. This released type cannot gain a field.
@@ -182,6 +185,7 @@ impl Lesson {
                 without: figure.without.clone(),
                 labels: written.map(|it| it.labels.clone()).unwrap_or_default(),
                 state: written.map(|it| it.state.clone()).unwrap_or_default(),
+                stages: written.is_some_and(|it| it.stages),
             }
         };
         self.figures.iter().map(labelled).collect()

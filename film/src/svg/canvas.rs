@@ -4,7 +4,7 @@ use std::{
     fmt::{self, Write},
 };
 
-use super::rows::Ink;
+use super::{rows::Ink, words::width};
 use crate::text::escaped;
 
 /// Hues that people tell apart, one for each epoch.
@@ -25,8 +25,20 @@ impl Canvas {
         writeln!(self.shapes, "<path{} d=\"{path}\"/>", class_attribute(classes))
     }
 
+    /// Writes a text with the width that the layout has assumed, so that it also fits in a wider font, such as DejaVu.
     pub(super) fn text(&mut self, classes: &str, x: i64, y: i64, text: &str) -> fmt::Result {
-        writeln!(self.texts, "<text{} x=\"{x}\" y=\"{y}\">{}</text>", class_attribute(classes), escaped(text))
+        // The names of lanes are larger than other texts, and have room to spare.
+        let length = if classes.contains("name") {
+            String::new()
+        } else {
+            format!(" textLength=\"{}\" lengthAdjust=\"spacingAndGlyphs\"", width(text))
+        };
+        writeln!(
+            self.texts,
+            "<text{} x=\"{x}\" y=\"{y}\"{length}>{}</text>",
+            class_attribute(classes),
+            escaped(text)
+        )
     }
 
     pub(super) fn cross(&mut self, x: i64, y: i64, size: i64) -> fmt::Result {

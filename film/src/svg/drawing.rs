@@ -1,9 +1,12 @@
 //! Writes a diagram as SVG. Lengths are in pixels.
-use std::fmt::{self, Write};
+use std::{
+    collections::BTreeSet,
+    fmt::{self, Write},
+};
 
 use super::{
     canvas::{Canvas, class},
-    layout::{LINE, Layout, MARGIN, NOTE_GAP, PADDING, heading},
+    layout::{LINE, Layout, MARGIN, NOTE_GAP, PADDING, PHONE, heading},
     rows::{Arrow, Contents, Ink, Mark, Row, State},
     state::{self, Table},
     words::{width, wrapped},
@@ -33,18 +36,51 @@ pub(super) fn draw(recording: &Recording, contents: &Contents, title: &str) -> R
             canvas.text(class(*ink), MARGIN, y, &line)?;
         }
     }
-    let height = y + MARGIN;
+    Ok(document(&canvas, (width, y + MARGIN), contents.is_narrow, title, &description(recording, contents)))
+}
+
+/// Draws tables one below the other, each group under its caption.
+pub(super) fn draw_stages(stages: &[(&str, Vec<Table>)], title: &str) -> Result<String, fmt::Error> {
+    let mut canvas = Canvas::default();
+    // The terms get their colours in order, so that two figures of one run agree.
+    let terms: BTreeSet<&str> = stages.iter().flat_map(|(_, tables)| tables).flat_map(Table::terms).collect();
+    for term in terms {
+        canvas.hue(Some(term));
+    }
+
+    let mut sentences = Vec::new();
+    let mut y = MARGIN;
+    for (caption, tables) in stages {
+        for line in wrapped(caption, PHONE - 2 * MARGIN) {
+            y += LINE;
+            canvas.text("", MARGIN, y, &line)?;
+        }
+        y = state::draw(&mut canvas, tables, PHONE, y)? + MARGIN;
+        sentences.push(caption.trim_end_matches('.').to_owned());
+        sentences.extend(tables.iter().map(Table::to_string));
+    }
+
+    let is_narrow = true;
+    Ok(document(&canvas, (PHONE, y), is_narrow, title, &(sentences.join(". ") + ".")))
+}
+
+fn document(
+    canvas: &Canvas,
+    (width, height): (i64, i64),
+    is_narrow: bool,
+    title: &str,
+    description: &str,
+) -> String {
     // A phone shrinks a narrow diagram to its screen, and any other screen has room for larger letters.
-    let [shown_width, shown_height] =
-        [width, height].map(|it| if contents.is_narrow { it * 7 / 6 } else { it });
-    Ok(format!(
+    let [shown_width, shown_height] = [width, height].map(|it| if is_narrow { it * 7 / 6 } else { it });
+    format!(
         "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {width} {height}\" width=\"{shown_width}\" height=\"{shown_height}\" role=\"img\">\n\
          <title>{}</title>\n<desc>{}</desc>\n<style>\n{}</style>\n<rect class=\"paper\" width=\"100%\" height=\"100%\" rx=\"6\"/>\n\
          {canvas}</svg>\n",
         escaped(title),
-        escaped(&description(recording, contents)),
+        escaped(description),
         include_str!("style.css").replace('\r', ""),
-    ))
+    )
 }
 
 /// Tells the diagram in sentences, for those who do not see it.

@@ -7,7 +7,7 @@ use crate::recording::Recording;
 
 /// The widths of a book's column and of a phone. Only a diagram with many lanes is wider.
 const COLUMN: i64 = 700;
-const PHONE: i64 = 380;
+pub(super) const PHONE: i64 = 380;
 pub(super) const MARGIN: i64 = 8;
 /// Captions beside the lanes get at least this much room.
 const NOTES: i64 = 230;

@@ -66,6 +66,10 @@ pub(super) fn draw(canvas: &mut Canvas, tables: &[Table], room: i64, mut y: i64)
 }
 
 impl Table {
+    pub(super) fn terms(&self) -> impl Iterator<Item = &str> {
+        self.lines.iter().flat_map(|(_, cells)| cells).filter_map(|cell| cell.of.as_deref())
+    }
+
     fn draw(&self, canvas: &mut Canvas, right: i64, mut y: i64) -> Result<i64, fmt::Error> {
         let all = || self.lines.iter().flat_map(|(_, cells)| cells);
         canvas.text("title", MARGIN, y, &self.title)?;
