@@ -101,6 +101,8 @@ mod pieces;
 pub use pieces::StatePiece;
 
 mod master;
+#[doc(hidden)]
+pub use master::DEAF;
 pub use master::{Change, Configurations, Detector, Master};
 
 mod decisions;

@@ -227,7 +227,8 @@ pub struct Detector {
 
 /// A server that sent this many heartbeats, and heard nothing, is deaf. The chain could not go on with it: it would learn of no
 /// configuration, and its reads would never be confirmed.
-const DEAF: u32 = 5;
+#[doc(hidden)]
+pub const DEAF: u32 = 5;
 
 /// The name of a server's first disk.
 const FIRST_DISK: Time = Time(1);

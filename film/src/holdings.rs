@@ -119,7 +119,7 @@ fn next_slots(old: &[&Slot], row: &Row, is_lost: bool, news: &mut News) -> Vec<S
         let replaced = was.filter(can_be_replaced).filter(|was| !was.is_same(cell));
         if let Some(was) = replaced {
             news.overwritten.get_or_insert_with(|| overwritten(row, was, Some(cell), is_lost));
-        } else if !old.iter().any(|slot| slot.cell.as_ref() == Some(cell)) {
+        } else if row.has_captions && !old.iter().any(|slot| slot.cell.as_ref() == Some(cell)) {
             news.written = Some(written(row, cell));
         }
         let gone = replaced.map(|was| Gone { cell: was.clone(), is_lost });

@@ -19,6 +19,8 @@ pub struct Row {
     pub(crate) more: u64,
     /// The number of the last entry; `None`: the row is not a log.
     pub(crate) last: Option<u64>,
+    /// Whether a new cell gives its step a caption, if the step has none.
+    pub(crate) has_captions: bool,
 }
 
 /// An entry of a log, a vote, or an element.
@@ -65,7 +67,7 @@ impl Row {
     pub fn new(name: &str, mut cells: Vec<Cell>) -> Row {
         let more = cells.len().saturating_sub(MOST_CELLS);
         cells.drain(..more);
-        Row { name: name.to_owned(), cells, more: more as u64, last: None }
+        Row { name: name.to_owned(), cells, more: more as u64, last: None, has_captions: true }
     }
 
     /// Creates a row with a plain cell for each item.
@@ -79,7 +81,20 @@ impl Row {
         let (first, last) = kept.into_inner();
         let first = first.max(last.saturating_sub(MOST_CELLS as u64 - 1));
         let cells = (first..=last).filter_map(|number| Some(Cell { number: Some(number), ..entry(number)? }));
-        Row { name: name.to_owned(), cells: cells.collect(), more: first.saturating_sub(1), last: Some(last) }
+        Row {
+            name: name.to_owned(),
+            cells: cells.collect(),
+            more: first.saturating_sub(1),
+            last: Some(last),
+            has_captions: true,
+        }
+    }
+
+    /// Keeps the changes of a row out of the captions, because they only follow from those of another row.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn without_captions(self) -> Row {
+        Row { has_captions: false, ..self }
     }
 
     /// Sets the total number of cells, if the row was built from only some of them.

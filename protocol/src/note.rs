@@ -47,6 +47,8 @@ pub struct Note {
     pub role: Option<RoleChange>,
     /// The node's reply to the message that it handles.
     pub reply: Option<Reply>,
+    /// Whether the node commits something. A new leader's first commit ends the trace of its election.
+    pub is_commit: bool,
 }
 
 /// Decides whether the summary that `synod run` prints has a line for an event.
@@ -214,6 +216,11 @@ impl Note {
     /// Says that the node becomes the leader: `leads("term", 4)`.
     pub fn leads(self, unit: &'static str, number: impl ToString) -> Note {
         self.role(RoleChange::Leads(Term { unit, number: number.to_string() }))
+    }
+
+    /// Says that the node commits something, such as entries of its log.
+    pub fn commits(self) -> Note {
+        Note { is_commit: true, ..self }
     }
 
     /// Says that the node no longer hears its leader.

@@ -1,9 +1,9 @@
 //! The leader's state for each follower: nextIndex\[\] and matchIndex\[\] (Figure 2), and what pipelining adds.
 use alloc::{collections::VecDeque, vec::Vec};
 
-use synod_protocol::{Names, NodeId, Renamed, Time};
+use synod_protocol::{Names, NodeId, Renamed, StateMachine, Time};
 
-use crate::{Index, Settings, install::Sending, settings::reaches, snapshot::Lag};
+use crate::{Index, Server, Settings, install::Sending, node::Role, settings::reaches, snapshot::Lag};
 
 /// The progress of each follower, sorted by id. It is a list, because clusters are small and every reply needs a lookup.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -53,6 +53,16 @@ impl Followers {
 
     pub(crate) fn at(&mut self, position: usize) -> Option<(NodeId, &mut Progress)> {
         self.0.get_mut(position).map(|(peer, progress)| (*peer, progress))
+    }
+}
+
+impl<S: StateMachine> Server<S> {
+    /// Lists each follower with its next index and its match index, if this server leads.
+    #[doc(hidden)]
+    pub fn follower_indexes(&self) -> Vec<(NodeId, Index, Index)> {
+        let Role::Leader(leadership) = &self.role else { return Vec::new() };
+        let followers = leadership.followers.iter();
+        followers.map(|(peer, progress)| (*peer, progress.next_index, progress.match_index)).collect()
     }
 }
 

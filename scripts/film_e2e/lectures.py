@@ -11,7 +11,7 @@ def cells(browser: Browser, node: str, page: str = "document") -> list[str]:
     """The cells of a node, each as its status and its text: `pending x=1`."""
     frame(browser)
     found: list[str] = browser.ask(
-        f"[...{page}.querySelectorAll(\"#rows [data-node='{node}'] .cell:not(.none)\")]"
+        f"[...{page}.querySelectorAll(\"#rows [data-node='{node}'] > .row .cell:not(.none)\")]"
         ".map((it) => `${it.classList[1]} ${it.lastChild.textContent}`)"
     )
     return found

@@ -11,8 +11,8 @@ from film_e2e.browser import Browser
 from .server import Missing
 from .traces import Trace, require
 
-# A small laptop, on which the column with the names of rows is narrow.
-WIDTH, HEIGHT = 1366, 900
+# On this screen, the column of names has room for a refusal with its numbers.
+WIDTH, HEIGHT = 1920, 1080
 
 TITLES = "[...document.querySelectorAll('.ResultItemTitle--title')].map(title => title.firstChild.textContent)"
 LISTED = "document.querySelectorAll('.ResultItemTitle--title').length > 0"
@@ -35,7 +35,7 @@ def elections_first(browser: Browser, url: str, file: Path, pictures: Path | Non
     """What one sees after an upload: the changes of leader, and in one of them who voted and why not."""
     browser.call("Emulation.setDeviceMetricsOverride", width=WIDTH, height=HEIGHT, deviceScaleFactor=1, mobile=False)
     browser.call("Page.navigate", url=f"{url}/search")
-    tab = "[...document.querySelectorAll('[role=tab]')].find(tab => tab.textContent === 'Upload')"
+    tab = "[...document.querySelectorAll('[role=tab]')].find(tab => /Upload|JSON File/.test(tab.textContent))"
     if not wait_for(browser, f"!!{tab}", seconds=30):
         raise Missing(f"{url} has no page, only its API; name a Jaeger with its page in JAEGER_URL")
     browser.ask(f"{tab}.click()")
@@ -52,13 +52,13 @@ def elections_first(browser: Browser, url: str, file: Path, pictures: Path | Non
     if pictures:
         take(browser, pictures / "jaeger-search.png", "document.querySelector('.SearchResults')", 1000)
 
-    change = [title for title in changes if " leads after " in title][-1]
+    change = next(title for title in changes if "term 03" in title)
     browser.ask(f"[...document.querySelectorAll('a')].find(it => it.textContent.includes({change!r})).click()")
     require(wait_for(browser, "document.querySelectorAll('.endpoint-name').length > 10"), f"{change} has no rows")
     cut_off = browser.ask(CUT_OFF)
     require(not cut_off, f"the page cuts off reasons: {cut_off}")
     if pictures:
-        take(browser, pictures / "jaeger-election.png", "document.querySelector('.TracePageHeader')", 640)
+        take(browser, pictures / "jaeger-election.png", "document.querySelector('.TracePageHeader')", 960)
     return f"{len(changes)} changes of leader stand first, with every reason"
 
 

@@ -16,8 +16,8 @@ from .traces import Span, Trace, require
 
 # The shortest election timeout, in milliseconds. Long timeouts keep a busy machine from electing by itself.
 TIMEOUT = 2000
-# Jaeger's page has room for this many characters on the third level, on a small laptop.
-LONGEST_NAME = 36
+# Jaeger's page has room for this many characters on the third level, on a wide screen.
+LONGEST_NAME = 80
 DEEPEST = 3
 
 Node = dict[str, Any]
@@ -77,17 +77,20 @@ def election(server: Server, since: int, old: Node, new: Node) -> Trace:
     require("became_leader" in trace.root.events, f"the root has the events {trace.root.events}")
 
     heartbeat, *campaigns = trace.below(trace.root)
-    begins_well = (heartbeat.service, heartbeat.name) == (f"raft-{lost}", f"last heartbeat to {winner}")
+    begins_well = (heartbeat.service, heartbeat.name) == (f"raft-{lost}", f"last contact with {winner}")
     require(begins_well and heartbeat.start == trace.root.start, f"`{title}` begins with {heartbeat}")
-    won = [span for span in campaigns if re.fullmatch("election: won, [345] of 5 votes", span.name)]
+    won = [span for span in campaigns if re.fullmatch(r"term \d+: won, [345] of 5 votes", span.name)]
     require([span.service for span in won] == [f"raft-{winner}"], f"the campaigns are {campaigns}")
     waited = (won[0].start - trace.root.start) // 1_000_000
     require(waited >= TIMEOUT, f"the election begins {waited} ms after the last heartbeat")
 
-    for row in (row for campaign in campaigns for row in trace.below(campaign)):
+    names = [span.name for span in campaigns if span.service == f"raft-{winner}"]
+    require((names[0], names[-1]) == ("election timeout", "first commit"), f"the winner has the spans {names}")
+
+    for row in (row for campaign in campaigns for row in trace.below(campaign) if row.name.endswith("vote)")):
         require(row.name.startswith(f"{row.service.removeprefix('raft-')}: "), f"{row} does not name its receiver")
     votes = [row for row in trace.below(won[0]) if row.name.endswith("(vote)")]
-    require(len({row.service for row in votes}) == len(votes) == 4, f"the votes are {votes}")
+    require(len({row.service for row in votes}) == len(votes) == 5, f"the votes are {votes}")
     yes = [row for row in votes if row.name.endswith(": yes (vote)")]
     require(len(yes) >= 2, f"a majority has three, and the votes are {votes}")
     require(any(row.error and row.service == f"raft-{lost}" for row in votes), f"{lost} has no red row in {votes}")
@@ -99,6 +102,7 @@ def election(server: Server, since: int, old: Node, new: Node) -> Trace:
     steps = [(span.service, span.name) for span in messages.below(asked)]
     require(asked.name == f"RequestVote to {yes[0].service.removeprefix('raft-')}", f"{yes[0]} links to {asked}")
     require(steps == [(yes[0].service, "yes (vote)")], f"{asked} has the children {steps}")
+    require(messages.below(asked)[0].start >= asked.start, f"the voter handles {asked} before it is sent")
     require(depth(messages, messages.root) <= DEEPEST, f"the messages have {depth(messages, messages.root)} levels")
     return trace
 

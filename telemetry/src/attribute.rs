@@ -55,7 +55,7 @@ pub mod key {
     pub const TO: &str = "synod.to";
     /// The start of a summary span, in the run's own time.
     pub const TIME: &str = "synod.time";
-    /// The end of a change of leader, in the run's own time.
+    /// The victory in a change of leader, in the run's own time.
     pub const UNTIL: &str = "synod.until";
     /// How the previous leader was lost, on a leader change.
     pub const WHY: &str = "synod.why";

@@ -67,6 +67,10 @@ pub use narrator::{LeadershipChange, Milestone, Narrator, Round, Task, TraceKey,
 mod span_builder;
 pub use span_builder::{BuildSpansError, SpanBuilder, build_spans};
 mod rows;
+mod summary;
+#[doc(hidden)]
+pub use summary::Summary;
+mod elections;
 
 pub mod span;
 pub use span::{Detail, Epoch, Spans};
@@ -84,6 +88,9 @@ mod text;
 mod compat;
 
 pub mod jaeger_json;
+
+#[cfg(any(feature = "grpc", feature = "real"))]
+mod variables;
 
 #[cfg(feature = "grpc")]
 pub mod live;

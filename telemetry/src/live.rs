@@ -19,12 +19,11 @@ pub(crate) mod backoff;
 pub use backoff::Backoff;
 pub(crate) mod client;
 mod environment;
+pub(crate) mod sdk_variables;
 mod over_grpc;
 mod over_http;
 pub(crate) mod failure;
 mod target;
-#[cfg(feature = "nodes")]
-pub(crate) use target::unescaped;
 pub use target::{Protocol, Target, TargetError};
 #[cfg(feature = "tls")]
 mod tls;
@@ -33,10 +32,10 @@ use backoff::jittered;
 use client::{Client, Payload};
 use failure::{FailedAttempt, printable};
 
-/// The largest request, as protobuf. Collectors usually take 4 MiB over gRPC, and 20 MiB over HTTP.
-const REQUEST_BYTES: usize = 2 << 20;
+/// The largest request, as protobuf. A proxy such as nginx takes 1 MiB by default, and the resource needs room too.
+const REQUEST_BYTES: usize = 768 << 10;
 /// The same limit for JSON, which is many times as long as protobuf, because `opentelemetry-otlp` indents it.
-const REQUEST_BYTES_FOR_JSON: usize = 512 << 10;
+const REQUEST_BYTES_FOR_JSON: usize = 96 << 10;
 
 /// An export keeps at most this many different warnings of the collector.
 pub(crate) const MAX_WARNINGS: usize = 10;
@@ -263,7 +262,8 @@ impl Exporter {
         // The epoch converts the run's virtual times to wall-clock times.
         let epoch = Epoch::ending_at(run_ends_at, spans);
         let is_json = self.target.is_json && self.target.protocol == Protocol::Http;
-        for batch in otlp::batches(spans, ids, if is_json { REQUEST_BYTES_FOR_JSON } else { REQUEST_BYTES }) {
+        let max_bytes = if is_json { REQUEST_BYTES_FOR_JSON } else { REQUEST_BYTES };
+        for batch in otlp::batches(spans, ids, max_bytes, &self.target.run) {
             let sent = batch.spans.len() as u64;
             let payload = || Payload::Spans(&batch.resource, batch.span_data(epoch, ids));
             let partial_success = self.send(&payload, delivery.accepted)?;

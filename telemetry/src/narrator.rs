@@ -18,6 +18,8 @@ use synod_protocol::{
     note::{Reply, RoleChange, Term},
 };
 
+use crate::Summary;
+
 /// Identifies one trace, which holds all steps and messages that follow from one cause, such as an election.
 ///
 /// The trace begins when its key is first used.
@@ -158,7 +160,7 @@ impl Verdict {
         Verdict { text: "yes".into(), yes: Some(true), cause: None }
     }
 
-    /// Creates a refusal, with the refusing node's reason: `its log is older`.
+    /// Creates a refusal, with the refusing node's reason: `voted for n3`.
     pub fn no(why: impl std::fmt::Display) -> Verdict {
         Verdict { text: format!("no: {why}").into(), yes: Some(false), cause: None }
     }
@@ -218,7 +220,9 @@ pub enum LeadershipChange {
 }
 
 impl LeadershipChange {
-    fn of(node: NodeId, note: Note) -> Option<LeadershipChange> {
+    /// Returns the change that a note of this node reports, if any.
+    #[doc(hidden)]
+    pub fn of(node: NodeId, note: Note) -> Option<LeadershipChange> {
         Some(match note.role? {
             RoleChange::Asks { question, term } => {
                 LeadershipChange::Asks { question, election: term.map(|it| it.to_string()) }
@@ -270,6 +274,7 @@ pub struct Round {
     pub(crate) votes: Vec<(NodeId, Option<Time>)>,
     pub(crate) calls: Vec<TraceKey>,
     pub(crate) is_announcement: bool,
+    pub(crate) own_vote_at: Time,
 }
 
 impl Round {
@@ -281,7 +286,7 @@ impl Round {
         votes: Vec<(NodeId, Option<Time>)>,
         calls: Vec<TraceKey>,
     ) -> Round {
-        Round { phase, began, votes, calls, is_announcement: false }
+        Round { phase, began, votes, calls, is_announcement: false, own_vote_at: began }
     }
 
     /// Creates the round in which a new leader announces itself, with the messages whose question is `phase`. It belongs to the
@@ -291,14 +296,21 @@ impl Round {
         Round { is_announcement: true, ..Round::new(phase, at, Vec::new(), Vec::new()) }
     }
 
+    /// Says when the node itself voted, if that was after the round began.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_own_vote_at(self, own_vote_at: Time) -> Round {
+        Round { own_vote_at, ..self }
+    }
+
     /// Names the span of the round. The node's own vote counts.
     pub(crate) fn name(&self) -> String {
         let counted_votes = 1 + self.votes.iter().filter_map(|&(_, arrived_at)| arrived_at).count();
         let voters = 1 + self.votes.len();
-        match (voters, &self.calls[..]) {
-            (1, _) => self.phase.to_owned(),
-            (_, []) => format!("election: won, {counted_votes} of {voters} votes"),
-            _ => format!("{}: {counted_votes} of {voters} votes", self.phase),
+        if voters == 1 {
+            self.phase.to_owned()
+        } else {
+            format!("{}: {counted_votes} of {voters} votes", self.phase)
         }
     }
 
@@ -382,6 +394,13 @@ pub trait Narrator<N: Node> {
         Note::default()
     }
 
+    /// Returns a better note for an event, if its whole step shows more than the event itself. A reply in this note overrides the
+    /// [`verdict`](Narrator::verdict).
+    fn describe_in_step(&self, step: &Step<'_, N>, event: &N::Event) -> Option<Note> {
+        let _ = (step, event);
+        None
+    }
+
     /// Returns the reply that this event gives to the request being handled. In a timer's step, it returns the action that the node takes
     /// on its own, such as `takes over`.
     fn verdict(&mut self, node: NodeId, event: &N::Event) -> Option<Verdict> {
@@ -394,10 +413,30 @@ pub trait Narrator<N: Node> {
         LeadershipChange::of(node, self.describe(event))
     }
 
-    /// Returns the leader according to this view. On a real node, an election's trace begins when that leader was last heard.
+    /// Returns the leader according to this view. An election's trace begins when that leader was last heard.
     fn leader(&self, view: &N::View) -> Option<NodeId> {
         let _ = view;
         None
+    }
+
+    /// Returns the group of a node that has just booted, if each of several groups elects its own leader.
+    #[doc(hidden)]
+    fn group(&self, view: &N::View) -> u64 {
+        let _ = view;
+        0
+    }
+
+    /// Observes a step for [`summaries`](Narrator::summaries). Only a simulated run calls this, also for the steps that get no span.
+    #[doc(hidden)]
+    fn watch_run(&mut self, step: &Step<'_, N>, has_span: bool) {
+        let _ = (step, has_span);
+    }
+
+    /// Returns the algorithm's own summary traces, when a simulated run has ended.
+    #[doc(hidden)]
+    fn summaries(&mut self, end: Time) -> Vec<Summary> {
+        let _ = end;
+        Vec::new()
     }
 
     /// Returns the reply that this message carries. It overrides the [`verdict`](Narrator::verdict) of the same step's events.
@@ -447,6 +486,16 @@ pub trait Narrator<N: Node> {
     }
 }
 
+/// Returns the reply that an event of this step gives.
+pub(crate) fn verdict_in_step<N: Node>(
+    narrator: &mut dyn Narrator<N>,
+    node: NodeId,
+    step: &Step<'_, N>,
+    event: &N::Event,
+) -> Option<Verdict> {
+    narrator.describe_in_step(step, event).and_then(Verdict::of).or_else(|| narrator.verdict(node, event))
+}
+
 impl<N: Node, R: Narrator<N> + ?Sized> Narrator<N> for Box<R> {
     fn service(&self, node: NodeId) -> String {
         (**self).service(node)
@@ -474,6 +523,18 @@ impl<N: Node, R: Narrator<N> + ?Sized> Narrator<N> for Box<R> {
     }
     fn describe(&self, event: &N::Event) -> Note {
         (**self).describe(event)
+    }
+    fn describe_in_step(&self, step: &Step<'_, N>, event: &N::Event) -> Option<Note> {
+        (**self).describe_in_step(step, event)
+    }
+    fn group(&self, view: &N::View) -> u64 {
+        (**self).group(view)
+    }
+    fn watch_run(&mut self, step: &Step<'_, N>, has_span: bool) {
+        (**self).watch_run(step, has_span);
+    }
+    fn summaries(&mut self, end: Time) -> Vec<Summary> {
+        (**self).summaries(end)
     }
     fn verdict(&mut self, node: NodeId, event: &N::Event) -> Option<Verdict> {
         (**self).verdict(node, event)

@@ -17,28 +17,45 @@ use opentelemetry_sdk::{
 use crate::{
     attribute::{Attribute, Value, key},
     ids::ExportIds,
+    live::sdk_variables::RunSettings,
     resource::{SCOPE, VERSION, by_service, resource},
     span::{Epoch, Event, Kind, Link, Span, SpanId, Spans, TraceId},
 };
+
+/// The attribute that tells the nodes apart if they share one service.
+pub(crate) const INSTANCE: &str = "service.instance.id";
 
 /// The spans of one request. They belong to one service, because the SDK exports one resource at a time.
 pub(crate) struct Batch<'a> {
     pub(crate) resource: Resource,
     pub(crate) spans: Vec<(TraceId, &'a Span)>,
+    max_bytes: usize,
 }
 
-/// Splits a run into batches that take about `max_bytes` at most as protobuf. A larger span has a batch of its own.
-pub(crate) fn batches(spans: &Spans, ids: ExportIds, max_bytes: usize) -> Vec<Batch<'_>> {
-    let mut batches = Vec::new();
+/// Splits a run into batches that take about `max_bytes` at most as protobuf.
+pub(crate) fn batches<'a>(
+    spans: &'a Spans,
+    ids: ExportIds,
+    max_bytes: usize,
+    settings: &RunSettings,
+) -> Vec<Batch<'a>> {
+    let max_spans = settings.max_batch_spans.map_or(usize::MAX, usize::from);
+    let mut batches: Vec<Batch<'_>> = Vec::new();
     for (service, its_spans) in spans.services.iter().zip(by_service(spans)) {
         let mut attributes = key_values(&resource(spans, service), ids);
+        if settings.service_name().is_some() {
+            attributes.push(KeyValue::new(INSTANCE, service.clone()));
+        }
+        attributes
+            .extend(settings.resource.iter().map(|(key, value)| KeyValue::new(key.clone(), value.clone())));
         attributes.push(KeyValue::new(key::RUN, ids.to_string()));
         let resource = Resource::builder_empty().with_attributes(attributes).build();
+
         let mut room = 0;
         for (trace, span) in its_spans {
-            let size = size(span);
-            if size > room {
-                batches.push(Batch { resource: resource.clone(), spans: Vec::new() });
+            let size = fit(span, max_bytes).bytes;
+            if size > room || batches.last().is_some_and(|batch| batch.spans.len() == max_spans) {
+                batches.push(Batch { resource: resource.clone(), spans: Vec::new(), max_bytes });
                 room = max_bytes;
             }
             room = room.saturating_sub(size);
@@ -48,16 +65,35 @@ pub(crate) fn batches(spans: &Spans, ids: ExportIds, max_bytes: usize) -> Vec<Ba
     batches
 }
 
+/// The part of a span that fits into a request. The root of a long trace can have thousands of events, and OTLP counts those left out.
+struct Fit {
+    links: usize,
+    events: usize,
+    bytes: usize,
+}
+
 /// Estimates the length of a span as protobuf, rounding up. The constants cover ids, times, keys and lengths.
-fn size(span: &Span) -> usize {
+fn fit(span: &Span, max_bytes: usize) -> Fit {
+    const LINK_BYTES: usize = 50;
     let attribute = |attribute: &Attribute| match &attribute.value {
         Value::Text(text) => 20 + attribute.key.len() + text.len(),
         _ => 20 + attribute.key.len(),
     };
     let attributes = |attributes: &[Attribute]| attributes.iter().map(attribute).sum::<usize>();
-    let events = span.events.iter().map(|event| 20 + event.name.len() + attributes(&event.attributes));
-    let texts = span.name.len() + span.error.as_ref().map_or(0, String::len);
-    90 + texts + attributes(&span.attributes) + events.sum::<usize>() + 40 * span.links.len()
+    let bytes =
+        90 + span.name.len() + span.error.as_ref().map_or(0, String::len) + attributes(&span.attributes);
+
+    let links = span.links.len().min(max_bytes.saturating_sub(bytes) / LINK_BYTES);
+    let mut fit = Fit { links, events: 0, bytes: bytes + links * LINK_BYTES };
+    for event in &span.events {
+        let with_event = fit.bytes + 20 + event.name.len() + attributes(&event.attributes);
+        if with_event > max_bytes {
+            break;
+        }
+        fit.events += 1;
+        fit.bytes = with_event;
+    }
+    fit
 }
 
 /// Names this crate as the source of spans and metrics.
@@ -67,11 +103,14 @@ pub(crate) fn scope() -> InstrumentationScope {
 
 impl Batch<'_> {
     pub(crate) fn span_data(&self, epoch: Epoch, ids: ExportIds) -> Vec<SpanData> {
-        self.spans.iter().map(|(trace, span)| span_data(*trace, span, epoch, ids)).collect()
+        self.spans
+            .iter()
+            .map(|(trace, span)| span_data(*trace, span, &fit(span, self.max_bytes), epoch, ids))
+            .collect()
     }
 }
 
-fn span_data(trace: TraceId, span: &Span, epoch: Epoch, ids: ExportIds) -> SpanData {
+fn span_data(trace: TraceId, span: &Span, fit: &Fit, epoch: Epoch, ids: ExportIds) -> SpanData {
     let time = |at| UNIX_EPOCH + Duration::from_nanos(epoch.nanos(at));
     let context = |trace: TraceId, span: SpanId| {
         let trace = ids.trace(trace).0.into();
@@ -86,8 +125,10 @@ fn span_data(trace: TraceId, span: &Span, epoch: Epoch, ids: ExportIds) -> SpanD
     let link = |link: &Link| api::Link::with_context(context(link.trace, link.span));
     let mut events = SpanEvents::default();
     let mut links = SpanLinks::default();
-    events.events = span.events.iter().map(event).collect();
-    links.links = span.links.iter().map(link).collect();
+    events.events = span.events[..fit.events].iter().map(event).collect();
+    events.dropped_count = (span.events.len() - fit.events) as u32;
+    links.links = span.links[..fit.links].iter().map(link).collect();
+    links.dropped_count = (span.links.len() - fit.links) as u32;
     SpanData {
         span_context: context(trace, span.id),
         parent_span_id: span.parent.map_or(api::SpanId::INVALID, |parent| ids.span(parent).0.into()),

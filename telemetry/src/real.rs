@@ -10,6 +10,7 @@ pub use self::NodeSpans as NodeTeller;
 pub use node_spans::{NodeSpans, Settings};
 mod open_spans;
 mod elections;
+mod span_writer;
 // A note is the packet header with which nodes build one trace of an election together.
 mod note;
 mod span_ids;

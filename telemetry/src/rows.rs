@@ -1,29 +1,28 @@
 //! Builds the summary traces, which describe a run in the algorithm's terms. A [`SummaryRow`] is one of their spans, with its children.
 //!
-//! The span builder gives each message a span, in message traces that show causality. An election is hard to read in those, so this
-//! module derives a summary from them for each leader change ([`leaders`]), each client call ([`calls`]), and each long task, such as a
-//! server that joins ([`tasks`]). Everything here is plain data and is compiled once, whatever the algorithm.
+//! The span builder gives each message a span, in message traces that show causality. A call is hard to read in those, so this
+//! module derives a summary from them for each client call ([`calls`]), and each long task, such as a server that joins ([`tasks`]). It
+//! also gives ids to the changes of leader and to the narrator's own summaries. All of it is compiled once, whatever the algorithm.
 use std::collections::{BTreeMap, HashMap, HashSet};
 
 use synod_protocol::{NodeId, Time};
 
 use crate::{
+    Summary,
     attribute::{Attribute, Value, key},
+    elections::{changes, history::History},
     ids::Ids,
-    narrator::{LeadershipChange, Round, Task, TraceKey, Verdict},
+    narrator::{Round, Task, TraceKey, Verdict},
     span::{Event, Kind, Link, Span, SpanId, Trace},
 };
 
 mod calls;
 mod exchanges;
-mod leaders;
 mod tasks;
 use tasks::RecordedTask;
 
 /// The suffix of service names in message traces. Summary traces use the bare names, so that a search for a server finds them.
 pub(crate) const MESSAGES: &str = " messages";
-/// The key of the voting rounds that decide an election, and so belong to no call.
-const ELECTIONS: &str = "";
 
 /// The data that is collected for the summary traces while a run is recorded.
 #[derive(Debug, Default)]
@@ -32,15 +31,13 @@ pub(crate) struct SummaryInput {
     pub(crate) request_kinds: HashMap<SpanId, &'static str>,
     /// The label that the algorithm gives a step's reply or event, such as a refused vote with its reason, by the step's span.
     pub(crate) reply_labels: HashMap<SpanId, Verdict>,
-    /// The leadership changes, in order.
-    pub(crate) role_changes: Vec<RoleChange>,
+    pub(crate) elections: History,
+    /// The traces that the narrator has built itself.
+    pub(crate) own_summaries: Vec<Summary>,
     /// The tasks, in the order in which they began.
     pub(crate) tasks: Vec<RecordedTask>,
-    /// The voting rounds of each call by its key, and those of elections under [`ELECTIONS`]. Each has its end time, its node and its
-    /// step.
+    /// The voting rounds of each call by its key. Each has its end time, its node and its step.
     rounds: HashMap<String, Vec<(Time, NodeId, SpanIndex, Round)>>,
-    /// This node leads from its first boot, without an election.
-    pub(crate) first_leader: Option<NodeId>,
     pub(crate) faults: Vec<Event>,
     /// The calls that were recorded from their beginning: each one's key, and the trace with its messages.
     pub(crate) calls: Vec<(String, usize)>,
@@ -50,27 +47,7 @@ pub(crate) struct SummaryInput {
     pub(crate) nodes: BTreeMap<NodeId, String>,
 }
 
-/// A node begins or ends a campaign or a leadership.
-#[derive(Clone, Debug)]
-pub(crate) struct RoleChange {
-    pub(crate) at: Time,
-    pub(crate) node: NodeId,
-    /// The trace and the span of the step.
-    pub(crate) step: Option<SpanIndex>,
-    pub(crate) change: LeadershipChange,
-}
-
 impl SummaryInput {
-    pub(crate) fn record_role_change(
-        &mut self,
-        at: Time,
-        node: NodeId,
-        step: Option<SpanIndex>,
-        change: LeadershipChange,
-    ) {
-        self.role_changes.push(RoleChange { at, node, step, change });
-    }
-
     pub(crate) fn record_task(&mut self, at: Time, task: Task) {
         match task {
             Task::Begins { title, node, part_of } => {
@@ -85,10 +62,9 @@ impl SummaryInput {
         }
     }
 
-    /// Files a round, in which a node waited for a quorum's votes, under each call that it served, or else under the elections.
-    pub(crate) fn record_round(&mut self, at: Time, node: NodeId, step: SpanIndex, round: Round) {
-        let keys = round.calls.iter().map(|call| call.key().into_owned());
-        for key in keys.chain(round.calls.is_empty().then(|| ELECTIONS.to_owned())) {
+    /// Files a round, in which a node waited for a quorum's votes, under each call that it served.
+    pub(crate) fn record_round(&mut self, at: Time, node: NodeId, step: SpanIndex, round: &Round) {
+        for key in round.calls.iter().map(|call| call.key().into_owned()) {
             self.rounds.entry(key).or_default().push((at, node, step, round.clone()));
         }
     }
@@ -106,7 +82,7 @@ impl SummaryInput {
 #[derive(Clone, Debug, Default)]
 struct SummaryRow {
     service: String,
-    /// The outcome, with its reason: `no: its log is older`.
+    /// The outcome, with its reason: `no: voted for n3`.
     name: String,
     /// The kind of request: `vote`. It follows the name, because viewers truncate long names and the reason matters more.
     request_kind: Option<String>,
@@ -209,15 +185,28 @@ pub(crate) fn prepend_summaries(
         end,
     };
     recorded.index();
-    let mut leader_changes = leaders::summaries(&recorded, algorithm);
-    recorded.leader_change_count = leader_changes.len();
-    let calls = calls::summaries(&recorded, &leader_changes);
-    // For the calls, a change ends with the victory. Its own trace also covers the winner's announcement.
-    for change in &mut leader_changes {
-        change.end = change.children.iter().map(|row| row.end).fold(change.end, Time::max);
+
+    let elections = changes::traces(&summary_input.elections, end);
+    let mut summaries = Vec::new();
+    for (change, heartbeats) in elections.changes {
+        let mut row = recorded.row(change, algorithm);
+        row.links.extend(summaries.len().checked_sub(1).map(|previous| link_to_summary(ids, previous)));
+        row.links.extend(heartbeats.and_then(|trace_key| recorded.link_to_messages(trace_key)));
+        row.events.extend(
+            summary_input.faults.iter().filter(|fault| (row.start..=row.end).contains(&fault.at)).cloned(),
+        );
+        row.events.sort_by_key(|event| event.at);
+        row.attributes.extend(recorded.gap_attribute(row.start, row.end));
+        summaries.push(row);
     }
-    let tasks = tasks::summaries(&recorded, algorithm);
-    let summaries: Vec<SummaryRow> = leader_changes.into_iter().chain(calls).chain(tasks).collect();
+    recorded.leader_change_count = summaries.len();
+
+    summaries.extend(calls::summaries(&recorded, &summaries));
+    summaries.extend(tasks::summaries(&recorded, algorithm));
+    for summary in elections.without_winner.into_iter().chain(summary_input.own_summaries.iter().cloned()) {
+        summaries.push(recorded.row(summary, algorithm));
+    }
+
     let mut builder =
         TraceBuilder { ids, services: services.clone(), row_count: summaries.len(), traces: Vec::new() };
     summaries.into_iter().enumerate().for_each(|(nth, summary)| builder.add_trace(nth, summary));
@@ -243,6 +232,22 @@ impl<'a> MessageTraces<'a> {
                 }
             }
         }
+    }
+
+    /// Gives a summary and its descendants the names of their services.
+    fn row(&self, summary: Summary, algorithm: &str) -> SummaryRow {
+        let Summary { node, name, request_kind, start, end, attributes, events, links, error, children } =
+            summary;
+        let service = match node {
+            // A node that never booted has no name from the narrator.
+            Some(node) => {
+                self.summary_input.nodes.get(&node).cloned().unwrap_or_else(|| format!("{algorithm}-{node}"))
+            }
+            None => algorithm.to_owned(),
+        };
+        let request_kind = request_kind.map(str::to_owned);
+        let children = children.into_iter().map(|child| self.row(child, algorithm)).collect();
+        SummaryRow { service, name, request_kind, start, end, attributes, events, links, error, children }
     }
 
     fn span(&self, (trace, index): SpanIndex) -> &'a Span {

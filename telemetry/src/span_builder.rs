@@ -14,6 +14,7 @@ use thiserror::Error;
 
 use crate::{
     attribute::{Attribute, key},
+    elections::history::Narration,
     ids::Ids,
     narrator::{Narrator, RootOwner, TraceKey},
     rows::{self, MESSAGES, SummaryInput},
@@ -155,13 +156,13 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         if std::mem::take(&mut self.is_skipping) {
             self.resumed_at_step = Some(step.number);
         }
+
+        let mut narration = Narration::default();
         match &step.what {
-            StepKind::Booted { effects, view, .. } => {
+            StepKind::Booted { .. } => {
                 let node = node_of(step)?;
-                if self.narrator.leader(view) == Some(node) && !self.incarnations.contains_key(&node) {
-                    self.summary_input.first_leader = Some(node);
-                }
-                self.on_booted(node, effects);
+                let step_span = self.on_booted(node);
+                narration = self.record_effects(node, step, Some(step_span));
             }
             StepKind::Handled { packet, input, effects, view, .. } => {
                 let node = node_of(step)?;
@@ -176,17 +177,17 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
                     (_, None) => return Err(BuildSpansError::NoPacket { step: step.number }),
                 };
                 // The step's events go on its span, and its messages and replies wait in `outputs` until they are sent.
-                self.record_effects(node, step_span, effects);
-                // A round is a wait for a quorum of broadcast votes, as in PBFT. Those that end in this step go into the summary traces.
-                for round in self.narrator.rounds() {
-                    self.summary_input.record_round(self.now, node, (step_span.trace, step_span.span), round);
-                }
+                narration = self.record_effects(node, step, Some(step_span));
             }
             StepKind::Sent { packet, cause, effect, .. } => {
                 self.on_sent(node_of(step)?, *packet, *cause, *effect)?;
+                narration.link = self.link_to_packet(*packet);
             }
             StepKind::Dropped { packet, why } => self.on_dropped(*packet, *why)?,
-            StepKind::Duplicated { packet, twin } => self.on_duplicated(*packet, *twin)?,
+            StepKind::Duplicated { packet, twin } => {
+                self.on_duplicated(*packet, *twin)?;
+                narration.link = self.link_to_packet(*twin);
+            }
             StepKind::Synced { .. } | StepKind::Chose { .. } => {}
             StepKind::Crashed { records } => {
                 let kept = vec![Attribute::new(key::RECORDS, *records)];
@@ -210,7 +211,15 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
                 self.summary_input.record_fault(self.now, what);
             }
         }
+
+        self.record_for_summaries(step, event, narration);
         Ok(())
+    }
+
+    /// Passes on a step, with or without a span, to the summaries that are built from all steps.
+    fn record_for_summaries(&mut self, step: &Step<'_, N>, fault: Option<&FaultEvent>, narration: Narration) {
+        self.summary_input.elections.record(step, fault, &self.narrator, narration);
+        self.narrator.watch_run(step, !self.is_skipping);
     }
 
     /// Ends the run, and with it every span that has not ended. Returns all spans.
@@ -228,6 +237,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         for trace in self.incarnations.into_values().filter_map(|(_, trace)| trace) {
             self.traces.extend(SpanIndex::root_of(trace), end);
         }
+        self.summary_input.own_summaries = self.narrator.summaries(end);
         let ids = self.traces.ids;
         let (mut services, mut traces, index_by_trace_key) = self.traces.close();
         let Header { algorithm, seed, .. } = self.header;

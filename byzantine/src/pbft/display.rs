@@ -62,7 +62,7 @@ impl Event {
             Event::Proposed { seq, digest, .. } => note!("proposes {digest:?} for #{seq}").detail(),
             Event::Accepted { seq, digest, .. } => note!("accepts {digest:?} for #{seq}").agrees(),
             Event::Prepared { seq, digest, .. } => note!("prepares {digest:?} for #{seq}"),
-            Event::Committed { seq, digest, .. } => note!("COMMITS {digest:?} for #{seq}"),
+            Event::Committed { seq, digest, .. } => note!("COMMITS {digest:?} for #{seq}").commits(),
             Event::Executed { seq, .. } => note!("executes #{seq}").implied(),
             Event::Checkpointed { seq, .. } => note!("takes checkpoint #{seq}").routine(),
             Event::Stabilized { seq, .. } => note!("cuts its log at #{seq}").routine(),

@@ -191,7 +191,10 @@ fn jaeger_shows_the_votes_that_the_summary_lists() {
         has(span, "synod.packet") && !has(span, "synod.duplicate") && span["operationName"] != "request"
     });
     assert_eq!(packets.count(), sent);
-    assert_snapshot!(refusals.iter().find(|name| name.contains(" log ")).expect("a vote is refused for its log"), @"no: its log is older (pre-vote)");
+    assert!(
+        refusals.iter().any(|name| name.starts_with("no: its own log is more up to date, last ")),
+        "{refusals:?}"
+    );
 }
 
 /// The summary of Raft mentions the longest wait over a change of leader. Its trace is that of the same call.
@@ -212,4 +215,45 @@ fn the_longest_wait_has_its_trace_beside_it() {
     assert_snapshot!(wait.split_once(':').expect("it has a label").0, @"longest wait over a change of leader");
     let wait = run("run 2pc --seed 7 --ops 100 --sim-time 4s");
     has(&wait, " s, transaction: ");
+}
+
+#[test]
+#[ignore = "slow"]
+fn requests_fit_into_one_mib_and_each_variable_takes_effect_or_is_reported() {
+    let dir = folder("otlp-variables");
+    let export = |variables: &[(&str, &str)]| {
+        let (address, requests) = collector();
+        let mut command = program(
+            &dir,
+            &format!(
+                "run raft --seed 7 --ops 300 --sim-time 8s --files none --otlp http://{address}/v1/traces"
+            ),
+        );
+        for (name, value) in variables {
+            command.env(name, value);
+        }
+        let output = command.output();
+        assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
+        (stderr(&output), Vec::from_iter(requests.try_iter().map(|(_, body)| body)))
+    };
+
+    for protocol in ["http/protobuf", "http/json"] {
+        let (warnings, bodies) = export(&[
+            ("OTEL_EXPORTER_OTLP_PROTOCOL", protocol),
+            ("OTEL_RESOURCE_ATTRIBUTES", "team=walnut"),
+            ("OTEL_SERVICE_NAME", "one-service"),
+            ("OTEL_TRACES_SAMPLER", "traceidratio"),
+        ]);
+        has(&warnings, "OTEL_TRACES_SAMPLER is ignored");
+        assert!(bodies.iter().map(Vec::len).sum::<usize>() > 2 << 20);
+        assert!(
+            bodies.iter().all(|body| body.len() <= 1 << 20
+                && contains(body, "walnut")
+                && contains(body, "one-service"))
+        );
+    }
+
+    let (warnings, bodies) = export(&[("OTEL_SDK_DISABLED", "true")]);
+    has(&warnings, "nothing is exported, because OTEL_SDK_DISABLED");
+    assert!(bodies.is_empty());
 }

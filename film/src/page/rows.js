@@ -47,9 +47,14 @@ export class Rows {
     for (const { name, slots } of all.flat()) ends.set(name, Math.max(ends.get(name) ?? 0, this.slots[slots.at(-1)]?.number ?? 0));
     this.target.replaceChildren(...all.map((rows, lane) => {
       const before = new Set(this.at(lane, step - 1).flatMap(({ slots }) => slots));
-      const most = Math.max(3, Math.floor(room / Math.max(1, rows.filter(({ slots }) => slots.length > 3).length)));
-      const drawn = rows.map((row) => this.row(row, { most, end: rows.length > 1 ? 0 : ends.get(row.name), before, colors }));
-      return this.line(lane, step, drawn);
+      const draw = (line) => {
+        const most = Math.max(3, Math.floor(room / Math.max(1, line.filter(({ slots }) => slots.length > 3).length)));
+        return line.map((row) => this.row(row, { most, end: line.length > 1 ? 0 : ends.get(row.name), before, colors }));
+      };
+      // A log keeps a line to itself, so that the logs of all nodes still stand in columns.
+      const isLogFirst = rows.length > 2 && rows[0].name === 'log';
+      if (!isLogFirst) return this.line(lane, step, draw(rows));
+      return this.line(lane, step, [...draw(rows.slice(0, 1)), part('below', null, ...rows.slice(1).flatMap((row) => draw([row])))]);
     }));
   }
 

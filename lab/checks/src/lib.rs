@@ -7,12 +7,14 @@
 //! | `scopes` | model-checks small clusters, and compares the numbers of states with the recorded ones |
 //! | `contract` | checks the rules of the trait `Node`, such as deterministic handlers |
 //! | `spans` | checks the names and the nesting of the exported spans |
+//! | `true_traces` | compares the winners, votes and outcomes in the spans with the run's events |
 //! | `slow_disks` | checks that a leader stays on slow disks, and is replaced if its disk hangs |
 mod runs;
 mod sweeps;
 mod scopes;
 mod contract;
 mod spans;
+mod true_traces;
 mod slow_disks;
 
 pub use contract::keeps_the_contract;
@@ -23,6 +25,8 @@ pub use spans::{assert_has_spans, spans};
 pub use sweeps::{
     run_sweep, run_sweep_with_coverage, seeds, sweep_holds, sweep_reaches_every_goal, without_reports,
 };
+#[doc(hidden)]
+pub use true_traces::{TracedRun, traced_runs, traces_match_the_run, votes_in_notes};
 
 #[doc(hidden)]
 #[deprecated(note = "renamed to `failure_of`")]

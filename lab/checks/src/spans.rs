@@ -24,7 +24,8 @@ pub fn spans<A: Simulated>(seed: u64, size: &RunDefaults, faults: &[Fault]) -> (
 const MAX_NAME_CHARS: usize = 30;
 
 /// Checks that each `(parent, child)` pair of span names appears in some run of 5 nodes and 10 seconds with the default faults. Names are
-/// compared without digits, and a root's parent is `""`. The name of a child, up to any parenthesis, must fit on the screen.
+/// compared without digits, and a root's parent is `""`. The name of a child, up to any parenthesis or comma, must fit on the
+/// screen, unless it lists the victims of a fault or the reason of a leader that steps down.
 pub fn assert_has_spans<A: Simulated>(calls: u64, wanted: &[(&str, &str)]) {
     let mut name_pairs = BTreeSet::new();
     let nodes = 5;
@@ -35,9 +36,13 @@ pub fn assert_has_spans<A: Simulated>(calls: u64, wanted: &[(&str, &str)]) {
         let summary_traces = spans.traces.iter().filter(|trace| trace.is_summary());
         for Trace { spans, .. } in summary_traces {
             for span in spans {
-                let short_name = span.name.split(" (").next().unwrap_or_default();
+                let short_name = span.name.split(['(', ',']).next().unwrap_or_default().trim_end();
+                let may_be_long = span.parent.is_none()
+                    || ["fault: ", "steps down: ", "sees no commit: "]
+                        .iter()
+                        .any(|start| short_name.starts_with(start));
                 assert!(
-                    span.parent.is_none() || short_name.chars().count() <= MAX_NAME_CHARS,
+                    may_be_long || short_name.chars().count() <= MAX_NAME_CHARS,
                     "{short_name:?} is too long"
                 );
                 let parent = spans.iter().find(|parent| Some(parent.id) == span.parent);

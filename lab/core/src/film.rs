@@ -23,6 +23,8 @@ use crate::{
 };
 
 mod compat;
+#[doc(hidden)]
+pub mod raft;
 mod replicas;
 use replicas::Replicas;
 mod sentences;

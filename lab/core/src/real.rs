@@ -152,6 +152,10 @@ impl<N: Node> Tracer<N> for SpanTracer<N> {
         self.0.set_method(method);
     }
 
+    fn set_wall_clock(&mut self, at_boot: Time) {
+        self.0.set_wall_clock(at_boot);
+    }
+
     fn flush(&mut self, now: Time) {
         self.0.flush(now);
     }

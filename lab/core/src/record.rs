@@ -178,7 +178,7 @@ impl<N: Node> Recorder<'_, N> {
                 self.writer.leave_out_with_faults(left_out, nodes, &std::mem::take(&mut self.faults))?;
             }
             if let Some(span_builder) = &mut self.span_builder {
-                span_builder.leave_out(step);
+                span_builder.leave_out_with_fault(step, fault_event.as_deref());
             }
             return Ok(());
         }

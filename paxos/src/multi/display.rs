@@ -148,7 +148,7 @@ impl MultiPaxosEvent {
                 let slots = if first == last { format!("{first}") } else { format!("{first} to {last}") };
                 note!("votes for {slots} in {ballot}").agrees()
             }
-            Chose { through, .. } => note!("CHOSEN up to {through}"),
+            Chose { through, .. } => note!("CHOSEN up to {through}").commits(),
             Learned { through, .. } => note!("learns up to {through}"),
             SteppedDown { ballot } => note!("gives up {ballot}")
                 .because("it is a follower from now on")
@@ -162,6 +162,9 @@ impl MultiPaxosEvent {
                 let note = note!("refuses {ballot}");
                 match why.0 {
                     Some(why @ Objection::Leased(_)) => note.refuses(why.to_string()),
+                    Some(why @ Objection::Promised(later)) => {
+                        note.refuses(format!("it {why}, {later} > {ballot}"))
+                    }
                     Some(why) => note.refuses(format!("it {why}")),
                     None => note.answers("no"),
                 }

@@ -44,12 +44,10 @@ impl PaxosEvent {
                 note.major().leads("ballot", ballot)
             }
             Accepted { ballot } => note!("votes in {ballot}").agrees(),
-            Learned { ballot } => note!("LEARNS from {ballot}").major(),
-            Refused { ballot, promised } => note!("refuses {ballot}").refuses(if promised > ballot {
-                "it promised a later ballot"
-            } else {
-                "it has answered it before"
-            }),
+            Learned { ballot } => note!("LEARNS from {ballot}").major().commits(),
+            Refused { ballot, promised } if promised > ballot => note!("refuses {ballot}")
+                .refuses(alloc::format!("it promised a later ballot, {promised} > {ballot}")),
+            Refused { ballot, .. } => note!("refuses {ballot}").refuses("it has answered it before"),
             WasRefused { ballot, promised } => note!("hears that {promised} overrules its ballot {ballot}")
                 .implied()
                 .detail()

@@ -39,7 +39,7 @@ pub struct Server<S: StateMachine> {
     last_applied: Index,
     role: Role,
     /// Deviation: the state machine remembers each client's latest call, so that a retried command takes effect once (§8).
-    state_machine: Replicated<S>,
+    pub(crate) state_machine: Replicated<S>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -430,6 +430,14 @@ impl<S: StateMachine> Node for Server<S> {
         let (last_log_term, last_log_index) = self.disk.last();
         let (leader, commit_index) = (self.leader(), self.commit_index);
         View { role, current_term, voted_for, leader, last_log_index, last_log_term, commit_index }
+    }
+}
+
+impl<S: StateMachine> Server<S> {
+    /// Lists each follower with its next index and its match index, if this server leads.
+    pub(crate) fn follower_indexes(&self) -> Vec<(NodeId, Index, Index)> {
+        let Role::Leader { followers } = &self.role else { return Vec::new() };
+        followers.iter().map(|(id, progress)| (*id, progress.next_index, progress.match_index)).collect()
     }
 }
 

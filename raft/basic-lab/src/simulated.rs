@@ -2,25 +2,26 @@
 //!
 //! `promise` is the consistency model that the clients' history is checked against, and `sometimes` the coverage goals. Fault injection
 //! prefers the servers that `is_favourite` picks, and `drawn_config` picks random settings for each seed. `LECTURE` is the fault script
-//! of `synod run --lecture`. `typed` parses a request that a user types, and `holds` draws a server's log.
+//! of `synod run --lecture`. `typed` parses a request that a user types, and `holds` draws a server's state.
 //!
 //! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014).
 use synod::{
     Sometimes,
     deployment::Deployment,
     explore::Watch,
-    film::{Captions, Cell, Described, Row, StateRenderer, Status, in_sentences},
+    film::{Captions, Cell, Described, Row, StateRenderer, Status, in_sentences, raft as shared},
     key_value,
     load::{Load, WorkloadParams},
     prelude::*,
     simulator::KnobError,
+    telemetry::Narrator,
 };
 use synod_kv::Command;
 
 use crate::{
     KvServer,
     invariants::{Goals, History},
-    raft::{Action, AppendEntries, Config, Rpc},
+    raft::{Action, AppendEntries, Config, Rpc, View},
     rules::Rules,
 };
 
@@ -139,7 +140,7 @@ impl Simulated for BasicRaft {
             Action::CountVote { voter, term } => Note::silent().gets_vote(*voter, term),
             Action::BecomeLeader { term } => note!("LEADS TERM {term}").leads("term", term).major(),
             Action::ClientRequest { caller } => note!("appends the command of {}", caller.client).routine(),
-            Action::Commit { index, .. } => note!("commits up to entry {index}"),
+            Action::Commit { index, .. } => note!("commits up to entry {index}").commits(),
             Action::HandleAppendEntries | Action::HandleAppendReply => Note::silent(),
         }
     }
@@ -152,13 +153,41 @@ impl Simulated for BasicRaft {
 
     fn holds() -> Option<Box<dyn StateRenderer<KvServer>>> {
         Some(Box::new(|server: &KvServer| {
-            vec![Row::log("log", 1..=server.disk.log.len() as u64, &|index| {
+            let log = Row::log("log", 1..=server.disk.log.len() as u64, &|index| {
                 let entry = server.disk.log.get(index as usize - 1)?;
                 let text = entry.call.as_ref().map(|(_, command)| key_value::short::written(command));
                 let status = Status::committed_if(index as usize <= server.commit_index);
                 Some(Cell::new(text.as_deref().unwrap_or("no-op"), status).of(format!("term {}", entry.term)))
-            })]
+            });
+
+            let applied = &server.state_machine;
+            let mut rows = vec![
+                log,
+                shared::applied_row(applied.state_machine()),
+                shared::session_row(applied.sessions()),
+            ];
+            rows.extend(shared::index_rows(&server.follower_indexes()));
+            rows
         }))
+    }
+
+    fn narrator() -> Box<dyn Narrator<KvServer>> {
+        Box::new(SpanNames)
+    }
+}
+
+/// Gives the traces in Jaeger the debugger's reasons for refused votes.
+struct SpanNames;
+
+impl Narrator<KvServer> for SpanNames {
+    synod::narrates!(BasicRaft);
+
+    fn describe_in_step(&self, step: &Step<'_, KvServer>, action: &Action) -> Option<Note> {
+        refusal(step, action)
+    }
+
+    fn leader(&self, view: &View) -> Option<NodeId> {
+        view.leader
     }
 }
 
@@ -166,12 +195,16 @@ impl Simulated for BasicRaft {
 fn refusal(step: &Step<'_, KvServer>, action: &Action) -> Option<Note> {
     let Action::HandleRequestVote { candidate, vote_granted: false } = action else { return None };
     let StepKind::Handled { input, view, .. } = &step.what else { return None };
-    let Input::Message(_, request) = &**input else { return None };
+    let Input::Message(_, Rpc::RequestVote { term, last_log_index, last_log_term }) = **input else {
+        return None;
+    };
+
+    let own_log = (view.last_log_term, view.last_log_index as u64);
     let reason = match (view.voted_for.filter(|other| other != candidate), view.leader) {
-        _ if request.term() < view.current_term => format!("it is in term {} already", view.current_term),
+        _ if term < view.current_term => format!("it is in term {} already, past {term}", view.current_term),
         (Some(other), _) => format!("it voted for {other}"),
         (None, Some(leader)) => format!("it follows {leader}"),
-        (None, None) => "its own log is more up to date".to_owned(),
+        (None, None) => shared::newer_log(own_log, (last_log_term, last_log_index as u64)),
     };
-    Some(note!("refuses {candidate}").answers("no").because(reason))
+    Some(note!("refuses {candidate}").refuses(reason))
 }

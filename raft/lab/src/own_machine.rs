@@ -51,7 +51,7 @@ impl<M: Workload> Simulated for Raft<M> {
         properties: const { &PropertyNames::of::<M>(PROPERTIES) }.as_slice(),
         describe: RaftEvent::describe,
         label: ToString::to_string,
-        holds: |node: &Server<M>| state_view::log(node, |command| readable(command)),
+        holds: |node: &Server<M>| state_view::without_state(node, |command| readable(command)),
     }
 
     fn format_request(request: &Request<M::Command>) -> String {

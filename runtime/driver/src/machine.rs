@@ -261,6 +261,10 @@ pub trait Tracer<N: Node> {
     #[doc(hidden)]
     fn set_method(&mut self, _: Method) {}
 
+    /// Gives the wall clock's reading at the node's time zero, before the first step.
+    #[doc(hidden)]
+    fn set_wall_clock(&mut self, _: Time) {}
+
     /// The server calls this at least ten times a second.
     fn flush(&mut self, now: Time);
 }

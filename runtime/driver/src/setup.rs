@@ -131,6 +131,9 @@ impl<N: Node, E: Encoding> Unbooted for Replaying<N, E> {
     fn set_wall_clock(&mut self, at_boot: Time) {
         // Only an algorithm that assumes bounded clock error needs the wall clock. Other clocks start at zero.
         self.clock_at_boot = N::clock_bound(&self.setup.config).map_or(Time::ZERO, |_| at_boot);
+        if let Some(tracer) = &mut self.setup.tracer {
+            tracer.set_wall_clock(at_boot);
+        }
     }
 
     /// Returns which of its settings the algorithm declares as fixed, and which as free to change.

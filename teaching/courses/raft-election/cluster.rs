@@ -136,7 +136,7 @@ impl<L: Lab> Simulated for Raft<L> {
 
     fn holds() -> Option<Box<dyn StateRenderer<FullNode>>> {
         // Shows the server's log, with each command abbreviated by `short::written`.
-        Some(Box::new(|node: &FullNode| state_view::log(node, short::written)))
+        Some(Box::new(|node: &FullNode| state_view::with_store(node, short::written)))
     }
 
     fn label(message: &RaftMessage<Command>) -> String {

@@ -196,7 +196,7 @@ impl Simulated for MyRaft {
             Change::Votes { candidate } => note!("votes for {candidate}").agrees(),
             Change::Leads { term } => note!("LEADS TERM {term}").leads("term", term).major(),
             Change::StepsDown { term } => note!("no longer leads term {term}").resigns("steps down"),
-            Change::Commits { index } => note!("commits up to entry {index}"),
+            Change::Commits { index } => note!("commits up to entry {index}").commits(),
             Change::Compacts { index } => note!("has a snapshot up to entry {index}"),
             Change::Own(event) => Note::new(readable(event)),
         }

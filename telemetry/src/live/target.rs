@@ -7,7 +7,7 @@ use std::{
 use hyper::{HeaderMap, Uri, header::HeaderValue};
 use thiserror::Error;
 
-use super::{Backoff, ExportError, Timeouts, failure::with_causes};
+use super::{Backoff, ExportError, Timeouts, failure::with_causes, sdk_variables::RunSettings};
 
 /// The transport of OTLP.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,6 +34,7 @@ pub struct Target {
     /// The timeout for a request including retries. `None` means one response timeout plus the total backoff.
     pub(super) limit: Option<Duration>,
     pub(super) warnings: Vec<String>,
+    pub(super) run: RunSettings,
     /// The timeouts for connecting and for each attempt.
     pub patience: Timeouts,
     /// The delays after a failure that OTLP allows to retry.
@@ -116,6 +117,7 @@ impl Target {
             identity: None,
             limit: None,
             warnings: Vec::new(),
+            run: RunSettings::default(),
             patience: Timeouts::default(),
             backoff: Backoff::default(),
         };

@@ -1,198 +1,172 @@
-//! Builds an OpenTelemetry trace for each change of leader among real nodes. A viewer such as Jaeger shows each span as a row, after
-//! its `Service`: the `Algorithm` (raft), this `Node` (raft-n3) or a `Peer`. A `Context` holds the trace id and span id of a row.
+//! Builds the trace of each change of leader among real nodes, from the parts in `crate::elections`. Times count from 1970.
 //!
-//! ```text
-//!   raft        term 02: n3 leads after n1          from the last heartbeat to the victory
-//!     raft-n1   last heartbeat to n3
-//!     raft-n3   election: won, 2 of 3 votes
-//!       raft-n1 n1: not reached (vote)
-//!       raft-n2 n2: yes (vote)                      from the request to the reply
-//! ```
-//!
-//! No node sees the whole run, so each candidate writes the rows of its own campaigns. Nodes exchange the rest in an [`ElectionNote`] on
-//! a packet: a request's id (`Asks`), a voter's reason (`Answers`), and the winner's trace, to which the losers add rows (`Leads`).
-use std::mem;
+//! No node sees the whole run, so each candidate writes the spans of its own campaigns. Nodes exchange the rest in an [`ElectionNote`] on
+//! a packet: the id of a phase (`Asks`), a voter's reason (`Answers`), and the winner's trace, to which the losers add spans (`Leads`).
+use std::{mem, time::Duration};
 
 use synod_protocol::{Loss, NodeId, Time};
 
 use super::{
-    Batch, Context,
-    encode::{Fields, Head, Kind, Service},
+    Context,
+    encode::Service,
     note::ElectionNote,
-    span_ids::SpanIds,
+    span_writer::{SpanWriter, link_to},
 };
 use crate::{
+    LeadershipChange, Round, Summary,
     attribute::{Attribute, key},
-    ids::mix,
-    narrator::{LeadershipChange, Round, Verdict},
+    elections::{
+        campaign::{self, Campaign, Ending, Trigger},
+        requests::{Fate, Phase},
+        tenure::{IDLE, Tenure, last_contact},
+        timers::Timers,
+    },
+    span::Event,
 };
 
-/// A winner waits this many nanoseconds for late votes before it writes its trace.
-const LATE_VOTES_NANOS: u64 = 500_000_000;
-/// A node that hears of no winner for this many nanoseconds writes its campaigns as a trace of their own.
-const NO_WINNER_NANOS: u64 = 5_000_000_000;
-/// Viewers sort rows by their start in microseconds.
-const MICROSECOND: u64 = 1_000;
+/// A node waits this long for a winner before it writes its campaigns as a trace of their own, and a winner for its first commit.
+const MAX_WAIT: Duration = Duration::from_secs(5);
 
-/// Writes spans. Times are nanoseconds since 1970.
-pub(super) struct SpanWriter<'a> {
-    pub(super) batch: &'a mut Batch,
-    pub(super) ids: &'a mut SpanIds,
-    pub(super) now: u64,
-}
-
-/// Tracks the campaigns of this node until their rows can be written.
+/// Tracks the campaigns of this node until their spans can be written.
 pub(super) struct Elections {
     node: NodeId,
-    /// The id of the latest request. It starts at random, so that a late reply to an earlier incarnation matches nothing.
-    last_request_id: u64,
-    /// The last leader, and when this node last heard it or was it. The time is missing if no message of it was recognised.
-    leader: Option<(NodeId, Option<u64>)>,
+    /// Elections are rare, so they are all traced unless the sampling ratio is 0.
+    is_sampled: bool,
+    pub(super) timers: Timers,
+    /// The last timeout in which this node missed its leader.
+    pub(super) missed: Option<Trigger>,
+    leader: Option<KnownLeader>,
     /// The campaigns of this node that are not written, oldest first.
     campaigns: Vec<Campaign>,
     won: Option<Victory>,
 }
 
-/// One attempt of this node to lead.
-struct Campaign {
-    began: u64,
-    /// The span of the step that began the campaign. That span is in a separate, detailed trace, to which the campaign's row links.
-    step: Context,
-    /// The current phase of the campaign: `pre-vote`, and then `vote`.
-    phase: &'static str,
-    /// The term of the election, such as `term 4`, if the campaign got that far.
-    election: Option<String>,
-    requests: Vec<VoteRequest>,
-    /// When the node gave up, and why.
-    ended: Option<(u64, &'static str)>,
+/// The last leader that this node knows of.
+#[derive(Clone, Copy)]
+struct KnownLeader {
+    node: NodeId,
+    /// When this node last heard it or was it. The time is missing if no message of it was recognised.
+    heard_at: Option<Time>,
+    /// When and why it stepped down, if it is this node.
+    resigned: Option<(Time, &'static str)>,
 }
 
-/// A vote request. Retransmissions count once.
-struct VoteRequest {
-    id: u64,
-    to: NodeId,
-    phase: &'static str,
-    start: u64,
-    /// The span of the first packet.
-    packet: Option<Context>,
-    status: RequestStatus,
-}
-
-enum RequestStatus {
-    Pending,
-    /// This node knows that the packet did not arrive.
-    Lost(Loss),
-    /// The reply arrived at this time. The voter's yes or no is `None` if the peer makes no spans, or runs an earlier release.
-    Answered(u64, Option<Verdict>),
-}
-
-/// An election that this node has won, whose trace waits for late votes.
+/// An election that this node has won, whose trace waits for late votes and for the first commit.
 struct Victory {
     root: Context,
-    title: String,
-    start: u64,
-    at: u64,
+    start: Time,
+    tenure: Tenure,
     /// The name of the event that made the node leader.
     event: &'static str,
-    /// The previous leader, and when this node last heard it.
-    previous_leader: Option<(NodeId, Option<u64>)>,
+    previous_leader: Option<KnownLeader>,
     /// The node's campaigns up to the victory, of which it won the last.
     campaigns: Vec<Campaign>,
 }
 
-/// Recording campaigns.
+/// Identifies a phase in notes. No two of a node begin in the same nanosecond, unless one step begins both.
+fn id_of(phase: &Phase, index: usize) -> u64 {
+    phase.began.0 + index as u64
+}
+
+/// These methods record the roles of the node.
 impl Elections {
-    pub(super) fn new(node: NodeId, seed: u64) -> Elections {
-        Elections { node, last_request_id: mix(!seed) >> 24, leader: None, campaigns: Vec::new(), won: None }
+    pub(super) fn new(node: NodeId, is_sampled: bool) -> Elections {
+        Elections {
+            node,
+            is_sampled,
+            timers: Timers::default(),
+            missed: None,
+            leader: None,
+            campaigns: Vec::new(),
+            won: None,
+        }
     }
 
     /// Starts, advances or ends a campaign when this node's role changes. `step` is the span of the step that has the event.
     pub(super) fn on_role_change(
         &mut self,
-        role_change: LeadershipChange,
+        change: LeadershipChange,
         event: &'static str,
+        trigger: Trigger,
         step: Context,
         out: &mut SpanWriter<'_>,
     ) {
-        match role_change {
-            LeadershipChange::Asks { question: phase, election } => match self.current_campaign() {
-                // A kind of request that the campaign has not used yet is its next phase, as a vote follows a pre-vote. Any other starts
-                // a new campaign.
-                Some(it) if it.phase != phase && it.requests.iter().all(|request| request.phase != phase) => {
-                    (it.phase, it.election) = (phase, election.or(it.election.take()));
+        let now = out.now;
+        match change {
+            LeadershipChange::Asks { question, election } => {
+                self.write_victory(out);
+                let last = self.campaigns.last_mut();
+                if !last.is_some_and(|campaign| campaign.advance(question, election.as_deref(), now)) {
+                    self.begin(Campaign::new(self.node, trigger, Phase::new(question, now), election), step);
                 }
-                _ => {
-                    self.give_up(out.now, "no majority answered in time");
-                    let campaign =
-                        Campaign { began: out.now, step, phase, election, requests: Vec::new(), ended: None };
-                    self.campaigns.extend(step.is_sampled.then_some(campaign));
-                }
-            },
-            LeadershipChange::Leads { term, .. } => self.record_victory(&term, event, out),
-            // The node has stopped hearing from this leader.
-            LeadershipChange::Misses { leader } => self.note_known_leader(leader),
-            LeadershipChange::Resigns { why } | LeadershipChange::GoesDown { how: why } => {
-                self.give_up(out.now, why)
             }
+            LeadershipChange::Leads { term, .. } => self.record_victory(term, event, out),
+            LeadershipChange::Misses { leader } => {
+                self.note_known_leader(leader);
+                self.missed = Some(trigger);
+            }
+            LeadershipChange::Resigns { why } | LeadershipChange::GoesDown { how: why } => {
+                self.end_campaign(now, Ending::Stopped(why));
+                if let Some(leader) = self.leader.as_mut().filter(|leader| leader.node == self.node) {
+                    leader.resigned.get_or_insert((now, why));
+                }
+                // A later commit of this node would be that of another leader.
+                self.write_victory(out);
+            }
+        }
+    }
+
+    /// Records that this node has a quorum of unsolicited votes, and is about to lead. `epoch` converts the round's times to Unix time.
+    pub(super) fn record_quorum(&mut self, round: &Round, epoch: u64, step: Context) {
+        self.begin(
+            Campaign::of_round(self.node, self.missed.unwrap_or(Trigger::Unknown), round, epoch),
+            step,
+        );
+    }
+
+    fn begin(&mut self, campaign: Campaign, step: Context) {
+        if self.is_sampled {
+            self.campaigns.push(campaign.with_link(link_to(step)));
+        }
+    }
+
+    fn end_campaign(&mut self, now: Time, ending: Ending) {
+        if let Some(campaign) = self.campaigns.last_mut() {
+            campaign.end(now, ending);
+        }
+    }
+
+    fn record_victory(&mut self, term: String, event: &'static str, out: &mut SpanWriter<'_>) {
+        self.write_victory(out);
+        let previous_leader =
+            self.leader.replace(KnownLeader { node: self.node, heard_at: None, resigned: None });
+        if !self.campaigns.last_mut().is_some_and(|campaign| campaign.win(&term, out.now)) {
+            return;
+        }
+
+        let campaigns = mem::take(&mut self.campaigns);
+        let last_contact = previous_leader.and_then(|leader| leader.heard_at);
+        let start = last_contact.unwrap_or(out.now).min(campaigns[0].waited_since());
+        let tenure = Tenure::new(self.node, term, out.now);
+        self.won = Some(Victory { root: out.new_trace(), start, tenure, event, previous_leader, campaigns });
+    }
+
+    /// Records an event of this node. Describing it is slow, so `is_commit` is called only while the first commit is awaited.
+    #[inline]
+    pub(super) fn record_event(&mut self, now: Time, is_commit: &dyn Fn() -> bool) {
+        if let Some(Victory { tenure, .. }) = &mut self.won
+            && tenure.awaits_commit(now)
+            && is_commit()
+        {
+            tenure.record_commit(now);
         }
     }
 
     /// Records a leader that this node may never have heard, such as the primary of PBFT's first view.
     pub(super) fn note_known_leader(&mut self, leader: NodeId) {
-        self.leader = self.leader.filter(|(known, _)| *known == leader).or(Some((leader, None)));
-    }
-
-    fn current_campaign(&mut self) -> Option<&mut Campaign> {
-        self.campaigns.last_mut().filter(|campaign| campaign.ended.is_none())
-    }
-
-    fn give_up(&mut self, now: u64, why: &'static str) {
-        if let Some(campaign) = self.current_campaign() {
-            campaign.ended = Some((now, why));
+        if self.leader.is_none_or(|known| known.node != leader) {
+            self.leader = Some(KnownLeader { node: leader, heard_at: None, resigned: None });
         }
-    }
-
-    fn record_victory(&mut self, term: &str, event: &'static str, out: &mut SpanWriter<'_>) {
-        self.write_victory(out);
-        let node = self.node;
-        let previous_leader = self.leader.take();
-        let Some(first) = self.campaigns.first() else { return };
-        let title = match previous_leader {
-            Some((leader, _)) if leader == node => format!("{term}: {node} leads again"),
-            Some((leader, _)) => format!("{term}: {node} leads after {leader}"),
-            None => format!("{term}: {node} leads"),
-        };
-        let start = previous_leader.and_then(|(_, heard)| heard).unwrap_or(first.began).min(first.began);
-        let root = out.new_trace();
-        let campaigns = mem::take(&mut self.campaigns);
-        self.won = Some(Victory { root, title, start, at: out.now, event, previous_leader, campaigns });
-    }
-
-    /// Records that this node has a quorum of unsolicited votes, and is about to lead. `epoch` converts the round's times to Unix time.
-    pub(super) fn record_quorum(&mut self, round: &Round, epoch: u64, step: Context) {
-        let began = epoch + round.began.0;
-        let phase = round.phase;
-        let vote = |&(to, voted_at): &(NodeId, Option<Time>)| {
-            let status = voted_at.map_or(RequestStatus::Pending, |at| {
-                RequestStatus::Answered(epoch + at.0, Some(Verdict::yes()))
-            });
-            VoteRequest { id: 0, to, phase, start: began, packet: None, status }
-        };
-        let election = Some(phase.to_owned());
-        let requests = round.votes.iter().map(vote).collect();
-        self.campaigns.push(Campaign { began, step, phase, election, requests, ended: None });
-    }
-
-    /// Writes the row of the broadcast by which this node announces its victory, and returns the note for its messages.
-    pub(super) fn announce(
-        &self,
-        what: &str,
-        step: Context,
-        out: &mut SpanWriter<'_>,
-    ) -> Option<ElectionNote> {
-        let won = self.won.as_ref()?;
-        let row = out.row(won.root, Service::Node, what, (won.at, won.at), |span| span.link(step));
-        Some(ElectionNote::Announces(row, won.at))
     }
 
     /// Records that this node leads, or has received a message from its leader.
@@ -202,66 +176,74 @@ impl Elections {
         note: Option<&ElectionNote>,
         out: &mut SpanWriter<'_>,
     ) {
-        self.leader = Some((leader, Some(out.now)));
+        self.leader = Some(KnownLeader { node: leader, heard_at: Some(out.now), resigned: None });
+        self.missed = None;
         if self.campaigns.is_empty() {
             return;
         }
-        self.give_up(out.now, "it hears a leader");
-        // The campaigns that began during the winner's trace are added to it as lost. Earlier ones get a trace of their own.
-        if let Some(ElectionNote::Leads(root, start)) = note {
-            let during = self.campaigns.split_off(self.campaigns.partition_point(|it| it.began < *start));
-            let has_won = false;
-            write_campaigns(&during, *root, out.now, has_won, out);
-        }
-        write_without_winner(self.node, &mem::take(&mut self.campaigns), out);
-    }
 
-    /// Returns the note for a message of this node. `request_kind` says what the message asks.
+        // The campaigns that began during the winner's trace are added to it. Earlier ones get a trace of their own.
+        self.end_campaign(out.now, Ending::Follows(leader));
+        if let Some(&ElectionNote::Leads(root, start)) = note {
+            let start = Time(start);
+            let first = self.campaigns.partition_point(|campaign| campaign.began() < start);
+            let spans = campaign::spans(&self.campaigns.split_off(first), out.now);
+            // The winner's first spans, which show the cause, begin within these microseconds.
+            let after_causes = start.after(Duration::from_micros(10));
+            out.children(root, after_causes, Summary::root("", start, out.now, spans).children);
+        }
+        write_without_winner(&mem::take(&mut self.campaigns), out);
+    }
+}
+
+/// These methods record the requests for votes, and their replies.
+impl Elections {
+    /// Returns the note for a message of this node. `question` says what the message asks.
     pub(super) fn note_for_message(
         &mut self,
         to: NodeId,
-        now: u64,
-        request_kind: &dyn Fn() -> Option<&'static str>,
+        now: Time,
+        question: &dyn Fn() -> Option<&'static str>,
     ) -> Option<ElectionNote> {
-        let is_asking = |it: &&mut Campaign| it.ended.is_none() && request_kind() == Some(it.phase);
-        let Some(campaign) = self.campaigns.last_mut().filter(|_| to != self.node).filter(is_asking) else {
-            return self.won.as_ref().map(|won| ElectionNote::Leads(won.root, won.start));
-        };
-        let phase = campaign.phase;
-        if let Some(earlier) = campaign.requests.iter().find(|it| (it.to, it.phase) == (to, phase)) {
-            return Some(ElectionNote::Asks(earlier.id));
+        if let Some(won) = &mut self.won {
+            if let Some(question) = question() {
+                won.tenure.record_message(to, question, now);
+            }
+            return Some(ElectionNote::Leads(won.root, won.start.0));
         }
-        self.last_request_id += 1;
-        campaign.requests.push(VoteRequest {
-            id: self.last_request_id,
-            to,
-            phase,
-            start: now,
-            packet: None,
-            status: RequestStatus::Pending,
-        });
-        Some(ElectionNote::Asks(self.last_request_id))
+
+        let campaign = self.campaigns.last_mut()?;
+        let index = campaign.record_message(to, question()?, now)?;
+        Some(ElectionNote::Asks(id_of(&campaign.phases[index], index)))
     }
 
-    /// Returns the requests whose rows are not written yet, newest first.
-    fn unwritten_requests(&mut self) -> impl Iterator<Item = &mut VoteRequest> {
-        let campaigns = self.won.iter_mut().flat_map(|won| &mut won.campaigns).chain(&mut self.campaigns);
-        campaigns.flat_map(|campaign| &mut campaign.requests).rev()
+    /// Returns the campaigns whose spans are not written yet, newest first.
+    fn unwritten(&mut self) -> impl Iterator<Item = &mut Campaign> {
+        self.won.iter_mut().flat_map(|won| &mut won.campaigns).chain(&mut self.campaigns).rev()
     }
 
-    /// Records that the request `id` was sent in this packet, or was dropped at the sender.
-    pub(super) fn record_request_sent(&mut self, id: u64, packet: Context, at: u64, loss: Option<Loss>) {
-        let Some(request) = self
-            .unwritten_requests()
-            .find(|it| it.id == id && !matches!(it.status, RequestStatus::Answered(..)))
-        else {
-            return;
-        };
-        if request.packet.is_none() {
-            request.packet = Some(packet);
-            request.start = at;
+    /// Finds the campaign that has the phase with this id, and the index of that phase.
+    fn find_phase(&mut self, id: u64) -> Option<(&mut Campaign, usize)> {
+        self.unwritten().find_map(|campaign| {
+            let index =
+                campaign.phases.iter().enumerate().position(|(index, phase)| id_of(phase, index) == id)?;
+            Some((campaign, index))
+        })
+    }
+
+    /// Records that a request of the phase `id` left in this packet, or was dropped at the sender.
+    pub(super) fn record_request_sent(
+        &mut self,
+        id: u64,
+        to: NodeId,
+        packet: Context,
+        at: Time,
+        loss: Option<Loss>,
+    ) {
+        if let Some((campaign, index)) = self.find_phase(id) {
+            let fate = loss.map_or(Fate::Sent, Fate::NotReached);
+            campaign.phases[index].request_to(to, at).record(fate, at, link_to(packet));
         }
-        request.status = loss.map_or(RequestStatus::Pending, RequestStatus::Lost);
     }
 
     /// Matches a received message with the vote request that it answers, if any. `trace` is the trace id that the message carries.
@@ -271,233 +253,143 @@ impl Elections {
         is_request: bool,
         trace: Option<u128>,
         note: Option<&ElectionNote>,
-        now: u64,
+        now: Time,
     ) {
         if self.campaigns.is_empty() && self.won.is_none() {
             return;
         }
-        match note {
-            Some(ElectionNote::Answers(id, verdict)) => {
-                let is_match = |it: &&mut VoteRequest| {
-                    it.id == *id && !matches!(it.status, RequestStatus::Answered(_, Some(_)))
-                };
-                if let Some(request) = self.unwritten_requests().find(is_match) {
-                    request.status = RequestStatus::Answered(now, verdict.clone());
-                }
-            }
+        let (id, verdict) = match note {
+            Some(ElectionNote::Answers(id, verdict)) => (Some(*id), verdict.clone()),
             // If a peer writes no notes, its next message counts as the reply to the latest request.
-            None if !is_request => {
-                let is_match = |it: &&mut VoteRequest| {
-                    let is_in_trace =
-                        it.packet.is_some_and(|packet| trace.is_none_or(|trace| trace == packet.trace));
-                    it.to == from && is_in_trace && matches!(it.status, RequestStatus::Pending)
+            None if !is_request => (self.latest_unanswered(from, trace), None),
+            _ => return,
+        };
+
+        let Some((campaign, index)) = id.and_then(|id| self.find_phase(id)) else { return };
+        let fate = campaign.fate_of_reply(index, verdict);
+        let request = campaign.phases[index].request_to(from, now);
+        request.record(fate, now, request.packet);
+    }
+
+    /// Returns the id of the latest phase that waits for this voter, in this trace if one is given.
+    fn latest_unanswered(&mut self, voter: NodeId, trace: Option<u128>) -> Option<u64> {
+        for campaign in self.unwritten() {
+            for (index, phase) in campaign.phases.iter().enumerate().rev() {
+                let Some(request) = phase.requests.iter().find(|request| request.to == voter) else {
+                    continue;
                 };
-                if let Some(request) = self.unwritten_requests().find(is_match) {
-                    request.status = RequestStatus::Answered(now, None);
+                let is_in_trace = trace.is_none() || trace == request.packet.map(|packet| packet.trace.0);
+                if is_in_trace && matches!(request.fate, Fate::Sent) {
+                    return Some(id_of(phase, index));
                 }
             }
-            _ => {}
         }
+        None
     }
 }
 
-/// Writing rows.
+/// These methods write the spans.
 impl Elections {
-    /// Writes the finished campaigns. A node that is shutting down waits for no more replies.
+    /// Writes the span of the broadcast by which this node announces its victory, and returns the note for its messages.
+    pub(super) fn announce(
+        &self,
+        what: &str,
+        step: Context,
+        out: &mut SpanWriter<'_>,
+    ) -> Option<ElectionNote> {
+        let won = self.won.as_ref()?;
+        let at = won.tenure.won_at.0;
+        let span = out.row(won.root, Service::Node, what, (at, at), |span| span.link(step));
+        Some(ElectionNote::Announces(span, at))
+    }
+
+    /// Writes the finished campaigns. A node that is shutting down waits for nothing more.
     pub(super) fn write_finished(&mut self, is_shutting_down: bool, out: &mut SpanWriter<'_>) {
-        if self.won.as_ref().is_some_and(|won| is_shutting_down || out.now - won.at >= LATE_VOTES_NANOS) {
-            self.write_victory(out);
+        if let Some(Victory { tenure, .. }) = &self.won {
+            let wait = if tenure.awaits_commit(out.now) { MAX_WAIT } else { IDLE };
+            if is_shutting_down || out.now - tenure.won_at >= wait {
+                self.write_victory(out);
+            }
         }
+
         if is_shutting_down {
-            self.give_up(out.now, "it shuts down");
+            self.end_campaign(out.now, Ending::Stopped("shuts down"));
         }
-        if self
-            .campaigns
-            .first()
-            .is_some_and(|first| is_shutting_down || out.now - first.began >= NO_WINNER_NANOS)
+        if self.campaigns.first().is_some_and(|first| is_shutting_down || out.now - first.began() >= MAX_WAIT)
         {
             let ended: Vec<_> = self.campaigns.extract_if(.., |campaign| campaign.ended.is_some()).collect();
-            write_without_winner(self.node, &ended, out);
+            write_without_winner(&ended, out);
         }
     }
 
     fn write_victory(&mut self, out: &mut SpanWriter<'_>) {
-        let Some(Victory { root, title, start, at, event, previous_leader, campaigns }) = self.won.take()
-        else {
-            return;
-        };
-        let node = self.node;
+        if let Some(victory) = self.won.take() {
+            out.trace(victory.root, victory.trace());
+        }
+    }
+}
+
+impl Victory {
+    fn trace(&self) -> Summary {
+        let Victory { start, ref tenure, event, previous_leader, ref campaigns, .. } = *self;
+        let end = tenure.committed_at.unwrap_or(tenure.won_at);
+        let mut children = self.causes();
+        children.extend(campaign::spans(campaigns, end));
+        children.extend(tenure.commit_spans());
+        let mut root =
+            Summary::root(tenure.title(previous_leader.map(|leader| leader.node)), start, end, children);
+
+        let node = tenure.leader;
         let why = match previous_leader {
-            Some((leader, _)) if leader == node => format!("{node} ceased to lead"),
-            Some((leader, _)) => format!("{node} hears no more from {leader}"),
+            Some(leader) if leader.node == node => format!("{node} ceased to lead"),
+            Some(leader)
+                if let Trigger::Timeout { since, .. } = campaigns[0].trigger
+                    && leader.heard_at > Some(since) =>
+            {
+                format!("{node} waits too long for {}", leader.node)
+            }
+            Some(leader) => campaigns[0].why(leader.node),
             None => format!("{node} has known no leader"),
         };
-        out.write(root, None, Service::Algorithm, &title, (start, at), |span| {
-            span.text(key::WHY, &why);
-            let mut requests = campaigns.iter().flat_map(|campaign| &campaign.requests);
-            if requests.any(|request| matches!(request.status, RequestStatus::Lost(_))) {
-                span.attributes(&[Attribute::new(key::LOST, true)]);
-            }
-            span.event(start, &why, &[]);
-            span.event(at, event, &[]);
-        });
-        if let Some((leader, Some(heard))) = previous_leader.filter(|(leader, _)| *leader != node) {
-            out.row(
-                root,
-                Service::Peer(leader),
-                &format!("last heartbeat to {node}"),
-                (heard, heard),
-                |_| {},
+        root.attributes.push(Attribute::new(key::WHY, why.clone()));
+        root.events.push(Event { at: start, name: why.into(), attributes: Vec::new() });
+        root.events.push(Event { at: tenure.won_at, name: event.into(), attributes: Vec::new() });
+        root
+    }
+
+    /// Returns what the winner knows about the loss of the previous leader.
+    fn causes(&self) -> Vec<Summary> {
+        let winner = self.tenure.leader;
+        let mut spans = Vec::new();
+        let Some(KnownLeader { node: leader, heard_at, resigned }) = self.previous_leader else {
+            return spans;
+        };
+
+        if let Some((at, why)) = resigned {
+            spans.push(Summary::of(leader, format!("steps down: {why}"), at, at));
+        }
+        if let Some(at) = heard_at
+            && leader != winner
+        {
+            spans.push(last_contact(leader, winner, at));
+        }
+
+        // A node cannot tell a crash from a cut, and learns of either only when it has something to send.
+        let request = self.campaigns[0].phases[0].requests.iter().find(|request| request.to == leader);
+        if let Some(request) = request.filter(|request| matches!(request.fate, Fate::NotReached(Loss::Down)))
+        {
+            spans.push(
+                Summary::of(leader, "fault: down or cut off", heard_at.unwrap_or(self.start), request.at)
+                    .failed(),
             );
         }
-        let has_won = true;
-        write_campaigns(&campaigns, root, at, has_won, out);
+        spans
     }
 }
 
-/// Writes campaigns that belong to no change of leader, such as those of a node that is cut off.
-fn write_without_winner(node: NodeId, campaigns: &[Campaign], out: &mut SpanWriter<'_>) {
-    let Some((first, last)) = campaigns.first().zip(campaigns.last()) else { return };
-    let root = out.new_trace();
-    let end = last.ended.map_or(out.now, |(at, _)| at);
-    out.write(root, None, Service::Node, &format!("{node} hears no leader"), (first.began, end), |_| {});
-    let has_won = false;
-    write_campaigns(campaigns, root, end, has_won, out);
-}
-
-/// Writes a row for each election. Campaigns that never reached an election share one row, with the replies to the last of them.
-fn write_campaigns(
-    campaigns: &[Campaign],
-    root: Context,
-    until: u64,
-    has_won: bool,
-    out: &mut SpanWriter<'_>,
-) {
-    let failed_pre_votes: Vec<_> = campaigns.iter().filter(|campaign| campaign.election.is_none()).collect();
-    if let Some((first, last)) = failed_pre_votes.first().zip(failed_pre_votes.last()) {
-        let end = last.end(until);
-        let row = out.row(root, Service::Node, "no majority would vote for it", (first.began, end), |span| {
-            span.attributes(&[Attribute::new(key::TRIES, failed_pre_votes.len() as u64)]);
-            span.link(last.step);
-        });
-        last.write_requests(row, end, out);
-    }
-    for campaign in campaigns {
-        let Some(election) = &campaign.election else { continue };
-        let is_won = has_won && campaign.ended.is_none();
-        let end = if is_won { until } else { campaign.end(until) };
-        let votes = campaign.votes(end).map_or(String::new(), |(yes, all)| format!(", {yes} of {all} votes"));
-        let name = format!("election: {}{votes}", if is_won { "won" } else { "lost" });
-        let row = out.row(root, Service::Node, &name, (campaign.began, end), |span| {
-            span.text(key::ELECTION, election);
-            span.link(campaign.step);
-            campaign.ended.inspect(|(_, why)| span.error(why));
-        });
-        campaign.write_requests(row, end, out);
-    }
-}
-
-impl Campaign {
-    /// A campaign that was not won lasts until its last answer, or until the node gave up.
-    fn end(&self, until: u64) -> u64 {
-        let given_up = self.ended.map_or(until, |(at, _)| at.min(until));
-        self.requests.iter().map(|request| request.end(given_up)).max().unwrap_or(self.began)
-    }
-
-    /// Counts the timely votes and the voters, both including the candidate. Returns `None` if a voter sent no verdict.
-    fn votes(&self, end: u64) -> Option<(usize, usize)> {
-        let mut yes = 1;
-        let mut all = 1;
-        for request in self.requests.iter().filter(|request| request.phase == self.phase) {
-            all += 1;
-            if let RequestStatus::Answered(at, verdict) = &request.status {
-                yes += usize::from(*at <= end && verdict.as_ref()?.yes == Some(true));
-            }
-        }
-        Some((yes, all))
-    }
-
-    fn write_requests(&self, row: Context, end: u64, out: &mut SpanWriter<'_>) {
-        let mut earliest = self.began;
-        for request in &self.requests {
-            let text = match &request.status {
-                RequestStatus::Pending => "no answer".to_owned(),
-                RequestStatus::Lost(_) => "not reached".to_owned(),
-                RequestStatus::Answered(_, None) => "answered".to_owned(),
-                RequestStatus::Answered(at, Some(verdict)) if *at > end && verdict.yes == Some(true) => {
-                    format!("{}, too late", verdict.text)
-                }
-                RequestStatus::Answered(_, Some(verdict)) => verdict.text.replacen(": ", ", ", 1),
-            };
-            let name = format!("{}: {text} ({})", request.to, request.phase);
-            let start = request.start.min(end).max(earliest);
-            earliest = start + MICROSECOND;
-            out.row(row, Service::Peer(request.to), &name, (start, request.end(end)), |span| {
-                request.packet.inspect(|packet| span.link(*packet));
-                match request.status {
-                    RequestStatus::Pending => span.error("the request or its reply was lost, or is late"),
-                    RequestStatus::Lost(why) => mark_lost(span, why),
-                    RequestStatus::Answered(..) => {}
-                }
-            });
-        }
-    }
-}
-
-pub(super) fn mark_lost(span: &mut Fields<'_>, why: Loss) {
-    span.attributes(&[Attribute::new(key::LOST, true)]);
-    span.error(&format!("dropped: {why}"));
-}
-
-impl VoteRequest {
-    fn end(&self, until: u64) -> u64 {
-        match self.status {
-            RequestStatus::Pending => until,
-            RequestStatus::Lost(_) => self.start.min(until),
-            RequestStatus::Answered(at, _) => at.min(until),
-        }
-    }
-}
-
-impl SpanWriter<'_> {
-    fn new_trace(&mut self) -> Context {
-        let trace = u128::from(self.ids.random()) << 64 | u128::from(self.ids.random());
-        Context { trace, span: self.ids.random(), is_sampled: true }
-    }
-
-    /// Writes a child span of `parent` with this start and end, and returns its ids.
-    pub(super) fn row(
-        &mut self,
-        parent: Context,
-        service: Service,
-        name: &str,
-        times: (u64, u64),
-        add_fields: impl FnOnce(&mut Fields<'_>),
-    ) -> Context {
-        let row = Context { span: self.ids.random(), ..parent };
-        self.write(row, Some(parent.span), service, name, times, add_fields);
-        row
-    }
-
-    fn write(
-        &mut self,
-        context: Context,
-        parent: Option<u64>,
-        service: Service,
-        name: &str,
-        (start, end): (u64, u64),
-        add_fields: impl FnOnce(&mut Fields<'_>),
-    ) {
-        let head = Head {
-            service,
-            context,
-            tracestate: "",
-            parent,
-            name: &[name],
-            kind: Kind::Internal,
-            start,
-            end,
-        };
-        self.batch.add(&head, add_fields);
+fn write_without_winner(campaigns: &[Campaign], out: &mut SpanWriter<'_>) {
+    if let Some(trace) = campaign::trace_without_winner(&Vec::from_iter(campaigns), out.now) {
+        let root = out.new_trace();
+        out.trace(root, trace);
     }
 }

@@ -18,8 +18,8 @@ use super::{
     metrics::Metrics,
     resource::Resources,
     signal_sender::{Log, SignalSender, Unsent},
-    variables::Variables,
 };
+use crate::variables::Variables;
 use crate::{
     attribute::Attribute,
     live::{ExportError, Target, TargetError, client::EncodedSpans},
@@ -109,25 +109,19 @@ impl Export {
         variables.warnings.extend_from_slice(traces.warnings());
         let only_of_metrics = metrics.warnings().iter().filter(|warning| warning.contains("_TRACES_"));
         variables.warnings.extend(only_of_metrics.map(|warning| warning.replacen("TRACES", "METRICS", 1)));
-        let is_on = variables.choice("OTEL_SDK_DISABLED", &["true", "false"]) != Some("true");
-        let mut is_wanted = |exporter| {
-            is_on && variables.choices(exporter, &["otlp", "none"]).is_none_or(|it| it.contains(&"otlp"))
-        };
-        let has_traces = is_wanted("OTEL_TRACES_EXPORTER");
-        let has_metrics = is_wanted("OTEL_METRICS_EXPORTER");
+        let is_on = !variables.is_sdk_disabled();
+        let has_traces = is_on && variables.wants_otlp("OTEL_TRACES_EXPORTER");
+        let has_metrics = is_on && variables.wants_otlp("OTEL_METRICS_EXPORTER");
         // Of the sampler's rules, only the share of traces to keep is needed here.
         let (_, ratio) = variables.rules();
         let interval =
             variables.millis("OTEL_METRIC_EXPORT_INTERVAL").unwrap_or(DEFAULT_INTERVAL).max(MIN_INTERVAL);
-        for (target, name) in
-            [(&mut traces, "OTEL_BSP_EXPORT_TIMEOUT"), (&mut metrics, "OTEL_METRIC_EXPORT_TIMEOUT")]
-        {
-            let limit = variables.millis(name).filter(|limit| !limit.is_zero());
-            // `patience.answer` is the timeout of one attempt. These variables can only shorten it.
-            target.patience.answer = target.patience.answer.min(limit.unwrap_or(Duration::MAX));
-        }
+        variables.limit_attempts(&mut traces, "OTEL_BSP_EXPORT_TIMEOUT");
+        variables.limit_attempts(&mut metrics, "OTEL_METRIC_EXPORT_TIMEOUT");
         // A node exports under several service names, such as its own and its clients'. `resources` has the OTLP attributes of each.
         let resources = Resources::new(resource, &mut variables);
+        variables.choice("OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE", &["cumulative"]);
+        variables.warn_if_set(&["OTEL_BSP_MAX_EXPORT_BATCH_SIZE"], "not supported");
         variables.warn_of_unsupported();
         let (spans, queued_spans) = mpsc::channel();
         let (snapshots, queued_snapshots) = mpsc::sync_channel(QUEUE_SNAPSHOTS);

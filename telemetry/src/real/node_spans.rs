@@ -24,7 +24,8 @@ use super::{
 use crate::{
     Detail,
     attribute::{Attribute, Value, key},
-    narrator::{Narrator, TraceKey, TraceKind, TraceName, title_without_values},
+    elections::campaign::Trigger,
+    narrator::{Narrator, TraceKey, TraceKind, TraceName, title_without_values, verdict_in_step},
 };
 
 /// Says which spans a [`NodeSpans`] makes, and where they go.
@@ -87,6 +88,12 @@ impl<N: Node> NodeSpans<N> {
         self.open_spans.method = Some(method);
     }
 
+    /// Sets the wall clock's reading at the node's time zero. Otherwise the time that a boot takes would shift all spans of the node.
+    #[doc(hidden)]
+    pub fn set_wall_clock(&mut self, at_zero: Time) {
+        self.open_spans.epoch = at_zero.0;
+    }
+
     /// Does the same as [`step_with`](NodeSpans::step_with) for packets that carry no headers.
     pub fn step(&mut self, step: &Step<'_, N>, parent: Option<Context>) -> Option<Context> {
         self.step_with(step, parent, None).map(|(context, _)| context)
@@ -112,11 +119,9 @@ impl<N: Node> NodeSpans<N> {
         });
         self.narrator.watch(step);
         match &step.what {
-            StepKind::Booted { effects, .. } => self.write_step_span(
-                step.number,
-                Cause::Local { name_parts: ["boot", ""], root: None },
-                effects,
-            ),
+            StepKind::Booted { .. } => {
+                self.write_step_span(step, Cause::Local { name_parts: ["boot", ""], root: None })
+            }
             StepKind::Handled { input, effects, view, .. } => {
                 let node = open_spans.settings.node;
                 let mut sender = None;
@@ -129,9 +134,8 @@ impl<N: Node> NodeSpans<N> {
                         let root = trace_key.and_then(|it| open_spans.find_or_begin_trace(it));
                         let title = self.narrator.timer_title(*timer);
                         self.write_step_span(
-                            step.number,
+                            step,
                             Cause::Local { name_parts: ["timer ", title_without_values(&title)], root },
-                            effects,
                         );
                     }
                     Input::Message(from, message) => {
@@ -143,16 +147,16 @@ impl<N: Node> NodeSpans<N> {
                             // The message forwards a client's call, so this node's spans for that call join the packet's trace.
                             open_spans.join_remote_call(call, packet);
                         }
-                        sender = Some(*from);
+                        // A leader that asks for votes has restarted, so its request is no contact with a leader.
+                        if !matches!(note, Some(ElectionNote::Asks(_))) {
+                            sender = Some(*from);
+                        }
                         self.write_step_span(
-                            step.number,
+                            step,
                             Cause::Message { from: *from, kind, question, packet, note },
-                            effects,
                         );
                     }
-                    Input::Request(caller, _) => {
-                        self.write_step_span(step.number, Cause::Request(*caller), effects)
-                    }
+                    Input::Request(caller, _) => self.write_step_span(step, Cause::Request(*caller)),
                 }
                 let (elections, mut writer) = self.open_spans.elections();
                 // If this node leads or has just heard from its leader, its open campaigns end, and `writer` gets their spans. Otherwise
@@ -190,10 +194,16 @@ impl<N: Node> NodeSpans<N> {
     }
 
     /// Writes the span of a boot or of a handled input, and queues the spans of its outputs.
-    fn write_step_span(&mut self, step_number: u64, cause: Cause<'_>, effects: &[Effect<N>]) {
+    fn write_step_span(&mut self, step: &Step<'_, N>, cause: Cause<'_>) {
         let NodeSpans { narrator, open_spans } = self;
         let node = open_spans.settings.node;
         let now = open_spans.now;
+        let effects = step.what.effects();
+        let trigger = match &step.what {
+            StepKind::Handled { input, .. } => open_spans.elections.timers.trigger(node, input, Time(now)),
+            _ => Trigger::Unknown,
+        };
+
         let (parent, call) = match &cause {
             Cause::Local { root: parent, .. } | Cause::Message { packet: parent, .. } => {
                 (parent.as_ref(), None)
@@ -210,13 +220,12 @@ impl<N: Node> NodeSpans<N> {
         });
         // The message may answer one of this node's vote requests.
         if let Cause::Message { from, question, note, .. } = &cause {
-            let (elections, _) = open_spans.elections();
-            elections.match_vote_reply(
+            open_spans.elections.match_vote_reply(
                 *from,
                 question.is_some(),
                 parent.map(|it| it.context.trace),
                 *note,
-                now,
+                Time(now),
             );
         }
 
@@ -245,15 +254,22 @@ impl<N: Node> NodeSpans<N> {
             match effect {
                 Effect::Event(event) => {
                     if is_vote_request && grant_or_refusal.is_none() {
-                        grant_or_refusal = narrator.verdict(node, event);
+                        grant_or_refusal = verdict_in_step(&mut **narrator, node, step, event);
                     }
                     if scope.context.is_sampled {
                         events.push((now, event.name(), fields_if_collected(&scope, event)));
                     }
                     if let Some(role_change) = narrator.turn(node, event) {
                         let (elections, mut writer) = open_spans.elections();
-                        elections.on_role_change(role_change, event.name(), scope.context, &mut writer);
+                        elections.on_role_change(
+                            role_change,
+                            event.name(),
+                            trigger,
+                            scope.context,
+                            &mut writer,
+                        );
                     }
+                    open_spans.elections.record_event(Time(now), &|| narrator.describe(event).is_commit);
                     for milestone in narrator.milestones(node, event) {
                         open_spans.record_milestone(milestone, &|| {
                             (now, event.name(), fields_without_strings(event))
@@ -264,6 +280,8 @@ impl<N: Node> NodeSpans<N> {
                 _ => {}
             }
         }
+        open_spans.elections.timers.record(effects, open_spans.elections.missed, Time(now));
+
         // An announcement belongs to the trace of the victory, which the events have just begun.
         let announcement = announcement.and_then(|round| {
             let (elections, mut writer) = open_spans.elections();
@@ -284,10 +302,10 @@ impl<N: Node> NodeSpans<N> {
                         Cause::Message { from, note: Some(ElectionNote::Asks(id)), .. } if from == to => {
                             Some(ElectionNote::Answers(*id, grant_or_refusal.clone()))
                         }
-                        _ => {
-                            let (elections, _) = open_spans.elections();
-                            elections.note_for_message(*to, now, &|| narrator.question(message))
-                        }
+                        _ if announcement.is_some() => None,
+                        _ => open_spans
+                            .elections
+                            .note_for_message(*to, Time(now), &|| narrator.question(message)),
                     };
                     // The message's span goes into the first of these traces that is open here, or else into that of `scope`.
                     let trace_keys = narrator.message_stories(node, *to, message);
@@ -296,7 +314,7 @@ impl<N: Node> NodeSpans<N> {
                         _ => (&scope, trace_keys),
                     };
                     let output = open_spans.queue_output(
-                        (step_number, effect_index),
+                        (step.number, effect_index),
                         scope,
                         trace_keys,
                         message.kind(),
@@ -313,7 +331,7 @@ impl<N: Node> NodeSpans<N> {
                 }
                 Effect::Reply(caller, _) => {
                     // A reply gets a span of its own only if it travels through another node.
-                    open_spans.record_reply((step_number, effect_index), &scope, *caller)
+                    open_spans.record_reply((step.number, effect_index), &scope, *caller)
                 }
                 _ => {}
             }

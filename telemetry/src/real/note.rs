@@ -51,7 +51,7 @@ impl ElectionNote {
                 // `Verdict::says` sets only the text, of which at most 100 characters are kept.
                 let verdict = |(yes, text): (&str, &str)| Verdict {
                     yes: yes.parse().ok(),
-                    ..Verdict::says(text.chars().take(100).collect::<String>())
+                    ..Verdict::says(in_present_words(text).chars().take(100).collect::<String>())
                 };
                 Some(ElectionNote::Answers(id, reply.map(verdict)))
             }
@@ -62,5 +62,14 @@ impl ElectionNote {
             }
             _ => None,
         }
+    }
+}
+
+/// Rewords the refusals of release 80bb256, in which "its" refers to the candidate.
+fn in_present_words(verdict: &str) -> &str {
+    match verdict {
+        "no: its log is older" => "no: its own log is more up to date",
+        "no: its term is over" => "no: is in a later term",
+        _ => verdict,
     }
 }

@@ -7,6 +7,7 @@
 //! W3C `traceparent`: the trace id, the span id and the sampling flag.
 use std::{
     collections::{BTreeMap, HashMap},
+    fmt::Write as _,
     hash::BuildHasher,
     rc::Rc,
     time::{SystemTime, UNIX_EPOCH},
@@ -16,10 +17,11 @@ use synod_protocol::{Caller, Digest, Loss, NodeId, Time};
 
 use super::{
     Batch, Context, Headers, Method, Rules, Settings,
-    elections::{Elections, SpanWriter},
+    elections::Elections,
     encode::{Head as SpanHeader, Kind, Service},
     note::ElectionNote,
     span_ids::{SpanIds, root_of as root_encoded_in_span_id},
+    span_writer::SpanWriter,
 };
 use crate::{
     Detail,
@@ -53,7 +55,7 @@ pub(super) struct OpenSpans {
     /// A hash of the cluster's name, from which all nodes derive the same trace id for a call.
     cluster_hash: u64,
     /// The time at which the node's clock read zero, and the current time, in nanoseconds since 1970.
-    epoch: u64,
+    pub(super) epoch: u64,
     pub(super) now: u64,
     ids: SpanIds,
     pub(super) batch: Batch,
@@ -67,7 +69,9 @@ pub(super) struct OpenSpans {
     /// The packet of the last step, and when it left. The next step may say that it was dropped.
     last_packet: Option<(PendingOutput, u64)>,
     /// Builds the traces of leader changes, which have a span for each vote.
-    elections: Elections,
+    pub(super) elections: Elections,
+    /// Holds the name of a packet's receiver, so that no packet allocates one.
+    receiver_name: String,
 }
 
 /// A call is looked up several times, and the usual hasher would take a sixth of the time of its spans.
@@ -149,7 +153,7 @@ impl OpenSpans {
         OpenSpans {
             cluster_hash: hash(0, &settings.cluster),
             ids: SpanIds::new(settings.node, mix(seed)),
-            elections: Elections::new(settings.node, seed),
+            elections: Elections::new(settings.node, settings.ratio > 0.0),
             settings,
             rules: Rules::default(),
             epoch: 0,
@@ -160,11 +164,16 @@ impl OpenSpans {
             method: None,
             outputs: BTreeMap::new(),
             last_packet: None,
+            receiver_name: String::new(),
         }
     }
 
+    /// Takes the present as the node's time zero, unless the runtime has said when that was.
     pub(super) fn start_clock(&mut self) {
-        self.epoch = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_nanos() as u64);
+        if self.epoch == 0 {
+            self.epoch =
+                SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_nanos() as u64);
+        }
     }
 
     #[inline]
@@ -175,7 +184,15 @@ impl OpenSpans {
     /// Returns the tracker of elections, and the writer with which it adds spans to this node's batch.
     #[inline]
     pub(super) fn elections(&mut self) -> (&mut Elections, SpanWriter<'_>) {
-        (&mut self.elections, SpanWriter { batch: &mut self.batch, ids: &mut self.ids, now: self.now })
+        (
+            &mut self.elections,
+            SpanWriter {
+                node: self.settings.node,
+                batch: &mut self.batch,
+                ids: &mut self.ids,
+                now: Time(self.now),
+            },
+        )
     }
 
     /// Decides as `TraceIdRatioBased` of OpenTelemetry's SDK for Rust does, so that both keep the same traces.
@@ -469,20 +486,22 @@ impl OpenSpans {
             // If the packet announces a new leader, the election's trace shows that its receiver was not reached.
             self.announcement_lost(&output, why);
         }
+        // `Asks` marks a candidate's request for a vote.
+        if let Some(ElectionNote::Asks(id)) = output.note {
+            self.elections.record_request_sent(id, output.to, output.scope.context, Time(end), loss);
+        }
         if !output.scope.context.is_sampled {
             return;
         }
         let context = output.scope.context;
         let tracestate = output.scope.tracestate();
         let start = output.start;
-        // `Asks` marks a candidate's request for a vote.
-        if let Some(ElectionNote::Asks(request_id)) = output.note {
-            self.elections.record_request_sent(request_id, context, end, loss);
-        }
         let service = Service::Node;
         let parent = Some(output.parent);
         let kind = Kind::Producer;
-        let name = [output.name, " to ", &output.to.to_string()];
+        self.receiver_name.clear();
+        let _ = write!(self.receiver_name, "{}", output.to);
+        let name = [output.name, " to ", &self.receiver_name];
         self.batch.add(
             &SpanHeader { service, context, tracestate, parent, name: &name, kind, start, end },
             |span| {

@@ -4,14 +4,8 @@
 //! candidate writes about that peer's vote.
 use std::collections::BTreeMap;
 
-use super::{encode::Service, variables::Variables};
-use crate::{
-    attribute::key,
-    live::unescaped as percent_decoded,
-    resource::{SCOPE as CRATE_NAME, VERSION},
-};
-
-const INSTANCE: &str = "service.instance.id";
+use super::encode::Service;
+use crate::{attribute::key, otlp::INSTANCE, resource::VERSION, variables::Variables};
 
 /// Identifies the source of spans and metrics.
 #[derive(Clone, Debug)]
@@ -40,14 +34,9 @@ impl Resources {
             (key::ALGORITHM, &own.algorithm),
             (key::HOST, &own.host),
             (key::ADDRESS, &own.host),
-            ("telemetry.sdk.name", CRATE_NAME),
-            ("telemetry.sdk.language", "rust"),
-            ("telemetry.sdk.version", VERSION),
         ];
         let mut attributes = BTreeMap::from(default.map(|(key, value)| (key.to_owned(), value.to_owned())));
-        let problem = "not a list of percent-encoded key=value pairs";
-        attributes.extend(variables.parsed("OTEL_RESOURCE_ATTRIBUTES", problem, pairs).unwrap_or_default());
-        attributes.extend(variables.text("OTEL_SERVICE_NAME").map(|name| (key::SERVICE.to_owned(), name)));
+        attributes.extend(variables.resource_attributes());
         Resources { own: own.clone(), attributes }
     }
 
@@ -68,14 +57,4 @@ impl Resources {
         });
         attributes.into_iter().collect()
     }
-}
-
-/// One invalid pair makes the whole list invalid, as the specification asks.
-fn pairs(list: &str) -> Option<Vec<(String, String)>> {
-    let decoded = |text: &str| String::from_utf8(percent_decoded(text.trim())?).ok();
-    let pair = |pair: &str| {
-        let (key, value) = pair.split_once('=')?;
-        Some((decoded(key).filter(|key| !key.is_empty())?, decoded(value)?))
-    };
-    list.split(',').filter(|pair| !pair.trim().is_empty()).map(pair).collect()
 }

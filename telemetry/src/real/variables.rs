@@ -1,7 +1,7 @@
 //! OpenTelemetry's variables for a real node, other than those that name the collector (`live/environment.rs`).
-//!
-//! As the specification asks, an empty variable counts as unset, choices ignore case, and an invalid value is ignored with a warning.
 use std::time::Duration;
+
+use crate::variables::Variables;
 
 const SAMPLERS: [&str; 6] = [
     "always_on",
@@ -40,17 +40,7 @@ impl Rules {
     }
 }
 
-/// Reads environment variables, and collects a warning for each invalid one.
-pub(super) struct Variables<'a> {
-    variable: &'a dyn Fn(&str) -> Option<String>,
-    pub(super) warnings: Vec<String>,
-}
-
-impl<'a> Variables<'a> {
-    pub(super) fn new(variable: &'a dyn Fn(&str) -> Option<String>) -> Self {
-        Variables { variable, warnings: Vec::new() }
-    }
-
+impl Variables<'_> {
     /// Also returns the share of traces to keep. `None`: the sampler keeps none, whatever a parent says.
     pub(super) fn rules(&mut self) -> (Rules, Option<f64>) {
         let sampler = self.choice("OTEL_TRACES_SAMPLER", &SAMPLERS).unwrap_or("parentbased_always_on");
@@ -73,65 +63,4 @@ impl<'a> Variables<'a> {
         };
         (rules, ratio)
     }
-
-    pub(super) fn text(&self, name: &str) -> Option<String> {
-        (self.variable)(name).map(|text| text.trim().to_owned()).filter(|text| !text.is_empty())
-    }
-
-    /// A warning does not quote the value, which may be a secret.
-    pub(super) fn parsed<T>(
-        &mut self,
-        name: &str,
-        problem: &str,
-        parse: impl Fn(&str) -> Option<T>,
-    ) -> Option<T> {
-        let value = parse(&self.text(name)?);
-        self.warnings.extend(value.is_none().then(|| format!("{name} is ignored: it is {problem}")));
-        value
-    }
-
-    pub(super) fn millis(&mut self, name: &str) -> Option<Duration> {
-        let millis = |text: &str| Some(Duration::from_millis(text.parse::<u32>().ok()?.into()));
-        self.parsed(name, "not a number of milliseconds", millis)
-    }
-
-    pub(super) fn choice(&mut self, name: &str, known: &[&'static str]) -> Option<&'static str> {
-        self.parsed(name, &format!("none of {}", known.join(", ")), |text| find(known, text))
-    }
-
-    /// Reads a comma-separated list. Returns `None` if it contains no known choice.
-    pub(super) fn choices(&mut self, name: &str, known: &[&'static str]) -> Option<Vec<&'static str>> {
-        let mut chosen = Vec::new();
-        for word in self.text(name)?.split(',').map(str::trim).filter(|word| !word.is_empty()) {
-            match find(known, word) {
-                Some(choice) => chosen.push(choice),
-                None => self
-                    .warnings
-                    .push(format!("{name}: {word:?} is ignored: it is none of {}", known.join(", "))),
-            }
-        }
-        Some(chosen).filter(|chosen| !chosen.is_empty())
-    }
-
-    #[cfg(feature = "nodes")]
-    pub(super) fn warn_of_unsupported(&mut self) {
-        self.choice("OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE", &["cumulative"]);
-        for name in [
-            "OTEL_CONFIG_FILE",
-            "OTEL_BSP_MAX_QUEUE_SIZE",
-            "OTEL_BSP_MAX_EXPORT_BATCH_SIZE",
-            "OTEL_ATTRIBUTE_COUNT_LIMIT",
-            "OTEL_ATTRIBUTE_VALUE_LENGTH_LIMIT",
-            "OTEL_SPAN_ATTRIBUTE_COUNT_LIMIT",
-            "OTEL_SPAN_ATTRIBUTE_VALUE_LENGTH_LIMIT",
-            "OTEL_SPAN_EVENT_COUNT_LIMIT",
-            "OTEL_SPAN_LINK_COUNT_LIMIT",
-        ] {
-            self.parsed(name, "not supported", |_| None::<()>);
-        }
-    }
-}
-
-fn find(known: &[&'static str], word: &str) -> Option<&'static str> {
-    known.iter().copied().find(|choice| choice.eq_ignore_ascii_case(word))
 }

@@ -14,6 +14,7 @@ use synod_protocol::{Loss, Time};
 use super::{MessageTraces, SpanIndex, SummaryRow, text_attribute};
 use crate::{
     attribute::{Attribute, key},
+    elections::requests::loss_text,
     span::{Kind, Span},
     span_builder::loss_name,
 };
@@ -22,9 +23,9 @@ use crate::{
 pub(super) struct Exchange<'a> {
     pub(super) row: SummaryRow,
     /// Whether the answer was a yes, if there was one and it arrived.
-    pub(super) yes: Option<bool>,
+    yes: Option<bool>,
     /// When the answer arrived.
-    pub(super) answered: Option<Time>,
+    answered: Option<Time>,
     /// The sender of the request.
     sender: &'a str,
     /// The step in which the sender received the reply.
@@ -219,7 +220,7 @@ pub(super) fn loss_reason(packet: &Span) -> Option<String> {
     let name = text_attribute(packet, key::ERROR_TYPE).filter(|_| is_packet_span)?;
     let loss =
         [Loss::Lost, Loss::Partitioned, Loss::Down].into_iter().find(|loss| loss_name(*loss) == name)?;
-    Some(if loss == Loss::Lost { loss.to_string() } else { format!("lost: {loss}") })
+    Some(loss_text(loss))
 }
 
 impl Exchange<'_> {

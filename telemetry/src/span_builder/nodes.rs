@@ -10,12 +10,13 @@
 //! outcome, such as a won election. A `plain` trace awaits none.
 use std::collections::BTreeSet;
 
-use synod_protocol::{Answer, Caller, Effect, Event as _, Message as _, Node, NodeId};
+use synod_protocol::{Answer, Caller, Effect, Event as _, Message as _, Node, NodeId, Step};
 
 use super::{CLIENTS, SpanBuilder, SpanIndex};
 use crate::{
     attribute::{Attribute, key},
-    narrator::{LeadershipChange, Milestone, Narrator, RootOwner, TraceKey, title_without_values},
+    elections::history::Narration,
+    narrator::{Milestone, Narrator, RootOwner, TraceKey, title_without_values, verdict_in_step},
     span::{Event, Kind, Link, SpanId},
 };
 
@@ -36,7 +37,7 @@ pub(super) struct Output {
 
 impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
     /// Begins the trace of a node's incarnation, with the boot as its first step.
-    pub(super) fn on_booted(&mut self, node: NodeId, effects: &[Effect<N>]) {
+    pub(super) fn on_booted(&mut self, node: NodeId) -> SpanIndex {
         let (earlier_boots, _last_trace) = self.incarnations.get(&node).copied().unwrap_or_default();
         let incarnation = earlier_boots + 1;
         let trace = self.find_or_begin_trace(TraceKey::plain(
@@ -44,8 +45,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
             format!("life {incarnation} of {node}"),
         ));
         self.incarnations.insert(node, (incarnation, Some(trace)));
-        let boot = self.add_local_step(trace, node, "boot".to_owned());
-        self.record_effects(node, boot, effects);
+        self.add_local_step(trace, node, "boot".to_owned())
     }
 
     /// A timer begins a trace, or goes on with the one that the narrator names.
@@ -80,44 +80,61 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         self.add_step(trace, RootOwner::Node(node), name, root, Kind::Internal)
     }
 
-    /// Records events on the step's span and on the roots of their milestones' traces, and queues outputs until they are sent.
-    pub(super) fn record_effects(&mut self, node: NodeId, step: SpanIndex, effects: &[Effect<N>]) {
-        let mut records = 0;
+    /// Asks the narrator about the effects of a step. If the step has a span, its events go there, and its outputs are queued until they
+    /// are sent.
+    pub(super) fn record_effects(
+        &mut self,
+        node: NodeId,
+        step: &Step<'_, N>,
+        span: Option<SpanIndex>,
+    ) -> Narration {
+        let effects = step.what.effects();
+        let mut narration = Narration::default();
         for (effect, effect_index) in effects.iter().zip(0..) {
+            let verdict = match effect {
+                Effect::Send(_, message) => self.narrator.answer(message),
+                Effect::Event(event) => {
+                    for task in self.narrator.tasks(node, event) {
+                        self.summary_input.record_task(self.now, task);
+                    }
+                    narration.role_changes.extend(self.narrator.turn(node, event));
+                    verdict_in_step(&mut self.narrator, node, step, event)
+                }
+                _ => None,
+            };
+            narration.verdict = verdict.or(narration.verdict);
+
+            let Some(span) = span else { continue };
             match effect {
-                Effect::Send(to, message) => self.queue_message(node, step, effect_index, *to, message),
-                Effect::Reply(to, answer) => self.queue_answer(node, step, effect_index, *to, answer),
-                Effect::Persist(_) => records += 1,
-                Effect::Event(event) => self.record_event(node, step, event),
-                Effect::SetTimer(..) | Effect::CancelTimer(_) => {}
+                Effect::Send(to, message) => self.queue_message(node, span, effect_index, *to, message),
+                Effect::Reply(to, answer) => self.queue_answer(node, span, effect_index, *to, answer),
+                Effect::Event(event) => self.record_event(node, span, event),
+                Effect::Persist(_) | Effect::SetTimer(..) | Effect::CancelTimer(_) => {}
             }
         }
-        if records > 0 {
-            self.traces.span_mut(step).attributes.push(Attribute::new(key::RECORDS, records));
-        }
-    }
 
-    /// Records the change of role, and the progress of tasks such as MapReduce's, that an event reports.
-    pub(super) fn record_roles_and_tasks(&mut self, node: NodeId, step: Option<SpanIndex>, event: &N::Event) {
-        for task in self.narrator.tasks(node, event) {
-            self.summary_input.record_task(self.now, task);
+        // A round is a wait for a quorum of broadcast votes, as in PBFT. One that serves no call is part of an election.
+        for round in self.narrator.rounds() {
+            if round.calls.is_empty() {
+                narration.rounds.push(round);
+            } else if let Some(span) = span {
+                self.summary_input.record_round(self.now, node, (span.trace, span.span), &round);
+            }
         }
-        if let Some(role_change) = self.narrator.turn(node, event) {
-            self.summary_input.record_role_change(
-                self.now,
-                node,
-                step.map(|at| (at.trace, at.span)),
-                role_change,
-            );
+
+        let Some(span) = span else { return narration };
+        narration.link = Some(self.traces.link(SpanIndex::root_of(span.trace)));
+        if let Some(verdict) = &narration.verdict {
+            self.summary_input.reply_labels.insert(self.traces.id(span), verdict.clone());
         }
+        let records = effects.iter().filter(|effect| matches!(effect, Effect::Persist(_))).count();
+        if records > 0 {
+            self.traces.span_mut(span).attributes.push(Attribute::new(key::RECORDS, records as u64));
+        }
+        narration
     }
 
     fn record_event(&mut self, node: NodeId, step: SpanIndex, event: &N::Event) {
-        self.record_roles_and_tasks(node, Some(step), event);
-        // An event may explain the reply of its step, as in "no: voted for n2".
-        if let Some(reply_label) = self.narrator.verdict(node, event) {
-            self.summary_input.reply_labels.insert(self.traces.id(step), reply_label);
-        }
         let span_event =
             Event { at: self.now, name: event.name().into(), attributes: Attribute::fields_of(event) };
         // A milestone repeats the event on the root span of a trace. With an outcome, such as a won election, it also ends that trace.
@@ -149,9 +166,6 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
     ) {
         let trace_keys = self.narrator.message_stories(node, to, message);
         let request_kind = self.narrator.question(message);
-        if let Some(reply_label) = self.narrator.answer(message) {
-            self.summary_input.reply_labels.insert(self.traces.id(step), reply_label);
-        }
         let mut attributes = Attribute::fields_of(message);
         attributes.push(self.receiver_attribute(to));
         self.queue_output(node, step, effect_index, trace_keys, message.kind(), request_kind, attributes);
@@ -232,7 +246,6 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
 
     /// Ends everything that a node loses when it goes down: its incarnation, its open traces, and steps whose outputs waited for the disk.
     pub(super) fn on_node_down(&mut self, node: NodeId, how: &'static str, attributes: Vec<Attribute>) {
-        self.summary_input.record_role_change(self.now, node, None, LeadershipChange::GoesDown { how });
         let event = Event { at: self.now, name: how.into(), attributes };
         if let Some((_, incarnation_trace)) = self.incarnations.get_mut(&node)
             && let Some(trace) = incarnation_trace.take()

@@ -10,7 +10,7 @@ use super::{BuildSpansError, SpanBuilder, SpanIndex};
 use crate::{
     attribute::{Attribute, key},
     narrator::{Narrator, RootOwner},
-    span::{Kind, Span, SpanId},
+    span::{Kind, Link, Span, SpanId},
 };
 
 /// A packet in flight.
@@ -126,6 +126,10 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         self.traces.extend(ended.producer, self.now);
         self.traces.span_mut(ended.producer).attributes.push(Attribute::new(key::FATE, fate));
         Ok(ended)
+    }
+
+    pub(super) fn link_to_packet(&self, packet: PacketId) -> Option<Link> {
+        Some(self.traces.link(self.packets.get(&packet)?.producer))
     }
 
     fn unknown_packet(&self, packet: PacketId) -> BuildSpansError {

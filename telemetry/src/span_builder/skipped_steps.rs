@@ -4,19 +4,26 @@
 //! begins go into one trace, `under way before step N`.
 //!
 //! At the end, the builder makes overview traces, such as one for each change of leader, from the facts in `summary_input`. Skipped steps
-//! still add their role changes and faults to those facts.
-use synod_protocol::{Effect, Node, PacketId, Place, Step, StepKind};
+//! still add their elections, tasks and faults to those facts.
+use synod_protocol::{Node, Nodes, PacketId, Place, Step, StepKind, fault::FaultEvent};
 
 use super::{SpanBuilder, SpanIndex, nodes::Output, packets::Packet};
 use crate::{
     attribute::{Attribute, key},
-    narrator::{LeadershipChange, Narrator, RootOwner, TraceKey},
+    elections::history::Narration,
+    narrator::{Narrator, RootOwner, TraceKey},
     span::{Kind, Span},
 };
 
 impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
     /// Skips the next step of the run. It still ends the spans of known packets and the incarnations of nodes.
     pub fn leave_out(&mut self, step: &Step<'_, N>) {
+        self.leave_out_with_fault(step, step.fault_event(Nodes::new(&[])).as_deref());
+    }
+
+    /// Skips the next step with its [fault event](Step::fault_event), if it has one.
+    #[doc(hidden)]
+    pub fn leave_out_with_fault(&mut self, step: &Step<'_, N>, fault: Option<&FaultEvent>) {
         self.number = step.number;
         self.now = step.at;
         // The narrator, which names the algorithm's traces, keeps state and so must see skipped steps too.
@@ -26,15 +33,15 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
             None => self.summary_input.skipped_intervals.push((step.at, step.at)),
         }
         self.is_skipping = true;
-        if let Place::Node(node) = step.place {
-            step.what.effects().iter().for_each(|effect| {
-                if let Effect::Event(event) = effect {
-                    let step_span = None;
-                    // The overview traces need the event if it changes the node's role, or reports progress of a task, as in MapReduce.
-                    self.record_roles_and_tasks(node, step_span, event);
-                }
-            });
-        }
+
+        let narration = match (&step.what, step.place) {
+            (StepKind::Booted { .. } | StepKind::Handled { .. }, Place::Node(node)) => {
+                self.record_effects(node, step, None)
+            }
+            _ => Narration::default(),
+        };
+        self.record_for_summaries(step, fault, narration);
+
         // A call that already has a trace still gets its answer there. Any answer but a redirect ends that trace.
         if let StepKind::Returned { caller, answer, .. } = &step.what
             && let Some(trace) = self.traces.find(&TraceKey::call(caller.client, caller.number))
@@ -64,15 +71,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
     /// Counts a skipped boot, or closes the trace of an incarnation that ends.
     fn skip_boot_or_crash(&mut self, step: &Step<'_, N>) {
         let Place::Node(node) = step.place else { return };
-        if !matches!(step.what, StepKind::Booted { .. }) {
-            let step_span = None;
-            self.summary_input.record_role_change(
-                self.now,
-                node,
-                step_span,
-                LeadershipChange::GoesDown { how: "crashed" },
-            );
-        }
+        self.summary_input.service_of_node(node, || self.narrator.service(node));
         let (boot_count, incarnation_trace) = self.incarnations.entry(node).or_default();
         *boot_count += u32::from(matches!(step.what, StepKind::Booted { .. }));
         if let Some(trace) = incarnation_trace.take() {

@@ -96,7 +96,7 @@ fn an_election_names_the_last_known_leader_although_the_winner_never_heard_it() 
             normalized::from_otlp(&received.requests()).into_iter().map(|span| span.name).collect();
         assert!(names.iter().any(|name| name.ends_with(title)), "{names:?}");
         // An election's trace normally shows the old leader's last heartbeat, but these leaders have sent none.
-        assert!(!names.iter().any(|name| name.starts_with("last heartbeat")), "{names:?}");
+        assert!(!names.iter().any(|name| name.starts_with("last contact")), "{names:?}");
     }
 }
 

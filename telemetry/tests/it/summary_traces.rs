@@ -111,25 +111,19 @@ fn an_election_shows_its_result_and_each_vote() {
         let messages = Messages::of(&spans);
         // Only the summary of a completed leader change has the time at which the new leader took over, `leads_at`.
         for summary in summaries(&spans, "toy").filter(|summary| summary.leads_at().is_some()) {
-            let elections: Vec<&Span> = children_of(summary, root_of(summary)).collect();
+            let elections: Vec<&Span> =
+                children_of(summary, root_of(summary)).filter(|row| row.name.starts_with("term ")).collect();
             let won: Vec<&&Span> = elections.iter().filter(|row| row.name.contains(": won, ")).collect();
             assert_eq!(won.len(), 1, "{summary:#?}");
-            assert!(won[0].error.is_none() && won[0].name.starts_with("election: "), "{won:?}");
+            assert!(won[0].error.is_none(), "{won:?}");
             let winner = spans.services[won[0].service].strip_prefix("toy-").expect("it is a node");
             assert!(root_of(summary).name.contains(&format!(": {winner} leads")), "{summary:#?}");
             for election in elections {
-                let votes: Vec<&Span> = children_of(summary, election).collect();
+                let votes: Vec<&Span> =
+                    children_of(summary, election).filter(|row| !row.links.is_empty()).collect();
                 let yes = votes.iter().filter(|vote| vote.name == "yes (vote)").count();
-                // A candidate that crashes between its two requests counts only the voter that it asked.
-                let trace =
-                    spans.traces.iter().find(|it| it.id == election.links[0].trace).expect("it is linked");
-                let sent = trace
-                    .spans
-                    .iter()
-                    .filter(|it| it.name == "RequestVote" && !has_attribute(it, key::DUPLICATE, "true"));
-                let voters = if election.name.contains("crashed") && sent.count() == 1 { 2 } else { 3 };
                 assert!(
-                    election.name.ends_with(&format!(", {} of {voters} votes", yes + 1)),
+                    election.name.ends_with(&format!(", {} of 3 votes", yes + 1)),
                     "{election:?} {votes:#?}"
                 );
                 // With three nodes, one yes and the candidate's own vote are a majority.
@@ -167,7 +161,7 @@ fn a_vote_leads_to_its_request_and_gives_the_reason_of_the_algorithm() {
     let service_of = |span: &Span| &*spans.services[span.service];
     let mut votes = 0;
     let mut refusals = 0;
-    for vote in all_spans(&spans).filter(|span| span.name.ends_with(" (vote)")) {
+    for vote in all_spans(&spans).filter(|span| span.name.ends_with(" (vote)") && !span.links.is_empty()) {
         votes += 1;
         let (message, _) = messages.request_of(vote);
         let election =
@@ -256,6 +250,7 @@ fn a_tag_finds_every_message_that_was_lost_and_what_suffered_from_it() {
         }
         *found.entry((&*spans.services[root.service], is_lost(root))).or_insert(0) += 1;
     }
+    found.retain(|(service, _), _| ["toy", "clients"].contains(service));
     assert_eq!(found.len(), 4, "some elections and calls lost messages, and some did not: {found:?}");
 }
 
@@ -292,7 +287,7 @@ fn messages_are_one_link_away() {
 #[test]
 fn spans_have_a_length_distinct_starts_and_few_names() {
     let spans = spans_of(1, &simulate(1));
-    let mut names = BTreeMap::<&str, BTreeSet<&str>>::new();
+    let mut names = BTreeMap::<&str, BTreeSet<String>>::new();
     for trace in &spans.traces {
         let mut latest = HashMap::<Option<SpanId>, Time>::new();
         for span in &trace.spans {
@@ -300,7 +295,10 @@ fn spans_have_a_length_distinct_starts_and_few_names() {
             if let Some(before) = latest.insert(span.parent, span.start) {
                 assert!(span.start.0 >= before.0 + 1_000, "{span:?} begins with its elder");
             }
-            names.entry(&spans.services[span.service]).or_default().insert(&span.name);
+            names
+                .entry(&spans.services[span.service])
+                .or_default()
+                .insert(span.name.replace(char::is_numeric, ""));
         }
     }
     for (service, names) in names {

@@ -46,6 +46,7 @@ mod roles;
 mod captions;
 mod state_view;
 mod spans;
+mod doubts;
 mod scopes;
 mod conform;
 
@@ -101,7 +102,7 @@ impl<P: CommitProtocol> Simulated for Commit<P> {
         roles: roles::CommitRoles::default(),
         holds: state_view::Votes::default(),
         summary: summary::CommitSummary::default(),
-        narrator: spans::CommitNarrator,
+        narrator: spans::CommitNarrator::default(),
     }
 
     /// A cluster that aborts every transaction makes no progress.

@@ -5,14 +5,15 @@
 //! * `question` names the span of a request message.
 //! * A `Verdict` is the reply that a request's span shows.
 use synod_atomic_commit::{CommitEvent, Response, Transaction, TxnId, View};
-use synod_protocol::{Effect, NodeId};
-use synod_telemetry::{Milestone, Narrator, TraceKey, Verdict};
+use synod_protocol::{Effect, NodeId, Step, Time};
+use synod_telemetry::{Milestone, Narrator, Summary, TraceKey, Verdict};
 
-use super::CommitProtocol;
+use super::{CommitProtocol, doubts::Doubts};
 
-/// Needs no state, because every message and timer names its transaction.
-#[derive(Debug)]
-pub(super) struct CommitNarrator;
+#[derive(Debug, Default)]
+pub(super) struct CommitNarrator {
+    doubts: Doubts,
+}
 
 fn trace_key(txn: TxnId) -> TraceKey {
     TraceKey::call(txn.client, txn.number)
@@ -60,6 +61,14 @@ impl<N: CommitProtocol> Narrator<N> for CommitNarrator {
             CommitEvent::Refused { holder: Some(holder), .. } => verdict.because_of(trace_key(*holder)),
             _ => verdict,
         })
+    }
+
+    fn watch_run(&mut self, step: &Step<'_, N>, _: bool) {
+        self.doubts.record(step);
+    }
+
+    fn summaries(&mut self, end: Time) -> Vec<Summary> {
+        self.doubts.traces(end)
     }
 
     fn outcome(&self, response: &Response) -> &'static str {

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use synod_byzantine::pbft::{Batch, Event, Invalid, Message, Phase, Record, Timer, View};
 use synod_kv::{Command, Store};
 use synod_protocol::{Effect, Input, NodeId, Place, Step, StepKind, Time};
-use synod_telemetry::{Milestone, Narrator, Round, TraceKey, Verdict};
+use synod_telemetry::{LeadershipChange, Milestone, Narrator, Round, TraceKey, Verdict};
 
 use super::PbftNode;
 
@@ -57,12 +57,10 @@ impl PbftNarrator {
     ) {
         let last = votes.keys().fold(self.replicas, |last, voter| last.max(voter.0));
         let others = (1..=last).map(NodeId).filter(|voter| *voter != primary_id);
-        self.ended.push(Round::new(
-            what,
-            since,
-            others.map(|it| (it, votes.get(&it).copied())).collect(),
-            calls,
-        ));
+        self.ended.push(
+            Round::new(what, since, others.map(|it| (it, votes.get(&it).copied())).collect(), calls)
+                .with_own_vote_at(votes.get(&primary_id).copied().unwrap_or(since)),
+        );
     }
 
     fn note_view_change(&mut self, node: NodeId, by: NodeId, view: u64, now: Time) {
@@ -183,6 +181,17 @@ impl Narrator<PbftNode> for PbftNarrator {
     fn leader(&self, view: &View) -> Option<NodeId> {
         let (known, primary) = self.primary.unwrap_or((0, NodeId(1)));
         (known == view.view && !view.is_changing).then_some(primary)
+    }
+
+    fn turn(&mut self, node: NodeId, event: &Event) -> Option<LeadershipChange> {
+        match event {
+            Event::LeftFor { timed_out: true, .. } => Some(LeadershipChange::Misses {
+                leader: self.primary.map_or(NodeId(1), |(_, primary)| primary),
+            }),
+            Event::Entered { as_primary: true, .. } => LeadershipChange::of(node, event.describe()),
+            Event::Entered { .. } => Some(LeadershipChange::Resigns { why: "enters a later view" }),
+            _ => None,
+        }
     }
 
     fn milestones(&mut self, node: NodeId, event: &Event) -> Vec<Milestone> {

@@ -41,8 +41,8 @@ fn one_liar_too_many_breaks_pbft() {
 #[ignore = "slow"]
 fn a_view_change_reads_like_an_election_and_a_call_like_its_three_phases() {
     let rows = [
-        ("view : n leads after n", "election: won,  of  votes"),
-        ("election: won,  of  votes", "yes (view change)"),
+        ("view : n leads after n", "view : won,  of  votes"),
+        ("view : won,  of  votes", "yes (view change)"),
         ("view : n leads after n", "new view"),
         ("new view", "yes (new view)"),
         ("pre-prepare", "yes (pre-prepare)"),
@@ -51,4 +51,19 @@ fn a_view_change_reads_like_an_election_and_a_call_like_its_three_phases() {
         ("commit:  of  votes", "no vote in time (commit)"),
     ];
     checks::assert_has_spans::<Pbft>(30, &rows);
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_view_changes_in_the_traces_are_those_of_the_run() {
+    checks::traces_match_the_run::<Pbft>(12, 20, |step| {
+        let mut voters = Vec::new();
+        for effect in step.what.effects() {
+            if let synod_protocol::Effect::Persist(synod_byzantine::pbft::Record::Entered(new_view)) = effect
+            {
+                voters.extend(new_view.body.view_changes.iter().map(|change| change.signer));
+            }
+        }
+        voters
+    });
 }

@@ -48,6 +48,7 @@ pub mod state_view;
 /// The released name of [`state_view`].
 pub use state_view as rows;
 mod spans;
+mod failovers;
 mod scopes;
 mod conform;
 

@@ -6,16 +6,17 @@ use std::collections::BTreeMap;
 
 use synod_chain_replication::{Body, ChainEvent, ChainMessage, Timer, View};
 use synod_kv::{Command, Store};
-use synod_protocol::{Effect, NodeId};
-use synod_telemetry::{Milestone, Narrator, Task, TraceKey, first_word};
+use synod_protocol::{Effect, NodeId, Step, Time};
+use synod_telemetry::{Milestone, Narrator, Summary, Task, TraceKey, first_word};
 
-use super::ChainNode;
+use super::{ChainNode, failovers::Failovers};
 
 /// Remembers which servers are joining.
 #[derive(Debug, Default)]
 pub struct ChainNarrator {
     /// The server that is joining and its trace, by the master that admitted it.
     joining: BTreeMap<NodeId, (NodeId, TraceKey)>,
+    failovers: Failovers,
 }
 
 impl ChainNarrator {
@@ -114,6 +115,14 @@ impl Narrator<ChainNode> for ChainNarrator {
             ChainEvent::Excluded { joining: None, .. } => ends("it was not heard, or took too long", true),
             _ => Vec::new(),
         }
+    }
+
+    fn watch_run(&mut self, step: &Step<'_, ChainNode>, _: bool) {
+        self.failovers.record(step);
+    }
+
+    fn summaries(&mut self, _: Time) -> Vec<Summary> {
+        self.failovers.traces()
     }
 
     fn request_name(&self, request: &Command) -> String {

@@ -1,8 +1,9 @@
 //! The spans of a write match van Renesse & Schneider (2004): one trace that goes from the head to the tail, server by server.
 //!
 //! `spans(seed, &size(nodes, calls, seconds), faults)` simulates a run.
+use synod_chain_replication::ChainEvent;
 use synod_chain_replication_lab::chain::Chain;
-use synod_lab_checks::{run_size, spans};
+use synod_lab_checks::{run_size, spans, traced_runs};
 use synod_telemetry::{
     Spans,
     span::{Span, Trace},
@@ -36,6 +37,33 @@ fn a_write_is_one_trace_from_the_head_to_the_tail() {
         writes >= 20 && through_whole_chain >= 10,
         "{through_whole_chain} of {writes} writes went along the whole chain"
     );
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_new_tails_in_the_traces_are_those_of_the_run() {
+    let mut replaced = 0;
+    for run in traced_runs::<Chain>(20, 40) {
+        let mut expected = Vec::new();
+        let mut before: Vec<_> = (1..=4).map(synod_protocol::NodeId).collect();
+        for (_, event) in run.events() {
+            let (ChainEvent::Excluded { epoch, chain, .. } | ChainEvent::Promoted { epoch, chain }) = event
+            else {
+                continue;
+            };
+            if let [.., new, old] = before[..]
+                && before[..before.len() - 1] == **chain
+            {
+                expected.push(format!("epoch {:02}: {new} replaces the tail {old}", epoch.0));
+            }
+            before = chain.clone();
+        }
+
+        let titles = run.summaries("epoch").map(|trace| trace.spans[0].name.clone());
+        assert_eq!(Vec::from_iter(titles.filter(|title| title.contains("tail"))), expected);
+        replaced += expected.len();
+    }
+    assert!(replaced > 3, "only {replaced} tails were replaced");
 }
 
 fn service<'a>(spans: &'a Spans, span: &Span) -> &'a str {

@@ -22,6 +22,12 @@ function fieldList(title, value) {
   return pairs.length ? [element('h3', title), list] : [];
 }
 
+// The picture has room only for a node's log, so the inspector lists its other rows, such as the applied state and the sessions.
+function besideLog({ log, ...others }) {
+  const text = (cells) => [...cells.map((cell) => (cell.name ? `${cell.name}: ${cell.text}` : cell.text)), ...(cells.more ? [`${cells.more} more`] : [])];
+  return log ? Object.fromEntries(Object.entries(others).map(([name, cells]) => [name, text(cells).join(', ') || null])) : null;
+}
+
 function actionRow(buttons) {
   const row = element('p', '', { className: 'actions' });
   row.append(...buttons);
@@ -67,9 +73,9 @@ export class Inspector {
     if (!this.selected) return;
     const { node, flight, link } = this.selected, picture = byId('cluster');
     if (node) {
-      const { isUp, view } = moment.nodes[node - 1];
+      const { isUp, view, rows } = moment.nodes[node - 1];
       this.card.show(state, moment, true);
-      this.details.replaceChildren(...fieldList(isUp ? 'State' : 'State before the crash', view));
+      this.details.replaceChildren(...fieldList(isUp ? 'State' : 'State before the crash', view), ...fieldList('Beside its log', besideLog(rows)));
       this.mark(picture.querySelector(`[data-node='${node}']`));
     } else if (flight) {
       const place = placeInFlight(state, flight);

@@ -296,13 +296,15 @@ fn a_leader_that_is_cut_off_by_hand_is_replaced_in_a_flat_trace_that_begins_at_i
         let found = spans.iter().find(|it| it.service == format!("raft-n{service}") && it.name == name);
         found.unwrap_or_else(|| panic!("n{service} has no {name:?} in {spans:#?}"))
     };
-    let heartbeat = row(old, &format!("last heartbeat to n{new}"));
-    let election = row(new, "election: won, 2 of 3 votes");
+    let heartbeat = row(old, &format!("last contact with n{new}"));
+    let election = row(new, &format!("term {term}: won, 2 of 3 votes"));
+    row(new, "election timeout");
+    row(new, &format!("n{new}: yes, its own (vote)"));
     let root = path(&spans, heartbeat)[1];
     assert!(
         root.start == heartbeat.start
             && election.start - root.start >= 600_000_000
-            && election.end == root.end
+            && row(new, "first commit").end == root.end
     );
     // The ids 1, 2 and 3 sum to 6, so this is the third node.
     let voter = 6 - old - new;
@@ -347,8 +349,8 @@ fn a_put_of_pbft_has_three_phases_and_a_view_change_has_its_votes_and_its_new_vi
     assert!(call.iter().all(|span| !span.name.starts_with("Prepare")), "{call:#?}");
     cluster.says("cluster cut 1");
     put();
-    let change = collector.trace_with("election: won, 3 of 4 votes", |_| true);
-    for name in [" leads after n1", "n1: no answer (view change)", "n4: yes (view change)"] {
+    let change = collector.trace_with("n4: yes (view change)", |_| true);
+    for name in [" leads after n1", "n1: no answer (view change)", ": won, 3 of 4 votes"] {
         assert!(change.iter().any(|span| span.name.ends_with(name)), "no {name} in {change:#?}");
     }
     let change = collector.trace_with("n4: yes (new view)", |span| span.trace == change[0].trace);

@@ -244,9 +244,14 @@ fn introduce(entry: &Entry, args: &ClusterArgs, config: &Config) {
         );
     }
     if args.telemetry.otlp.is_some() {
-        println!(
-            "{DIM}In Jaeger, the service `{name}` has the changes of leader, and `clients` the calls.{DIM:#}"
-        );
+        let services = match std::env::var("OTEL_SERVICE_NAME") {
+            Ok(service) if !service.trim().is_empty() => format!("`{service}` has all traces"),
+            _ if entry.subject.has_leader() => {
+                format!("`{name}` has the changes of leader, and `clients` the calls")
+            }
+            _ => "`clients` has the calls".to_owned(),
+        };
+        println!("{DIM}In Jaeger, the service {services}.{DIM:#}");
     }
     println!();
 }

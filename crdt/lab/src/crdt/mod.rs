@@ -35,6 +35,7 @@ mod coverage;
 mod phrases;
 mod state_view;
 mod spans;
+mod spread;
 mod scopes;
 mod conform;
 
@@ -77,7 +78,7 @@ impl Simulated for Crdt {
         sometimes: coverage::CrdtCoverage::default(),
         predicates: coverage::predicates(),
         holds: state_view::elements,
-        narrator: spans::CrdtNarrator,
+        narrator: spans::CrdtNarrator::default(),
     }
 
     fn request(_: ClientId, _: u64, draws: &mut Draws) -> Request<Change> {

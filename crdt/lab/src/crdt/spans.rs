@@ -3,13 +3,15 @@ use synod_crdt::{
     board::{Board, Change},
     replica::{CrdtMessage, Request, Timer, View},
 };
-use synod_protocol::{Effect, NodeId};
-use synod_telemetry::{Narrator, TraceKey};
+use synod_protocol::{Effect, NodeId, Step, Time};
+use synod_telemetry::{Narrator, Summary, TraceKey};
 
-use super::CrdtNode;
+use super::{CrdtNode, spread::Updates};
 
-#[derive(Debug)]
-pub(super) struct CrdtNarrator;
+#[derive(Debug, Default)]
+pub(super) struct CrdtNarrator {
+    updates: Updates,
+}
 
 impl Narrator<CrdtNode> for CrdtNarrator {
     fn service(&self, node: NodeId) -> String {
@@ -30,6 +32,14 @@ impl Narrator<CrdtNode> for CrdtNarrator {
     /// Messages between servers get no span in a call's summary trace.
     fn question(&self, _: &CrdtMessage<Board>) -> Option<&'static str> {
         None
+    }
+
+    fn watch_run(&mut self, step: &Step<'_, CrdtNode>, has_span: bool) {
+        self.updates.record(step, has_span);
+    }
+
+    fn summaries(&mut self, end: Time) -> Vec<Summary> {
+        self.updates.traces(end)
     }
 
     fn request_title(&self, request: &Request<Change>) -> String {

@@ -16,18 +16,20 @@ function wideColumns(logs, end, lineOf) {
 }
 
 // Draws one log for each node, with equal indexes in one column. Other algorithms with a log use this too.
-export function drawLogs(pen, moment, { title, nodes: all = moment.nodes, row = 'log' }) {
+// With a `leader`, each follower's log gets the marks of that leader's indexes.
+export function drawLogs(pen, moment, { title, nodes: all = moment.nodes, row = 'log', leader, bottom = PANEL }) {
   // Of a large cluster, the leader and the first other nodes are shown.
   const nodes = [...all].sort((a, b) => (b.rank === 'leads') - (a.rank === 'leads')).slice(0, MOST_LOGS).sort((a, b) => a.id - b.id);
   const logs = nodes.map((node) => node.rows[row] ?? []), ends = logs.map((log) => log.at(-1)?.number ?? 0);
   const isNarrow = Math.max(...ends) > WIDE_COLUMNS && Math.max(...ends) - Math.min(...ends) > WIDE_COLUMNS - 3;
-  const height = Math.min(44, (PANEL - 42) / nodes.length), hasTwoLines = height >= 34 && !isNarrow;
+  const height = Math.min(44, (bottom - 42) / nodes.length), hasTwoLines = height >= 32 && !isNarrow;
   const lineOf = ({ text = '', of }) => {
     const term = (of ?? '').split(' ').at(-1);
     return hasTwoLines ? text : isNarrow ? term : `${term}:${text}`;
   };
   const columns = isNarrow ? NARROW_COLUMNS : wideColumns(logs, Math.max(...ends), lineOf);
-  const last = Math.max(columns, ...ends), first = last - columns + 1, width = (WIDTH - LOG_LEFT) / columns;
+  // A follower that has everything has its next index one past the leader's log.
+  const last = Math.max(columns, ...ends, leader ? (leader.rows.log.at(-1)?.number ?? 0) + 1 : 0), first = last - columns + 1, width = (WIDTH - LOG_LEFT) / columns;
   const x = (number) => LOG_LEFT + (number - first) * width;
   pen.title(nodes.length < all.length ? `The logs of ${nodes.length} of ${all.length} nodes` : title);
   for (let number = first; number <= last; number++) pen.text([x(number) + width / 2 - 2, 31], number, { tone: 'quiet', size: 14 });
@@ -51,6 +53,33 @@ export function drawLogs(pen, moment, { title, nodes: all = moment.nodes, row = 
     }
     return undefined;
   });
+  nodes.forEach((node, place) => {
+    const [next, match] = ['next index', 'match index'].map((name) => Number(leader?.rows[name].find((cell) => cell.name === node.name)?.text));
+    const y = 42 + (place + 1) * height - 3;
+    if (match >= first) matchMark(pen, x(first), x(match + 1) - 4, y);
+    // A next index before the first column stands at the left edge.
+    if (next) nextMark(pen, next < first ? LOG_LEFT - 5 : x(next) + 7, y);
+  });
+}
+
+const matchMark = (pen, from, to, y) => pen.line([[from, y], [to, y]], { tone: 'ink', width: 3 });
+const nextMark = (pen, x, y) => pen.path(`M${x},${y - 9}l6,11h-12Z`, { tone: 'ink', fill: 'strong', width: 0 });
+
+// The legend of the marks has this height. It keeps its room without a leader, so that the logs do not move.
+const LEGEND = 18;
+
+function raftPanel(pen, moment) {
+  // A deposed leader may not know it yet, so the marks are those of the latest term.
+  const leaders = moment.nodes.filter((node) => node.isUp && node.rows['next index']);
+  const leader = leaders.sort((a, b) => b.view.current_term - a.view.current_term)[0];
+  drawLogs(pen, moment, { title: 'Logs. Filled: committed. Dashed: not yet. Red corner: overwritten or lost.', leader, bottom: PANEL - LEGEND });
+  if (!leader) return;
+
+  const y = PANEL - LEGEND / 2, look = { anchor: 'start', tone: 'quiet', size: 14 };
+  matchMark(pen, LOG_LEFT, LOG_LEFT + 24, y);
+  pen.text([LOG_LEFT + 30, y], `up to ${leader.name}'s match index`, look);
+  nextMark(pen, WIDTH / 2 + 30, y + 3);
+  pen.text([WIDTH / 2 + 42, y], `${leader.name}'s next index`, look);
 }
 
 // Until a server knows the leader of its term, it shows its vote.
@@ -75,7 +104,7 @@ const RAFT = {
   timers: /^(Election|LeaderContact|Heartbeat)$/,
   node: raftNode,
   message: raftMessage,
-  panel: (pen, moment) => drawLogs(pen, moment, { title: 'Logs. Filled: committed. Dashed: not yet. Red corner: overwritten or lost.' }),
+  panel: raftPanel,
 };
 
 export const RAFT_IDEAS = { raft: RAFT, 'basic-raft': RAFT };

@@ -78,6 +78,12 @@ impl Traits {
 }
 
 impl Subject {
+    /// Returns whether the algorithm elects a leader.
+    #[doc(hidden)]
+    pub fn has_leader(&self) -> bool {
+        self.table().mixing.has_leader
+    }
+
     pub(crate) const fn table(&self) -> &AlgorithmTable {
         &self.liars.table
     }

@@ -5,7 +5,7 @@
 use synod_kv::{Command, Store};
 use synod_paxos::multi::{self, MultiPaxosEvent, MultiPaxosMessage, Timer, View};
 use synod_protocol::{Effect, NodeId, Place, Step, StepKind};
-use synod_telemetry::{Milestone, Narrator, TraceKey, first_word};
+use synod_telemetry::{LeadershipChange, Milestone, Narrator, TraceKey, first_word};
 
 use super::{MultiPaxosNode, Request};
 use crate::spans::Attempts;
@@ -69,6 +69,15 @@ impl Narrator<MultiPaxosNode> for MultiPaxosNarrator {
             MultiPaxosMessage::Prepare { .. } => Some("promise"),
             MultiPaxosMessage::Accept(accept) if !accept.values.is_empty() => Some("accept"),
             _ => None,
+        }
+    }
+
+    fn turn(&mut self, node: NodeId, event: &MultiPaxosEvent) -> Option<LeadershipChange> {
+        use MultiPaxosEvent::{Accepted, Chose, Learned, Proposed};
+        match event {
+            // Each write has these events, and formatting their notes would slow a real node down.
+            Proposed { .. } | Accepted { .. } | Chose { .. } | Learned { .. } => None,
+            _ => LeadershipChange::of(node, event.describe()),
         }
     }
 

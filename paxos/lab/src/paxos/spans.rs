@@ -2,9 +2,14 @@
 //! because an earlier one failed.
 //!
 //! A `Milestone` records an event on a trace's root span. `question` names the span of a request message.
-use synod_paxos::single::{PaxosEvent, PaxosMessage, Timer, View};
+use std::collections::BTreeMap;
+
+use synod_paxos::{
+    Ballot,
+    single::{PaxosEvent, PaxosMessage, Timer, View},
+};
 use synod_protocol::{Effect, NodeId, Place, Step, StepKind};
-use synod_telemetry::{Milestone, Narrator, TraceKey};
+use synod_telemetry::{LeadershipChange, Milestone, Narrator, TraceKey};
 
 use super::{PaxosNode, Proposal};
 use crate::spans::Attempts;
@@ -13,6 +18,8 @@ use crate::spans::Attempts;
 #[derive(Debug, Default)]
 pub struct PaxosNarrator {
     ballots: Attempts,
+    /// The latest ballot that each proposer has begun.
+    latest: BTreeMap<NodeId, Ballot>,
 }
 
 impl Narrator<PaxosNode> for PaxosNarrator {
@@ -46,6 +53,20 @@ impl Narrator<PaxosNode> for PaxosNarrator {
             }
             PaxosEvent::Learned { .. } => self.ballots.end(node, "learned"),
             _ => Vec::new(),
+        }
+    }
+
+    fn turn(&mut self, node: NodeId, event: &PaxosEvent) -> Option<LeadershipChange> {
+        if let PaxosEvent::Prepared { ballot } = event {
+            self.latest.insert(node, *ballot);
+        }
+        match event {
+            // A proposer goes on after a refusal, because the other acceptors may still make a quorum.
+            PaxosEvent::WasRefused { .. } => None,
+            PaxosEvent::Learned { ballot } if self.latest.get(&node) != Some(ballot) => {
+                Some(LeadershipChange::Resigns { why: "learns the value" })
+            }
+            _ => LeadershipChange::of(node, event.describe()),
         }
     }
 

@@ -3,8 +3,10 @@
 //! `assert_has_spans(calls, pairs)` simulates that many client calls under faults. Each pair names a parent span and a child span that must
 //! appear below it at least once. Numbers are removed from the names before they are compared.
 //! An empty parent stands for the root of a trace.
-use synod_lab_checks::assert_has_spans;
+use synod_lab_checks::{assert_has_spans, traces_match_the_run, votes_in_notes};
+use synod_paxos::single::PaxosEvent;
 use synod_paxos_lab::{multi_paxos::MultiPaxos, paxos::Paxos};
+use synod_protocol::Effect;
 
 #[test]
 fn paxos_tells_who_had_the_promises_for_its_ballot() {
@@ -12,8 +14,8 @@ fn paxos_tells_who_had_the_promises_for_its_ballot() {
         20,
         &[
             ("", "ballot .: n leads after n"),
-            ("ballot .: n leads after n", "election: won,  of  votes"),
-            ("election: won,  of  votes", "yes (promise)"),
+            ("ballot .: n leads after n", "ballot .: won,  of  votes"),
+            ("ballot .: won,  of  votes", "yes (promise)"),
             ("answers", "yes (accept)"),
         ],
     );
@@ -26,9 +28,22 @@ fn multi_paxos_tells_who_led_and_why_others_were_refused() {
         200,
         &[
             ("", "ballot .: n leads after n"),
-            ("election: won,  of  votes", "yes (promise)"),
-            ("election: won,  of  votes", "no: follows n (promise)"),
+            ("ballot .: won,  of  votes", "yes (promise)"),
+            ("ballot .: won,  of  votes", "no: follows n (promise)"),
             ("answers", "yes (accept)"),
         ],
     );
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_ballots_in_the_traces_are_those_of_the_run() {
+    traces_match_the_run::<MultiPaxos>(20, 30, votes_in_notes::<MultiPaxos>);
+    traces_match_the_run::<Paxos>(60, 600, |step| {
+        let acceptors = step.what.effects().iter().filter_map(|effect| match effect {
+            Effect::Event(PaxosEvent::GotPromise { acceptor, .. }) => Some(*acceptor),
+            _ => None,
+        });
+        acceptors.collect()
+    });
 }

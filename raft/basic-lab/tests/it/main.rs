@@ -40,3 +40,9 @@ fn the_algorithm_has_four_messages_one_import_and_at_most_500_lines() {
     );
     assert!(source.lines().count() <= 500);
 }
+
+#[test]
+#[ignore = "slow"]
+fn the_elections_in_the_traces_are_those_of_the_run() {
+    checks::traces_match_the_run::<BasicRaft>(20, 30, checks::votes_in_notes::<BasicRaft>);
+}

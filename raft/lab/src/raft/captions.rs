@@ -1,14 +1,47 @@
-//! The reason why a server refuses entries. Its event lacks the reason, so the timeline takes it from the reply in the same step.
-use synod_protocol::{Effect, Note, Step, note};
-use synod_raft::{Body, Outcome, RaftEvent, RaftMessage};
+//! The reasons why a server refuses a vote or entries. Its event lacks the numbers, so the debugger and the traces take them from the
+//! rest of the step.
+use synod_protocol::{Effect, Input, Note, Step, StepKind, note};
+use synod_raft::{Body, Outcome, RaftEvent, RaftMessage, Refusal};
 
 use super::EitherNode;
+use crate::film::raft::newer_log;
 
 pub(super) fn in_step<N: EitherNode>(step: &Step<'_, N>, event: &RaftEvent) -> Option<Note> {
+    if let Some(note) = refused_vote(step, event) {
+        return Some(note);
+    }
     step.what.effects().iter().find_map(|effect| match effect {
         Effect::Send(_, message) => refused_entries(event, message),
         _ => None,
     })
+}
+
+/// Describes the event if it refuses a vote or a pre-vote because of a term or a log.
+pub(super) fn refused_vote<N: EitherNode>(step: &Step<'_, N>, event: &RaftEvent) -> Option<Note> {
+    let (RaftEvent::Voted { why, .. } | RaftEvent::PreVoted { why, .. }) = event else { return None };
+    let StepKind::Handled { input, view, .. } = &step.what else { return None };
+    let Input::Message(_, request) = &**input else { return None };
+    let (Body::PreVote(last_log)
+    | Body::PreVoteAgain { last_log, .. }
+    | Body::RequestVote(last_log)
+    | Body::RequestVoteAsSuccessor(last_log)
+    | Body::RequestVoteWithDisk { last_log, .. }) = &request.body
+    else {
+        return None;
+    };
+
+    let view = N::basic_view(view);
+    let own = (view.last_log_term.0, view.last_log_index.0);
+    let theirs = (last_log.last_log_term.0, last_log.last_log_index.0);
+    let reason = match why.0? {
+        Refusal::LaterTerm(term) if term > request.term => {
+            format!("it is in a later term, {term} > {}", request.term)
+        }
+        Refusal::NewerLog if own > theirs => newer_log(own, theirs),
+        Refusal::NewerLog => "its lost disk may have had a newer log".to_owned(),
+        _ => return None,
+    };
+    Some(event.describe().refuses(reason))
 }
 
 /// Describes the event if it is a refusal of entries, and this message is the reply to them.

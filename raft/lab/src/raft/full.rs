@@ -187,7 +187,7 @@ impl Simulated for FullRaft {
     }
 
     fn holds() -> Option<Box<dyn StateRenderer<FullNode>>> {
-        Some(Box::new(|node: &FullNode| state_view::log(node, short::written)))
+        Some(Box::new(|node: &FullNode| state_view::with_store(node, short::written)))
     }
 
     fn typed(_: ClientId, text: &str) -> Result<Request<Command>, String> {

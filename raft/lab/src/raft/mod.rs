@@ -171,7 +171,7 @@ impl Simulated for Raft {
     }
 
     fn holds() -> Option<Box<dyn StateRenderer<RaftNode>>> {
-        Some(Box::new(|node: &RaftNode| state_view::log(node.server(), key_value::short::written)))
+        Some(Box::new(|node: &RaftNode| state_view::with_store(node.server(), key_value::short::written)))
     }
 
     const LECTURE: &'static str = crate::lecture::LEADER;

@@ -5,11 +5,11 @@
 use std::{collections::BTreeMap, marker::PhantomData};
 
 use synod_kv::Command;
-use synod_protocol::{Effect, Input, NodeId, Place, Step, StepKind};
+use synod_protocol::{Effect, Input, NodeId, Note, Place, Step, StepKind};
 use synod_raft::{Body, Entry, Index, Payload, RaftEvent, RaftMessage, Term, Timer};
-use synod_telemetry::{Milestone, Narrator, TraceKey, first_word};
+use synod_telemetry::{LeadershipChange, Milestone, Narrator, TraceKey, first_word};
 
-use super::{EitherNode, compat};
+use super::{EitherNode, captions, compat};
 use crate::spans::Attempts;
 
 /// Remembers the elections that are in progress.
@@ -122,6 +122,18 @@ impl<N: EitherNode> Narrator<N> for NarratorOf<N> {
             body if compat::is_vote_request(body) => Some("vote"),
             Body::AppendEntries(append) if !append.entries.is_empty() => Some("append"),
             _ => None,
+        }
+    }
+
+    fn describe_in_step(&self, step: &Step<'_, N>, event: &RaftEvent) -> Option<Note> {
+        captions::refused_vote(step, event)
+    }
+
+    fn turn(&mut self, node: NodeId, event: &RaftEvent) -> Option<LeadershipChange> {
+        match event {
+            // Each write has these events, and formatting their notes would slow a real node down.
+            RaftEvent::Appended { .. } | RaftEvent::CommitAdvanced { .. } => None,
+            _ => LeadershipChange::of(node, event.describe()),
         }
     }
 

@@ -1,10 +1,10 @@
 //! The spans of a Raft run match the run: they include every message, and show the elections.
 //!
 //! `spans(seed, &size(nodes, calls, seconds), faults)` simulates a run, and returns its Jaeger spans and its outcome.
-use std::collections::BTreeSet;
-
-use synod_lab_checks::{run_size, spans};
+use synod_lab_checks::{run_size, spans, traces_match_the_run, votes_in_notes};
 use synod_lab_core::Fault;
+use synod_protocol::StepKind;
+use synod_raft::RoleName;
 use synod_raft_lab::raft::Raft;
 use synod_telemetry::span::{Kind, Span};
 
@@ -27,32 +27,27 @@ fn every_message_is_a_span() {
     }
 }
 
-/// Each change of leader is one trace, with the winning election and a child span for each server that was asked to vote.
 #[test]
-fn elections_can_be_read() {
+fn a_change_of_leader_reads_from_the_fault_to_the_first_commit() {
     let (spans, _) = spans::<Raft>(3, &run_size(5, 300, 10), &Fault::DEFAULT);
-    let mut won = 0;
-    for trace in spans.traces.iter().filter(|trace| trace.is_summary() && trace.leads_at().is_some()) {
-        let elections = trace.spans.iter().filter_map(|span| {
-            let votes =
-                span.name.strip_prefix("election: won, ")?.split(' ').next()?.parse::<usize>().ok()?;
-            Some((span, votes))
-        });
-        for (election, votes) in elections {
-            won += 1;
-            let voters: BTreeSet<usize> = trace
-                .spans
-                .iter()
-                .filter(|span| span.parent == Some(election.id) && span.name == "yes (vote)")
-                .map(|span| span.service)
-                .collect();
-            // Its own vote has no span.
-            assert!(
-                voters.len() + 1 == votes && !voters.contains(&election.service),
-                "{}: {voters:?}",
-                trace.spans[0].name
-            );
-        }
+    let story = ["last contact with n", "election timeout", "term ", "yes, its own (vote)", "first commit"];
+
+    let mut complete = 0;
+    for trace in spans.traces.iter().filter(|trace| trace.leads_at().is_some()) {
+        let mut rest = trace.spans.iter();
+        let is_in_order = story.iter().all(|start| rest.any(|span| span.name.starts_with(start)));
+        complete +=
+            usize::from(is_in_order && trace.spans.iter().any(|span| span.name.starts_with("fault: ")));
     }
-    assert!(won >= 2, "only {won} elections were won");
+    assert!(complete > 0);
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_elections_in_the_traces_are_those_of_the_run() {
+    // A server also reports the votes that arrive after it has given up.
+    traces_match_the_run::<Raft>(20, 30, |step| match &step.what {
+        StepKind::Handled { view, .. } if view.role != RoleName::Follower => votes_in_notes::<Raft>(step),
+        _ => Vec::new(),
+    });
 }

@@ -12,7 +12,10 @@
 use super::{
     Context, ElectionNote, Loss, OpenSpans, PendingOutput, Round, Service, SpanScope, TraceKey, TraceKind,
 };
-use crate::{narrator::Verdict, real::elections::mark_lost};
+use crate::{
+    attribute::{Attribute, key},
+    narrator::Verdict,
+};
 
 impl OpenSpans {
     /// Remembers the trace of a call whose root is at another node.
@@ -33,8 +36,7 @@ impl OpenSpans {
         round: &Round,
         step_span: Context,
     ) -> Option<SpanScope> {
-        // Elections are always traced, unless the sampling ratio is 0.
-        if round.calls.is_empty() && self.settings.ratio > 0.0 {
+        if round.calls.is_empty() && !round.votes.is_empty() {
             self.elections.record_quorum(round, self.epoch, step_span);
         }
         let roots = round.calls.iter().filter_map(|call| self.open_roots.get(&call.id));
@@ -102,7 +104,8 @@ impl OpenSpans {
             let name = format!("{}: not reached ({message_kind})", output.to);
             let (_tracker, mut writer) = self.elections();
             writer.row(*parent_span, Service::Peer(output.to), &name, (*sent_at, *sent_at), |span| {
-                mark_lost(span, why)
+                span.attributes(&[Attribute::new(key::LOST, true)]);
+                span.error(&format!("dropped: {why}"));
             });
         }
     }

@@ -102,9 +102,7 @@ impl Narrator<ToyNode> for ToyNarrator {
                 term: format!("term {term:02}"),
                 reign: Some(heartbeats(node, term)),
             }),
-            Event::SteppedDown { role: Role::Leader, .. } => {
-                Some(LeadershipChange::Resigns { why: "hears of a later term" })
-            }
+            Event::SteppedDown { .. } => Some(LeadershipChange::Resigns { why: "hears of a later term" }),
             _ => None,
         }
     }

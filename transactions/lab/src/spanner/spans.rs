@@ -1,8 +1,8 @@
 //! The spans of Spanner. A transaction is one trace with all its attempts, and its commit wait is a span of its own.
 //!
 //! A `Task` begins or ends a span, matched by its title. The timer `Again` retransmits a call's requests.
-use synod_protocol::{Effect, NodeId};
-use synod_raft::Timer as RaftTimer;
+use synod_protocol::{Effect, Message as _, NodeId};
+use synod_raft::{Body, Timer as RaftTimer};
 use synod_telemetry::{Narrator, Task, TraceKey};
 use synod_transactions::spanner::{self, Request, Response, SpannerEvent, SpannerMessage, TxnId, View};
 
@@ -54,8 +54,20 @@ impl Narrator<SpannerNode> for Transactions {
             Message::Spanner(SpannerMessage::Read { .. }) => Some("lock and read"),
             Message::Spanner(SpannerMessage::Commit { .. }) => Some("commit"),
             Message::Spanner(SpannerMessage::ReadAt { .. }) => Some("read"),
-            _ => None,
+            Message::Raft(message) if matches!(&message.body, Body::AppendEntries(append) if !append.entries.is_empty()) => {
+                Some("append")
+            }
+            Message::Raft(message) => match message.kind() {
+                "PreVote" => Some("pre-vote"),
+                "RequestVote" => Some("vote"),
+                _ => None,
+            },
+            Message::Spanner(_) => None,
         }
+    }
+
+    fn group(&self, view: &View) -> u64 {
+        view.group.into()
     }
 
     fn tasks(&mut self, node: NodeId, event: &Event) -> Vec<Task> {

@@ -19,7 +19,7 @@ use crate::{commands::grouped, failure::Failure};
 /// The result of an export.
 pub(super) struct Exported {
     endpoint: String,
-    /// The service of the first trace: Jaeger's search begins with it.
+    /// A search in Jaeger begins with this service: the algorithm's own if it has traces, or else that of the first trace.
     service: Option<String>,
     longest: Option<LongestWait>,
     outcome: Result<Delivery, ExportError>,
@@ -40,7 +40,17 @@ pub(super) fn target(flag: &Option<Option<String>>) -> Result<Option<Target>, Fa
     let Some(endpoint) = flag else { return Ok(None) };
     let target = Target::from_environment(endpoint.as_deref(), |name| env::var(name).ok());
     let target = target.map_err(|error| Failure::usage(anyhow::Error::new(error).context("--otlp")))?;
-    target.warnings().iter().for_each(|warning| eprintln!("warning: --otlp: {warning}"));
+    let target = match target.for_run(&|name| env::var(name).ok()) {
+        Ok(target) => target,
+        Err(variable) => {
+            eprintln!("warning: --otlp: nothing is exported, because {variable} turns traces off");
+            return Ok(None);
+        }
+    };
+
+    for warning in target.warnings() {
+        eprintln!("warning: --otlp: {warning}");
+    }
     Ok(Some(target))
 }
 
@@ -58,8 +68,11 @@ impl Exported {
             });
             Ok(delivery)
         });
-        let first = spans.traces.first().map(|message| spans.services[message.spans[0].service].clone());
-        Exported { endpoint: target.endpoint(), service: first, longest, outcome }
+
+        let own = spans.services.iter().find(|service| **service == spans.algorithm);
+        let first = spans.traces.first().map(|trace| &spans.services[trace.spans[0].service]);
+        let service = own.or(first).map(|service| target.exported_name(service).to_owned());
+        Exported { endpoint: target.endpoint(), service, longest, outcome }
     }
 
     pub(super) fn has_failed(&self) -> bool {
