@@ -126,7 +126,7 @@ enum TagValue<'a> {
 
 impl<'a> JaegerSpan<'a> {
     fn new(run: &'a Spans, trace: &Trace, span: &'a Span) -> JaegerSpan<'a> {
-        let microseconds = |at| shifted_start_date(trace).nanos(at) / 1_000;
+        let microseconds = |at| shifted_start_date(run, trace).nanos(at) / 1_000;
         let log = |Event { at, name, attributes }: &'a Event| {
             let name = Some(Tag::text("event", name));
             Log { timestamp: microseconds(*at), fields: Tags { special: [name, None, None], attributes } }
@@ -195,9 +195,10 @@ impl<'a> Tag<'a> {
 }
 
 /// Returns the date at which a trace's times start. `Epoch::FILE` is 2000-01-01, a fixed date that keeps files reproducible.
-fn shifted_start_date(trace: &Trace) -> Epoch {
+fn shifted_start_date(run: &Spans, trace: &Trace) -> Epoch {
     match (trace.is_summary(), trace.is_call()) {
-        (true, false) => Epoch::FILE.days_later(2),
+        // A node's campaigns without a winner stay among the messages.
+        (true, false) if run.services[trace.spans[0].service] == run.algorithm => Epoch::FILE.days_later(2),
         (true, true) => Epoch::FILE.days_later(1),
         _ => Epoch::FILE,
     }

@@ -55,6 +55,7 @@ impl<S: StateMachine> Server<S> {
         }));
     }
 
+    /// Spec: RaftSnapshots!TakeSnapshot · §7
     fn store_encoded(&mut self, Encoded { index, snapshot }: Encoded, out: &mut Effects<Self>) {
         let Some(snapshot) = snapshot else { return self.fail_snapshot(index, out) };
         // The leader's snapshot may have been installed meanwhile.

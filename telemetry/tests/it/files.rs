@@ -79,7 +79,7 @@ fn jaegers_page_gets_the_same_spans_in_microseconds() {
     let expected =
         normalized::expected_shifted(&spans, Epoch::FILE, JAEGER_UNIT_NS, |trace| match trace.leads_at() {
             Some(_elected_at) => 2,
-            None if trace.is_summary() => 1,
+            None if trace.is_summary() && trace.is_call() => 1,
             None => 0,
         });
     assert_eq!(read_back.len(), spans.count());
@@ -96,7 +96,7 @@ fn jaegers_page_gets_the_same_spans_in_microseconds() {
 fn jaegers_page_lists_the_changes_of_leader_first() {
     let spans = spans_of(1, &simulate(1));
     let mut roots = normalized::from_jaeger(&jaeger_file(&spans));
-    roots.retain(|span| span.parent.is_none());
+    roots.retain(|span| span.parent.is_none() && !span.name.ends_with("hears no leader"));
     roots.sort_by_key(|root| std::cmp::Reverse(root.start));
     let mut services: Vec<&str> = roots.iter().map(|root| &*root.service).collect();
     services.dedup();

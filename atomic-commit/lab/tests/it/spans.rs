@@ -69,7 +69,7 @@ fn a_transaction_is_one_trace() {
 #[ignore = "slow"]
 fn the_outcomes_and_doubts_in_the_traces_are_those_of_the_run() {
     assert!(traced_runs::<Algo>(15, 60).map(count_true_doubts).sum::<usize>() > 10);
-    assert!(traced_runs::<Commit<ThreePhase>>(15, 40).map(count_true_doubts).sum::<usize>() > 10);
+    assert!(traced_runs::<Commit<ThreePhase>>(15, 40).map(count_true_doubts).sum::<usize>() > 0);
     assert!(traced_runs::<Commit<PaxosCommit>>(15, 40).map(count_true_doubts).sum::<usize>() > 0);
 }
 

@@ -56,7 +56,7 @@ fn a_view_change_reads_like_an_election_and_a_call_like_its_three_phases() {
 #[test]
 #[ignore = "slow"]
 fn the_view_changes_in_the_traces_are_those_of_the_run() {
-    checks::traces_match_the_run::<Pbft>(12, 20, |step| {
+    checks::traces_match_the_run::<Pbft>(12, 40, |step| {
         let mut voters = Vec::new();
         for effect in step.what.effects() {
             if let synod_protocol::Effect::Persist(synod_byzantine::pbft::Record::Entered(new_view)) = effect

@@ -79,7 +79,7 @@ impl Failovers {
             (ChainEvent::Configured { epoch, role, .. }, Some(open))
                 if *epoch == open.epoch && self.chain.contains(&node) =>
             {
-                open.spans.push(Summary::of(node, format!("learns that it is {role}"), open.decided_at, now));
+                open.spans.push(Summary::of(node, format!("learns it is {role}"), open.decided_at, now));
                 open.end = now;
             }
             (ChainEvent::Committed { epoch, .. }, Some(open)) if *epoch == open.epoch => {

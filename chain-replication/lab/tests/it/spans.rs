@@ -51,8 +51,9 @@ fn the_new_tails_in_the_traces_are_those_of_the_run() {
             else {
                 continue;
             };
-            if let [.., new, old] = before[..]
-                && before[..before.len() - 1] == **chain
+            if let ([others @ .., old], Some(new)) = (&before[..], chain.last())
+                && !chain.contains(old)
+                && others.iter().all(|server| chain.contains(server))
             {
                 expected.push(format!("epoch {:02}: {new} replaces the tail {old}", epoch.0));
             }

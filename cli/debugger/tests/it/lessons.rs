@@ -74,7 +74,7 @@ fn a_refused_vote_has_its_reason() {
     n2: log[1] has no-op, not yet committed
     n1: commits up to entry 1
     n3: starts an election for term 2
-    n2: enters term 2; refuses n3: its own log is more up to date
-    n1: enters term 2 and STOPS LEADING: it sees a later term; refuses n3: its own log is more up to date
+    n2: enters term 2; refuses n3: its own log is more up to date, last term 1 > 0
+    n1: enters term 2 and STOPS LEADING: it sees a later term; refuses n3: its own log is more up to date, last term 1 > 0
     ");
 }
