@@ -25,7 +25,7 @@ const FILE_NAME: &str = "meta";
 /// A folder keeps the stamps of this many boots.
 const MAX_STAMPS: usize = 32;
 /// One write of the file reserves this many numbers for sessions.
-const SESSION_NUMBERS_PER_WRITE: u64 = 1 << 16;
+const SESSION_NUMBERS_PER_WRITE: u64 = 1 << 15;
 
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
