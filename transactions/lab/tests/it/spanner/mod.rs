@@ -8,6 +8,7 @@ use synod_lab_core::{Fault, Simulated};
 use synod_transactions_lab::spanner::Spanner;
 
 mod clocks;
+mod elections;
 mod leaders;
 mod set_back;
 
