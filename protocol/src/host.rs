@@ -37,7 +37,7 @@ pub trait Host: Debug + Send + Sync + RefUnwindSafe {
     fn poll_job(&self) -> Option<Poll<AnyValue>>;
 }
 
-/// What a replica knows of its log and its leader.
+/// A replica reports its position in the log and its leader with this.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Progress {
     /// This is false for a node that never has a state, such as the master of a chain.

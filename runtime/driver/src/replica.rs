@@ -22,7 +22,7 @@ pub trait ReplicaMachine {
     /// Parses a client's request.
     ///
     /// # Errors
-    /// It is not a request of this algorithm, or the user's code panics on it.
+    /// The JSON is not a request of this algorithm, or the user's code panics on it.
     fn decode(&self, json: &str) -> Result<DecodedRequest, String>;
 
     /// Makes a request for a read index.

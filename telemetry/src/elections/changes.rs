@@ -203,7 +203,7 @@ impl<'a> Change<'a> {
             return true;
         }
 
-        // A node that was cut off can depose the leader with the term of a campaign that reached nobody.
+        // A node that was cut off can depose the leader with the term of a campaign that reached no voter.
         let Some((resigned_at, _)) = self.resignation() else { return false };
         campaign.term.is_some() && campaign.ended.is_none_or(|(at, _)| at >= resigned_at)
     }

@@ -101,7 +101,7 @@ enum PhaseIndex {
     Proposal { leader: usize },
 }
 
-/// What the narrator has said about a step. A narrator may keep state, so the span builder asks each question only once.
+/// This holds the narrator's answers about a step. A narrator may keep state, so the span builder asks it only once.
 #[derive(Debug, Default)]
 pub(crate) struct Narration {
     pub(crate) role_changes: Vec<LeadershipChange>,

@@ -21,7 +21,7 @@ struct Transaction {
     /// The coordinator, and when it began the transaction.
     began: Option<(NodeId, Time)>,
     participants: BTreeMap<NodeId, Participant>,
-    /// What nodes did to end the transaction, each with the first time.
+    /// This map has the time at which a node first took each action to end the transaction.
     actions: BTreeMap<(NodeId, &'static str), Time>,
 }
 
