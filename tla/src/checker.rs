@@ -5,15 +5,15 @@
 use std::thread;
 
 use crate::{
-    Engine, Model, Module, Options, Report, SpecDir, TlaError,
+    Engine, Model, Module, NoVerdict, Options, Report, SpecDir, TlaError,
     eval::Limits,
     search::{Unfinished, search},
     tlc,
     translate::{Purpose, TranslatedModel, translate, with_a_deep_stack},
 };
 
-/// TLC uses `SYMMETRY` and `VIEW`, and checks liveness during the search, so it may need far fewer states for a model with one of these.
-/// If it is installed, it takes such a model over at this size. Any other model goes to it only at the memory limit.
+/// TLC checks liveness during the search, so it may need far fewer states for a violation. If it is installed, it takes a model with such
+/// a property over at this size. Any other model goes to it only at the memory limit.
 const STATES_BEFORE_TLC: usize = 1_000_000;
 
 /// Checks a model from a spec directory.
@@ -21,13 +21,13 @@ pub(crate) fn check_in_spec_dir(
     specs: &SpecDir,
     model: &Model,
     options: &Options,
-) -> Result<Report, TlaError> {
+) -> Result<Report, Box<NoVerdict>> {
     let run_tlc = || tlc::run(specs, model);
     if options.engine == Some(Engine::Tlc) {
-        return run_tlc();
+        return Ok(run_tlc()?);
     }
     check_with_built_in_engine(&specs.module(model), specs.checks_deadlock(model), options)
-        .or_else(|why| fall_back_to_tlc(why, &model.cfg, options, run_tlc))
+        .or_else(|why| fall_back_to_tlc(why, &specs.module(model), &model.cfg, options, run_tlc))
 }
 
 /// Checks any module.
@@ -35,13 +35,13 @@ pub(crate) fn check_module(
     module: &Module,
     checks_deadlock: bool,
     options: &Options,
-) -> Result<Report, TlaError> {
+) -> Result<Report, Box<NoVerdict>> {
     let run_tlc = || tlc::check(module, checks_deadlock);
     if options.engine == Some(Engine::Tlc) {
-        return run_tlc();
+        return Ok(run_tlc()?);
     }
     check_with_built_in_engine(module, checks_deadlock, options)
-        .or_else(|why| fall_back_to_tlc(why, &module.cfg.display().to_string(), options, run_tlc))
+        .or_else(|why| fall_back_to_tlc(why, module, &module.cfg.display().to_string(), options, run_tlc))
 }
 
 fn check_with_built_in_engine(
@@ -56,14 +56,14 @@ fn check_with_built_in_engine(
     let threads = options.threads.or(thread::available_parallelism().ok()).map_or(1, usize::from);
     with_a_deep_stack(&module.tla, || {
         let model = translate(&module.tla, &module.cfg, Purpose::Model)?;
-        let has_symmetry_or_view = model.has_reduction;
-        let suits_tlc = has_symmetry_or_view || !model.spec.liveness.is_empty();
+        let suits_tlc = !model.spec.liveness.is_empty() && model.reductions().is_none();
         let states = if has_tlc && suits_tlc { STATES_BEFORE_TLC } else { usize::MAX };
         let limits = Limits { states, threads, progress, ..Limits::of_memory(options.memory) };
         let mut report = search(&model, checks_deadlock, limits)?;
         report.warnings.extend(warnings(&model));
+        report.notes.extend(model.notes);
         // The count of evaluation steps (`work`) depends on how threads are scheduled. Clearing it keeps reports reproducible.
-        Ok(Report { notes: model.notes, work: 0, ..report })
+        Ok(Report { work: 0, ..report })
     })
 }
 
@@ -72,48 +72,66 @@ pub(crate) fn warnings(model: &TranslatedModel) -> Vec<String> {
     let constrains_liveness =
         !model.spec.liveness.is_empty() && model.constraints.len() + model.action_constraints.len() > 0;
     let warning = "a constraint cuts behaviours short, so a violation of liveness may go unnoticed";
-    model.warnings.iter().cloned().chain(constrains_liveness.then(|| warning.into())).collect()
+    model
+        .warnings
+        .iter()
+        .chain(&model.own_warnings)
+        .cloned()
+        .chain(constrains_liveness.then(|| warning.into()))
+        .collect()
 }
 
 /// Runs TLC after the built-in engine has given up. If TLC is unwanted or missing, the built-in engine's reason becomes the error.
 fn fall_back_to_tlc(
     why: Unfinished,
+    module: &Module,
     cfg: &str,
     options: &Options,
     run_tlc: impl FnOnce() -> Result<Report, TlaError>,
-) -> Result<Report, TlaError> {
-    // TLC is tried only if the user named no engine.
-    let why_tlc_is_missing = match options.engine.is_none().then(run_tlc) {
-        None => None,
-        Some(Ok(report)) => {
-            let spec_error = match why {
-                Unfinished::SpecError(spec_error) => spec_error,
-                Unfinished::Limit(_, states, at) => {
-                    // A refusal says what the built-in engine does not support, and so why TLC took over.
-                    at.unsupported(format!("a model this large: it stopped after {states} states"))
-                }
-            };
-            return Ok(Report { refusal: Some(spec_error.refusal()), ..report });
+) -> Result<Report, Box<NoVerdict>> {
+    // A size limit is no reason to let TLC check liveness with a SYMMETRY or a VIEW.
+    let is_unsound_in_tlc = matches!(why, Unfinished::Limit(..))
+        && translate(&module.tla, &module.cfg, Purpose::Model)
+            .is_ok_and(|model| model.reductions().is_some() && !model.spec.liveness.is_empty());
+    if options.engine.is_some() || is_unsound_in_tlc {
+        return Err(why.into_no_verdict(cfg, None));
+    }
+
+    match (run_tlc(), why) {
+        (Ok(report), Unfinished::SpecError(spec_error, _)) => {
+            Ok(Report { refusal: Some(spec_error.refusal()), ..report })
         }
-        Some(Err(TlaError::NoTlc { why })) => Some(why),
-        Some(Err(error)) => {
-            return Err(match why {
-                // Both engines reject the module, and the built-in one may have a suggestion.
-                Unfinished::SpecError(it) if it.is_invalid => {
-                    let why_tlc_is_missing = None;
-                    it.at.invalid(format!("{}\n{error}", it.what)).error(why_tlc_is_missing)
-                }
-                _ => error,
-            });
+        (Ok(report), Unfinished::Limit(_, states, at)) => {
+            // A refusal says what the built-in engine does not support, and so why TLC took over.
+            let too_large = at.unsupported(format!("a model this large: it stopped after {states} states"));
+            Ok(Report { refusal: Some(too_large.refusal()), ..report })
         }
-    };
-    Err(match why {
-        Unfinished::SpecError(spec_error) => spec_error.error(why_tlc_is_missing),
-        Unfinished::Limit(limit, distinct, _) => TlaError::LimitReached {
-            engine: Engine::TlaChecker,
-            cfg: cfg.into(),
-            limit: limit.name(),
-            distinct,
-        },
-    })
+        (Err(TlaError::NoTlc { why: missing }), why) => Err(why.into_no_verdict(cfg, Some(missing))),
+        // Both engines reject the module, and the built-in one may have a suggestion.
+        (Err(error), Unfinished::SpecError(mut mistake, known)) if mistake.is_invalid => {
+            if known.expression.is_none() {
+                mistake.what = format!("{}\n{error}", mistake.what);
+            }
+            Err(Unfinished::SpecError(mistake, known).into_no_verdict(cfg, None))
+        }
+        (Err(error), _) => Err(error.into()),
+    }
+}
+
+impl Unfinished {
+    /// `no_tlc` says why the fallback to TLC failed, if it was tried.
+    pub(crate) fn into_no_verdict(self, cfg: &str, no_tlc: Option<String>) -> Box<NoVerdict> {
+        match self {
+            Unfinished::SpecError(spec_error, known) => {
+                NoVerdict { error: spec_error.error(no_tlc), known: *known }.into()
+            }
+            Unfinished::Limit(limit, distinct, _) => TlaError::LimitReached {
+                engine: Engine::TlaChecker,
+                cfg: cfg.into(),
+                limit: limit.name(),
+                distinct,
+            }
+            .into(),
+        }
+    }
 }

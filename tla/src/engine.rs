@@ -35,6 +35,7 @@ impl Engine {
     pub fn run(self, specs: &SpecDir, model: &Model) -> Result<Outcome, TlaError> {
         checker::check_in_spec_dir(specs, model, &Options::default().engine(Some(self)))
             .map(|report| report.outcome)
+            .map_err(|no_verdict| no_verdict.error)
     }
 }
 

@@ -91,6 +91,8 @@ pub(crate) enum Expr {
     Concat(Box<Expr>, Box<Expr>),
     SubSeq(Box<Expr>, Box<Expr>, Box<Expr>),
     SelectSeq(Name, Box<Expr>, Box<Expr>),
+    Fold(Box<Fold>),
+    Primitive(Primitive, Location, Vec<Expr>),
 
     /// A name for a value that is computed at once.
     Let(Name, Box<Expr>, Box<Expr>),
@@ -117,6 +119,8 @@ pub(crate) enum Expr {
     Action(Label, Box<Expr>),
     /// A condition with its source text, which explains a rejected trace.
     Quoted(Arc<Quote>, Box<Expr>),
+    /// An expression with its source, which explains an error in it. Only the diagnosis of an error has these.
+    Located(Box<Source>, Box<Expr>),
     /// A callback, with its number and operands, by which a formula reads the current line of the log that is being validated.
     HostQuery(usize, Vec<Expr>),
 
@@ -180,6 +184,56 @@ pub(crate) struct Choice {
     pub(crate) condition: Expr,
     /// Whether any candidate will do. Otherwise it must be the one that TLC takes.
     pub(crate) is_free: bool,
+}
+
+/// A loop that applies an operator of two arguments: a fold, or a sort.
+#[derive(Clone, PartialEq)]
+pub(crate) struct Fold {
+    pub(crate) at: Location,
+    /// A sequence, or with `is_over_set` a set, which is taken in TLC's order.
+    pub(crate) items: Expr,
+    pub(crate) is_over_set: bool,
+    /// The result for no items. A sort has none.
+    pub(crate) start: Option<Expr>,
+    /// In a fold, `body` combines the result so far, `left`, with the item `right`. In a sort, it says whether `left` precedes `right`.
+    pub(crate) left: Name,
+    pub(crate) right: Name,
+    pub(crate) body: Expr,
+}
+
+/// An operator of the built-in modules that binds no name.
+#[derive(Clone, PartialEq)]
+pub(crate) enum Primitive {
+    /// The elements of a set as a sequence, for a result that does not depend on their order. Numbers ascend.
+    InAnyOrder,
+    /// The elements of a set as a sequence. TLA+ leaves their order open, and the name identifies that choice.
+    InTlcOrder(Name),
+    OnlyElement,
+    Least,
+    Greatest,
+    /// All sequences that have each element of a set once.
+    Arrangements,
+    Permutations,
+    /// All subsets of one size.
+    Combinations,
+    BitAnd,
+    BitOr,
+    BitXor,
+    BitNot,
+    ShiftRight,
+    RandomElement,
+    /// The second operand, whose random elements depend only on the first.
+    Seeded,
+    /// `TLCGet("level")`
+    Level,
+}
+
+/// The place and text of an expression, and the names in it.
+#[derive(Clone, PartialEq)]
+pub(crate) struct Source {
+    pub(crate) at: Location,
+    pub(crate) text: String,
+    pub(crate) names: Vec<(String, Expr)>,
 }
 
 /// One `!path = new` of an `EXCEPT`.

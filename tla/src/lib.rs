@@ -65,21 +65,22 @@ pub use module::{Module, Options};
 mod pluscal;
 
 mod report;
-#[doc(hidden)]
-pub use report::ActionCall;
-pub use report::{Partial, PropertyVerdict, Report, Status};
+pub use report::{ActionCall, Behaviour, NoVerdict, Partial, PropertyVerdict, Report, Status};
 
 mod translate;
 pub use translate::Refusal;
 
 mod spec_test;
-pub use spec_test::{Coverage, Difference, Driver, DriverError, Mismatch, SpecTest, Step, TestError};
+pub use spec_test::{
+    Coverage, Difference, Driver, DriverError, Mismatch, Simulation, SpecTest, Step, TestError,
+};
 
 mod cfg;
 
 mod engine;
 pub use engine::Engine;
 mod checker;
+mod stack;
 mod expr;
 mod value;
 mod json;

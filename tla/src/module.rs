@@ -7,7 +7,7 @@ use std::{
 };
 
 use crate::{
-    Engine, Partial, Report, Status, TlaError, Verdict, Violation, cfg, checker,
+    Engine, NoVerdict, Partial, Report, Status, TlaError, Verdict, Violation, cfg, checker,
     eval::Limit,
     pluscal, report,
     translate::{Purpose, translate},
@@ -134,13 +134,22 @@ impl Module {
     /// # Errors
     /// The same as for `check`.
     pub fn check_with(&self, options: &Options) -> Result<Report, TlaError> {
+        self.check_or_explain(options).map_err(|no_verdict| no_verdict.error)
+    }
+
+    /// Works like [`check_with`](Self::check_with), but an error comes with what is known, such as the path to the state in which it arose.
+    ///
+    /// # Errors
+    /// The same as for `check`.
+    pub fn check_or_explain(&self, options: &Options) -> Result<Report, Box<NoVerdict>> {
         let checks_deadlock = cfg::checks_deadlock(&self.cfg_text()?).unwrap_or(true);
         self.run_and_complete_report(checks_deadlock, || {
             checker::check_module(self, checks_deadlock, options)
         })
     }
 
-    /// Returns the partial results after [`check`](Self::check) ended with this error.
+    /// Returns the partial results after [`check`](Self::check) ended with this error. Only
+    /// [`check_or_explain`](Self::check_or_explain) also has the path to it.
     pub fn known_after(&self, error: &TlaError) -> Partial {
         self.partial_results(
             self.cfg_text().ok().and_then(|it| cfg::checks_deadlock(&it)).unwrap_or(true),
@@ -176,15 +185,36 @@ impl Module {
             };
         }
         let warnings = [checker::warnings(&model), pluscal::warnings(&self.tla).unwrap_or_default()].concat();
-        Partial { verdicts, notes: model.notes, warnings }
+        let mut notes = model.notes.clone();
+        if let Some(reductions) = model.reductions()
+            && *limit == Limit::LivenessMemory.name()
+        {
+            notes.push(format!("liveness needs all states without {reductions}, which would make it unsound; --engine tlc takes that risk"));
+        }
+        Partial { verdicts, notes, warnings, ..Partial::default() }
     }
 
     /// Runs an engine, and adds to its report what does not depend on the engine.
     pub(crate) fn run_and_complete_report(
         &self,
         checks_deadlock: bool,
-        run: impl FnOnce() -> Result<Report, TlaError>,
-    ) -> Result<Report, TlaError> {
+        run: impl FnOnce() -> Result<Report, Box<NoVerdict>>,
+    ) -> Result<Report, Box<NoVerdict>> {
+        self.complete_report(checks_deadlock, run).map_err(|mut no_verdict| {
+            let Partial { verdicts, notes, warnings, .. } =
+                self.partial_results(checks_deadlock, &no_verdict.error);
+            no_verdict.known.verdicts = verdicts;
+            no_verdict.known.notes = notes;
+            no_verdict.known.warnings.extend(warnings);
+            no_verdict
+        })
+    }
+
+    fn complete_report(
+        &self,
+        checks_deadlock: bool,
+        run: impl FnOnce() -> Result<Report, Box<NoVerdict>>,
+    ) -> Result<Report, Box<NoVerdict>> {
         let cfg = self.cfg_text()?;
         let warnings = pluscal::warnings(&self.tla)?;
         let mut report = Report { checks_deadlock, ..run()? };
@@ -196,12 +226,19 @@ impl Module {
             let why =
                 "no state satisfies the initial predicate and the constraints, so no property can be checked"
                     .into();
-            return Err(TlaError::BadModule { path: self.tla.clone(), why });
+            return Err(TlaError::BadModule { path: self.tla.clone(), why }.into());
         }
         report.assign_verdicts(&cfg);
         if report.engine == Engine::Tlc
             && let Ok(model) = translate(&self.tla, &self.cfg, Purpose::Model)
         {
+            if let Some(reductions) = model.reductions()
+                && !model.spec.liveness.is_empty()
+            {
+                report.warnings.push(format!(
+                    "TLC uses {reductions} for liveness too, which can hide or invent a violation"
+                ));
+            }
             report.warnings.extend(model.warnings);
         }
         report.warnings.extend(warnings);

@@ -77,6 +77,8 @@ impl Baseline {
         restore(&mut spec.liveness, &original.spec.liveness, keeps_original);
         mutant.constraints.clone_from(&original.constraints);
         mutant.action_constraints.clone_from(&original.action_constraints);
+        mutant.symmetry.clone_from(&original.symmetry);
+        mutant.view.clone_from(&original.view);
         mutant.assumptions.clear();
         // `CHOOSE` orders strings by their first occurrence (`ranks`). An edit that removes one must not change that order.
         mutant.ranks = original.ranks.clone();
@@ -129,8 +131,8 @@ impl Mutation {
             });
             // A `SpecError` is a mistake in the spec (`is_invalid`), or else a construct that the built-in engine does not support.
             let (translated, report) = checked.map_err(|why| match why {
-                Unfinished::SpecError(it) if it.is_invalid => it.error(TLC_NOT_TRIED),
-                Unfinished::SpecError(it) => {
+                Unfinished::SpecError(it, _) if it.is_invalid => it.error(TLC_NOT_TRIED),
+                Unfinished::SpecError(it, _) => {
                     refuse(format!("only the built-in engine checks mutants. {}", it.refusal()))
                 }
                 Unfinished::Limit(limit, ..) => {
@@ -226,7 +228,7 @@ impl Mutation {
                 Err(Unfinished::Limit(it, ..)) => {
                     limit = limit.or(Some(format!("{name} reached the limit of {}", it.name())))
                 }
-                Err(Unfinished::SpecError(it)) => error = error.or(Some(format!("{name}: {}", it.what))),
+                Err(Unfinished::SpecError(it, _)) => error = error.or(Some(format!("{name}: {}", it.what))),
             }
         }
         let hint = match size_changes.iter().filter(|it| it.is_ne()).max() {

@@ -2,7 +2,7 @@
 use serde_json::{Value as Json, json};
 
 use crate::{
-    Engine, Outcome, Refusal, TraceState, Verdict, Violation, cfg,
+    Engine, Outcome, Refusal, TlaError, TraceState, Verdict, Violation, cfg,
     eval::{Call, Step},
     json::to_plain,
     tlc::parse_value,
@@ -24,6 +24,11 @@ pub struct Report {
     pub checks_deadlock: bool,
     /// If a liveness property is violated, the counterexample repeats for ever from the state with this number. The first has 1.
     pub repeats_from: Option<usize>,
+    /// The step from the last state back to that one. `None` if the behaviour ends in stuttering, or the step has no known name.
+    pub closing_step: Option<ActionCall>,
+    /// The definitions that this step passed through.
+    #[doc(hidden)]
+    pub closing_calls: Vec<ActionCall>,
     /// For each state of the counterexample, the arguments of the action that led to it, in TLA+ syntax. An entry is `None` or missing
     /// if the engine does not know them.
     pub arguments: Vec<Option<Vec<String>>>,
@@ -36,7 +41,7 @@ pub struct Report {
     pub verdicts: Vec<PropertyVerdict>,
     /// The actions that are never enabled in a reachable state. `None` if TLC checked the model, or the search stopped early.
     pub never_fired: Option<Vec<String>>,
-    /// Notes on what the built-in engine ignored without affecting the verdict, such as a `SYMMETRY`, or TLC's advice.
+    /// Notes on what the built-in engine ignored without affecting the verdict, such as an `ALIAS`, or TLC's advice.
     pub notes: Vec<String>,
     /// The first hundred different values that `Print` and `PrintT` were given in the built-in engine.
     pub printed: Vec<String>,
@@ -58,6 +63,11 @@ pub struct ActionCall {
 }
 
 impl ActionCall {
+    /// Returns an object with the keys `action` and `args`.
+    pub fn to_json(&self) -> Json {
+        json!({ "action": self.name, "args": arguments_json(self.arguments.as_deref()) })
+    }
+
     pub(crate) fn new(model: &TranslatedModel, call: &Call) -> ActionCall {
         ActionCall {
             name: model.actions[call.action].name.clone().unwrap_or_default(),
@@ -80,6 +90,66 @@ pub struct Partial {
     pub notes: Vec<String>,
     /// After a limit, the [warnings](Report::warnings) that a report would have had.
     pub warnings: Vec<String>,
+    /// After an error of evaluation, the text of the innermost expression that failed.
+    pub expression: Option<String>,
+    /// The names in that expression, with their values in TLA+ syntax.
+    pub values: Vec<(String, String)>,
+    /// A path to the state in which it failed. That of a search is a shortest one.
+    pub path: Behaviour,
+    /// The values that the spec had [printed](Report::printed) until then.
+    pub printed: Vec<String>,
+}
+
+/// The error that has ended a check, and what is known in spite of it.
+#[derive(Debug, thiserror::Error)]
+#[error("{error}")]
+#[non_exhaustive]
+pub struct NoVerdict {
+    /// The reason why there is no verdict.
+    pub error: TlaError,
+    /// The partial results, such as the path to the error.
+    pub known: Partial,
+}
+
+impl From<TlaError> for Box<NoVerdict> {
+    fn from(error: TlaError) -> Self {
+        NoVerdict { error, known: Partial::default() }.into()
+    }
+}
+
+/// A path from an initial state.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Behaviour {
+    /// The states, each with the action that led to it.
+    pub states: Vec<TraceState>,
+    /// The arguments of those actions, as in [`Report::arguments`].
+    pub arguments: Vec<Option<Vec<String>>>,
+    pub(crate) calls: Vec<Vec<ActionCall>>,
+}
+
+impl Behaviour {
+    /// Returns the path in the form of [`Report::counterexample_json`].
+    pub fn to_json(&self) -> Json {
+        let entry = |(index, TraceState { action, state }): (usize, &TraceState)| {
+            json!({
+                "action": action,
+                "args": self.arguments.get(index).and_then(|all| arguments_json(all.as_deref())),
+                "calls": self.calls.get(index).map(|all| all.iter().map(ActionCall::to_json).collect::<Json>()),
+                "state": state.iter().cloned().collect::<Json>(),
+                "values": state.iter().map(|(name, text)| (name, value_json(text))).collect::<Json>(),
+            })
+        };
+        self.states.iter().enumerate().map(entry).collect()
+    }
+}
+
+fn value_json(text: &str) -> Json {
+    parse_value(text).map_or(Json::Null, |value| to_plain(&value))
+}
+
+fn arguments_json(arguments: Option<&[String]>) -> Option<Json> {
+    Some(arguments?.iter().map(|text| value_json(text)).collect())
 }
 
 /// An invariant or a property, and what is known of it.
@@ -133,21 +203,8 @@ impl Report {
     /// variables in TLA+ syntax, and `values` has them as JSON. Whatever the engine does not know is `null`.
     pub fn counterexample_json(&self) -> Option<Json> {
         let Verdict::Violated(violation) = &self.outcome.verdict else { return None };
-        let value = |text: &String| parse_value(text).map_or(Json::Null, |it| to_plain(&it));
-        let args =
-            |all: &Option<Vec<String>>| all.as_ref().map(|all| all.iter().map(value).collect::<Json>());
-        let call = |it: &ActionCall| json!({ "action": it.name, "args": args(&it.arguments) });
-        let entry = |(index, TraceState { action, state }): (usize, &TraceState)| {
-            json!({
-                "action": action,
-                "args": self.arguments.get(index).and_then(args),
-                "calls": self.calls.get(index).map(|all| all.iter().map(call).collect::<Json>()),
-                "state": state.iter().cloned().collect::<Json>(),
-                "values": state.iter().map(|(name, text)| (name, value(text))).collect::<Json>(),
-            })
-        };
-        let counterexample_states = &violation.story;
-        Some(counterexample_states.iter().enumerate().map(entry).collect())
+        let states = violation.story.clone();
+        Some(Behaviour { states, arguments: self.arguments.clone(), calls: self.calls.clone() }.to_json())
     }
 
     pub(crate) fn new(engine: Engine, outcome: Outcome) -> Report {
@@ -157,6 +214,8 @@ impl Report {
             refusal: None,
             checks_deadlock: false,
             repeats_from: None,
+            closing_step: None,
+            closing_calls: Vec::new(),
             arguments: Vec::new(),
             calls: Vec::new(),
             warnings: Vec::new(),

@@ -9,7 +9,6 @@
 //! Each state thus has the number and the predecessor that it would have on one thread, and the first violation is the same one.
 use std::{
     iter,
-    path::Path,
     sync::{
         Arc, OnceLock, PoisonError, RwLock, RwLockReadGuard,
         atomic::{AtomicBool, Ordering::Relaxed},
@@ -18,20 +17,26 @@ use std::{
 };
 
 use crate::{
-    Engine, Outcome, Report, TraceState, Verdict, Violation,
-    eval::{Budget, EvalResult, Limit, Limits, State, Stop, invalid, never_fired, note_printed},
+    Engine, Outcome, Partial, Report, Verdict,
+    eval::{Budget, EvalResult, Limit, Limits, Stop, invalid, never_fired, note_printed},
     expr::Name,
     liveness::Graph,
-    report::{ActionCall, not_checked},
+    report::not_checked,
     store::{Rows, Store, row_bytes},
     translate::{Location, SpecError, TranslatedModel},
 };
 use pool::Pool;
-use worker::{Cause, ChunkResult, Failure, Target, Worker};
+use symmetry::Group;
+use worker::{ChunkResult, Failure, Target, Worker};
 
 mod worker;
+pub(crate) use worker::{Cause, Formulas};
 mod pool;
+mod reduction;
+mod symmetry;
 mod temporal;
+mod failure;
+pub(crate) use failure::{Failed, check_assumptions};
 
 /// A batch has a quarter of the states so far, within these bounds. So little work is wasted beyond a violation.
 const MIN_BATCH: usize = 16;
@@ -42,14 +47,15 @@ const MAX_STATES: usize = 1 << 31;
 
 /// Why the search has no verdict.
 pub(crate) enum Unfinished {
-    SpecError(SpecError),
+    /// The error, with the path to it and the spec's output if it arose in the search.
+    SpecError(SpecError, Box<Partial>),
     /// The resource that ran out, the number of states by then, and the place of the specification.
     Limit(Limit, u64, Location),
 }
 
 impl From<SpecError> for Unfinished {
     fn from(spec_error: SpecError) -> Self {
-        Unfinished::SpecError(spec_error)
+        Unfinished::SpecError(spec_error, Box::default())
     }
 }
 
@@ -57,6 +63,9 @@ impl From<SpecError> for Unfinished {
 struct SharedSearch<'a> {
     model: &'a TranslatedModel,
     checks_deadlock: bool,
+    /// Whether the search uses the cfg's `SYMMETRY` or `VIEW`.
+    is_reduced: bool,
+    group: Option<Group>,
     budget: Arc<Budget>,
     /// Interns the values of variables, so that each state in `states` is a row of 32-bit numbers.
     store: Store,
@@ -72,7 +81,11 @@ impl SharedSearch<'_> {
 
     /// Estimates the memory for a state with its predecessor.
     fn state_bytes(&self) -> usize {
-        row_bytes(self.model.spec.vars.len() + 1)
+        row_bytes(self.key_start() + self.model.spec.vars.len() + 1)
+    }
+
+    fn checks_liveness(&self) -> bool {
+        !self.is_reduced && !self.model.spec.liveness.is_empty()
     }
 
     /// Counts these bytes as used, and fails if the total exceeds the limit.
@@ -101,16 +114,56 @@ struct Search<'s, 'a> {
     excluding_constraints: Vec<Name>,
     /// The output of the spec's `Print` and `PrintT`. `note_printed` adds each text only once, up to a limit.
     printed: Vec<String>,
+    /// The state in which the check of liveness could not evaluate a formula.
+    failed_state: Option<usize>,
 }
 
+/// Checks a model. With a `SYMMETRY` or a `VIEW`, liveness gets a second search without them, because they can hide or invent a cycle.
 pub(crate) fn search(
     model: &TranslatedModel,
     checks_deadlock: bool,
     limits: Limits,
 ) -> Result<Report, Unfinished> {
+    let Some(reductions) = model.reductions() else {
+        return search_once(model, checks_deadlock, false, limits);
+    };
+    let reduced = search_once(model, checks_deadlock, true, limits.clone())?;
+    if model.spec.liveness.is_empty() || reduced.outcome.verdict != Verdict::Holds {
+        return Ok(reduced);
+    }
+
+    match search_once(model, checks_deadlock, false, limits) {
+        Ok(mut whole) => {
+            let states = whole.outcome.distinct;
+            whole.notes.push(format!("the check of liveness went through {states} states without {reductions}, which would make it unsound"));
+            if whole.outcome.verdict == Verdict::Holds {
+                whole.outcome = reduced.outcome;
+            }
+            Ok(whole)
+        }
+        // A warning puts the verdict on safety in doubt, too.
+        Err(Unfinished::Limit(Limit::Memory | Limit::LivenessMemory, _, at))
+            if reduced.warnings.is_empty() =>
+        {
+            Err(Unfinished::Limit(Limit::LivenessMemory, reduced.outcome.distinct, at))
+        }
+        Err(other) => Err(other),
+    }
+}
+
+fn search_once(
+    model: &TranslatedModel,
+    checks_deadlock: bool,
+    is_reduced: bool,
+    limits: Limits,
+) -> Result<Report, Unfinished> {
+    let group = if is_reduced { reduction::group_of(model, limits.memory) } else { Ok(None) };
+    let unusable_symmetry = group.as_ref().err().cloned();
     let shared = &SharedSearch {
         model,
         checks_deadlock,
+        is_reduced,
+        group: group.ok().flatten(),
         budget: Budget::new(limits),
         store: Store::new(),
         states: RwLock::default(),
@@ -125,8 +178,10 @@ pub(crate) fn search(
             steps: 0,
             excluding_constraints: Vec::new(),
             printed: Vec::new(),
+            failed_state: None,
         };
-        let report = search.run()?;
+        let mut report = search.run()?;
+        report.warnings.extend(unusable_symmetry);
         // The evaluator's meter counts units of work, against which a search can be limited.
         let work = search.pool.local_worker.evaluator.machine.meter.work;
         Ok(Report { steps: search.steps, work, printed: search.printed, ..report })
@@ -140,24 +195,23 @@ impl<C: Into<Cause>> From<C> for Failure {
     }
 }
 
-impl Search<'_, '_> {
+impl<'a> Search<'_, 'a> {
     /// Checks the `ASSUME`s, then safety, and then liveness.
     fn run(&mut self) -> Result<Report, Unfinished> {
         let model = self.shared.model;
-        for (at, assumption) in &model.assumptions {
-            let holds = self.pool.local_worker.evaluator.holds(assumption);
-            self.printed.clone_from(&self.pool.local_worker.evaluator.machine.printed);
-            let module = Path::new(&*at.file).file_stem().unwrap_or_default().display();
-            let cause = match holds {
-                Ok(true) => continue,
-                Ok(false) => Cause::Violated(format!("the ASSUME in line {} of {module}", at.line).into()),
-                Err(stop) => stop.into(),
-            };
+        let evaluator = &mut self.pool.local_worker.evaluator;
+        let assumed = check_assumptions(evaluator);
+        self.printed.clone_from(&evaluator.machine.printed);
+        if let Err((cause, at)) = assumed {
             return self.report_failure(cause.into(), at);
         }
-        self.explore()
-            .and_then(|()| Ok(self.check_liveness_and_report()?))
-            .or_else(|failure| self.report_failure(failure, &model.at))
+
+        if let Err(failure) = self.explore() {
+            return self.report_failure(failure, &model.at);
+        }
+        self.check_liveness_and_report().or_else(|cause| {
+            self.report_failure(Failure { state: self.failed_state, ..cause.into() }, &model.at)
+        })
     }
 
     /// Visits every reachable state. A `Failure` is a violation, or a `Stop` of the evaluator: an error in the spec, or a reached limit.
@@ -223,7 +277,7 @@ impl Search<'_, '_> {
         let len_if_all_new = states.len() + chunk.new.len();
         let find_or_add = |(index, (hash, parent)): (usize, (u32, Option<u32>))| {
             let row = chunk.new.get(index);
-            states.find(row, hash).unwrap_or_else(|| {
+            states.find_by_key(&row[self.shared.key_start()..], hash).unwrap_or_else(|| {
                 self.parents.push(parent.unwrap_or(states.len() as u32));
                 states.add(row, hash)
             })
@@ -285,12 +339,13 @@ impl Search<'_, '_> {
         };
         let mut report = match violated.first() {
             None => {
-                self.report(Verdict::Holds, self.shortest_path_to(self.parents.len().checked_sub(1)).len())
+                let depth = self.shortest_path_to(self.parents.len().checked_sub(1)).len() as u64;
+                let outcome = Outcome { verdict: Verdict::Holds, distinct: self.parents.len() as u64, depth };
+                Report::new(Engine::TlaChecker, outcome)
             }
-            Some((property, lasso)) => Report {
-                repeats_from: Some(lasso.repeats_from + 1),
-                ..self.report_violation(property, &lasso.states, None)
-            },
+            Some((property, lasso)) => {
+                self.failed(&lasso.states, None).report_lasso(property, lasso.repeats_from)
+            }
         };
         report.all_violated = Some(violated.iter().map(|(name, _)| name.to_string()).collect());
         report.verdicts = undecided_verdicts;
@@ -300,33 +355,14 @@ impl Search<'_, '_> {
         let action_call_sites = &self.pool.local_worker.evaluator.compiler.sites;
         report.never_fired =
             (!self.parents.is_empty()).then(|| never_fired(action_call_sites, &has_fired, &model.actions));
+        report.warnings.extend(self.pool.local_worker.find_asymmetry());
         Ok(report)
     }
 
     /// Reports a violation, or returns the error with the name of the property or action in which it arose.
     fn report_failure(&mut self, failure: Failure, at: &Location) -> Result<Report, Unfinished> {
-        let model = self.shared.model;
         let path = self.shortest_path_to(failure.state);
-        let (stop, name, at) = match failure.cause {
-            Cause::Violated(property) => {
-                return Ok(self.report_violation(&property, &path, failure.successor));
-            }
-            Cause::InCheck(name, stop) => {
-                let defined_at = model.places.get(&name).unwrap_or(at);
-                (stop, Some(name.to_string()), defined_at)
-            }
-            Cause::Stopped(Some(action), stop) => {
-                (stop, model.actions[action].qualified_name(), &model.actions[action].at)
-            }
-            Cause::Stopped(None, stop) => (stop, None, at),
-        };
-        if let Stop::Assertion(message) = *stop {
-            return Ok(self.report_violation(&format!("the Assert {message}"), &path, failure.successor));
-        }
-        Err(match stop.into_spec_error(name.as_deref(), at) {
-            Ok(spec_error) => spec_error.into(),
-            Err(limit) => Unfinished::Limit(limit, self.parents.len() as u64, model.at.clone()),
-        })
+        self.failed(&path, failure.successor).report(failure.cause, at)
     }
 
     /// Returns a shortest path from an initial state to this one.
@@ -337,45 +373,12 @@ impl Search<'_, '_> {
         path
     }
 
-    fn report(&self, verdict: Verdict, depth: usize) -> Report {
-        Report::new(
-            Engine::TlaChecker,
-            Outcome { verdict, distinct: self.parents.len() as u64, depth: depth as u64 },
-        )
-    }
-
-    /// Reports a counterexample. The search keeps no actions, so each step is generated again to find its action and arguments.
-    fn report_violation(
-        &mut self,
-        property: &str,
-        path: &[usize],
-        unstored_successor: Option<Vec<u32>>,
-    ) -> Report {
-        let model = self.shared.model;
+    fn failed(&mut self, path: &[usize], unstored_successor: Option<Vec<u32>>) -> Failed<'_, 'a> {
         let Worker { evaluator, codec, formulas, .. } = &mut self.pool.local_worker;
         let table = self.shared.states();
         let rows = path.iter().map(|it| table.get(*it)).chain(unstored_successor.as_deref());
-        let states: Vec<State> = rows.map(|row| codec.decode_row(row)).collect();
-        let step = |index: usize| {
-            let steps = evaluator.steps(&formulas.next, &states[index.checked_sub(1)?]).ok()?;
-            steps.into_iter().find(|it| it.state == states[index])
-        };
-        let steps: Vec<_> = (0..states.len()).map(step).collect();
-        // A step may pass through nested actions. `call` picks the one after which TLC names the step, and `ActionCall::all` lists them
-        // all.
-        let step_calls = || steps.iter().map(|it| Some(ActionCall::new(model, it.as_ref()?.call()?)));
-        let trace_state = |(state, call): (&State, Option<ActionCall>)| TraceState {
-            action: call.map(|it| it.name),
-            state: iter::zip(&model.spec.vars, state)
-                .map(|(name, it)| (name.to_string(), it.to_string()))
-                .collect(),
-        };
-        let trace = iter::zip(&states, step_calls()).map(trace_state).collect();
-        let arguments = step_calls().map(|it| it?.arguments).collect();
-        let calls =
-            steps.iter().map(|it| it.iter().flat_map(|it| ActionCall::all(model, it)).collect()).collect();
-        let verdict = Verdict::Violated(Violation { property: Some(property.into()), story: trace });
-        Report { arguments, calls, ..self.report(verdict, states.len()) }
+        let path = rows.map(|row| codec.decode_row(self.shared.variables_of(row))).collect();
+        Failed { evaluator, formulas, path, distinct: self.parents.len() as u64, printed: &self.printed }
     }
 }
 

@@ -188,6 +188,18 @@ impl SpecDir {
     /// # Errors
     /// There is no verdict.
     pub fn check(&self, model: &Model, options: &Options) -> Result<Report, TlaError> {
+        self.check_or_explain(model, options).map_err(|no_verdict| no_verdict.error)
+    }
+
+    /// Works like [`check`](Self::check), but an error comes with what is known, as in [`Module::check_or_explain`].
+    ///
+    /// # Errors
+    /// The same as for `check`.
+    pub fn check_or_explain(
+        &self,
+        model: &Model,
+        options: &Options,
+    ) -> Result<Report, Box<crate::NoVerdict>> {
         // The closure runs the built-in engine. The module adds what does not depend on the engine, such as warnings about PlusCal.
         self.module(model).run_and_complete_report(self.checks_deadlock(model), || {
             checker::check_in_spec_dir(self, model, options)

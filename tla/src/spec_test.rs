@@ -30,6 +30,8 @@ mod walk;
 mod cover;
 mod shrink;
 mod traces;
+mod simulation;
+pub use simulation::Simulation;
 
 /// Tests code against a TLA+ spec, by taking every transition of the model.
 ///
@@ -192,6 +194,13 @@ impl SpecTest {
         with_a_deep_stack(&module.tla, || {
             // The spec is translated as for a model check. The `Store` interns the values of the graph's states.
             let model = translate(&module.tla, &module.cfg, Purpose::Model)?;
+            if let Some(at) = &model.draws_at {
+                return Err(at
+                    .unsupported(
+                        r"RandomElement in a test, since the code may draw another element; write `\E`",
+                    )
+                    .into());
+            }
             work(Graph::new(&model, &Store::new(), &module, self)?)
         })
     }

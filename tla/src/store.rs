@@ -80,6 +80,13 @@ impl Rows {
         self.index.find(widened(hash), is_same_row).map(|(number, _)| *number as usize)
     }
 
+    /// Finds a row by its last words, in a table whose rows have one length and were added with the hash of those words.
+    pub(crate) fn find_by_key(&self, key: &[u32], hash: u32) -> Option<usize> {
+        let has_key =
+            |(number, other): &(u32, u32)| *other == hash && self.get(*number as usize).ends_with(key);
+        self.index.find(widened(hash), has_key).map(|(number, _)| *number as usize)
+    }
+
     /// Adds a row that [`find`](Self::find) did not find, and returns its number.
     pub(crate) fn add(&mut self, row: &[u32], hash: u32) -> usize {
         let number = self.len();

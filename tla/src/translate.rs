@@ -6,10 +6,12 @@
 //!
 //! `tokens`, `syntax` and `expressions` parse a module into units, its top-level declarations and definitions, and `config` parses the cfg.
 //! `scope` resolves names, and `lower` turns syntax into `Expr`s. `model` puts the results together as a `TranslatedModel`.
-use std::{collections::BTreeMap, fs, path::Path, sync::Arc, thread};
+use std::{collections::BTreeMap, path::Path, sync::Arc};
 
 use crate::expr::{Expr, Name};
-use syntax::{Module, Parser, UnitKind};
+pub(crate) use crate::stack::with_a_deep_stack;
+use files::{read, read_module};
+use syntax::Module;
 
 mod error;
 pub use error::Refusal;
@@ -19,15 +21,21 @@ pub(crate) use tokens::{Lexeme, imports, lexemes};
 mod syntax;
 mod expressions;
 mod recovery;
+mod proofs;
+mod files;
+mod library;
 mod config;
 mod scope;
+mod imports;
 mod instances;
+mod overrides;
 mod unknown;
 mod levels;
 mod types;
 mod ranks;
 pub(crate) use ranks::Ranks;
 mod build;
+pub(crate) use build::applied;
 mod lower;
 mod sharing;
 mod recursion;
@@ -39,9 +47,11 @@ mod bounds;
 pub(crate) use bounds::Bound;
 mod membership;
 mod operators;
+mod primitives;
 mod enabled;
+mod temporal;
+pub(crate) use temporal::{is_temporal, parts as temporal_parts};
 mod model;
-pub(crate) use model::is_temporal;
 mod mutants;
 pub use mutants::Mutant;
 pub(crate) use mutants::ParsedModules;
@@ -53,6 +63,8 @@ type Modules = BTreeMap<String, Arc<Module>>;
 pub(crate) enum Purpose<'a> {
     /// Model checking, which must fail wherever TLC fails.
     Model,
+    /// A second look at an error of a model check. Expressions keep their places, which would slow the search down.
+    Diagnosis,
     /// Trace validation. Numbers have 64 bits, and values of different types are unequal.
     Trace {
         /// The constants whose values the caller puts into the engine's environment.
@@ -69,7 +81,7 @@ pub(crate) enum Purpose<'a> {
 
 impl Purpose<'_> {
     fn is_model_check(self) -> bool {
-        matches!(self, Purpose::Model)
+        matches!(self, Purpose::Model | Purpose::Diagnosis)
     }
 
     fn keeps_source_text(self) -> bool {
@@ -113,8 +125,15 @@ pub(crate) struct TranslatedModel {
     pub(crate) is_model_check: bool,
     /// The definitions that [`Purpose::Trace`] asked for.
     pub(crate) extra_definitions: BTreeMap<Name, Expr>,
-    /// Whether the cfg has a `SYMMETRY` or a `VIEW`, with which TLC explores fewer states.
-    pub(crate) has_reduction: bool,
+    /// The files of the model. A mutant has none.
+    pub(crate) files: Option<crate::Module>,
+    /// The cfg's `SYMMETRY` and `VIEW`. Only the search for a violation of safety may use them.
+    pub(crate) symmetry: Option<(Name, Expr)>,
+    pub(crate) view: Option<(Name, Expr)>,
+    /// Whether a formula has `TLCGet("level")`.
+    pub(crate) reads_level: bool,
+    /// The place of a `RandomElement`.
+    pub(crate) draws_at: Option<Location>,
     pub(crate) assumptions: Vec<(Location, Expr)>,
     pub(crate) constraints: NamedFormulas,
     pub(crate) action_constraints: NamedFormulas,
@@ -122,6 +141,8 @@ pub(crate) struct TranslatedModel {
     pub(crate) notes: Vec<String>,
     /// Problems with the cfg, which apply to both engines.
     pub(crate) warnings: Vec<String>,
+    /// The warnings that concern only the built-in engine, or that TLC gives by itself.
+    pub(crate) own_warnings: Vec<String>,
     pub(crate) actions: Vec<Action>,
     /// For [`Purpose::Log`], the set `S` of each `\E x \in S` that generates states, by the name `x`.
     pub(crate) bounds: BTreeMap<Name, Bound>,
@@ -140,17 +161,32 @@ pub(crate) struct TranslatedModel {
 }
 
 impl TranslatedModel {
+    /// Returns the cfg's sections that reduce the number of states, as a phrase for messages.
+    pub(crate) fn reductions(&self) -> Option<&'static str> {
+        match (&self.symmetry, &self.view) {
+            (Some(_), Some(_)) => Some("SYMMETRY and VIEW"),
+            (Some(_), None) => Some("SYMMETRY"),
+            (None, Some(_)) => Some("VIEW"),
+            (None, None) => None,
+        }
+    }
+
     fn empty(vars: Vec<Name>, purpose: Purpose<'_>, at: &Location) -> TranslatedModel {
         TranslatedModel {
             spec: Spec { vars, ..Spec::default() },
             is_model_check: purpose.is_model_check(),
             extra_definitions: BTreeMap::new(),
-            has_reduction: false,
+            files: None,
+            symmetry: None,
+            view: None,
+            reads_level: false,
+            draws_at: None,
             assumptions: Vec::new(),
             constraints: Vec::new(),
             action_constraints: Vec::new(),
             notes: Vec::new(),
             warnings: Vec::new(),
+            own_warnings: Vec::new(),
             actions: Vec::new(),
             bounds: BTreeMap::new(),
             used: Vec::new(),
@@ -171,30 +207,15 @@ pub(crate) fn translate(
 ) -> Result<TranslatedModel, SpecError> {
     with_a_deep_stack(module, || {
         let mut modules = BTreeMap::new();
-        let root = read_module(module, read(module)?, &mut modules, &mut Vec::new())?;
+        let root = read_module(module, &mut modules)?;
         let (file, text) = read(cfg)?;
         let mut config = config::Config::parse(&file, &text)?;
         // A log is not confined to the model's search, so the cfg's settings for that search are dropped, and noted.
         let notes = if purpose.is_log() { config.drop_search_settings() } else { Vec::new() };
         let mut model = model::translate(&modules, &modules[&root], &config, purpose)?;
         model.notes.extend(notes);
+        model.files = Some(crate::Module { tla: module.into(), cfg: cfg.into() });
         Ok(model)
-    })
-}
-
-/// The size of the stack of each thread that translates or evaluates.
-pub(crate) const STACK_BYTES: usize = 1 << 28;
-
-/// Runs recursive work on a thread of its own. A panic in it gives no verdict, and so leaves the module to TLC.
-pub(crate) fn with_a_deep_stack<T: Send, E: Send + From<SpecError>>(
-    module: &Path,
-    work: impl FnOnce() -> Result<T, E> + Send,
-) -> Result<T, E> {
-    let done = thread::scope(|scope| {
-        thread::Builder::new().stack_size(STACK_BYTES).spawn_scoped(scope, work).ok()?.join().ok()
-    });
-    done.unwrap_or_else(|| {
-        Err(first_line_of(module).unsupported("this module: the engine failed on it").into())
     })
 }
 
@@ -203,76 +224,16 @@ pub(crate) fn first_line_of(file: &Path) -> Location {
     Location { file: file.display().to_string().into(), line: 1 }
 }
 
-/// Returns the name and the text of a file.
-fn read(path: &Path) -> Result<(Arc<str>, String), SpecError> {
-    let at = first_line_of(path);
-    let bytes =
-        fs::read(path).map_err(|error| at.unsupported(format!("a file that cannot be read ({error})")))?;
-    if matches!(bytes[..], [0xff, 0xfe, ..] | [0xfe, 0xff, ..] | [0, ..] | [_, 0, ..]) {
-        return Err(at.invalid("this file is in UTF-16, which TLC cannot read either; save it as UTF-8"));
-    }
-    Ok((at.file, crate::cfg::normalised_text(&bytes)))
-}
-
-/// Reads a module and those that it needs, and returns its name. `importers` has the modules that need this one.
-fn read_module(
-    path: &Path,
-    (file, text): (Arc<str>, String),
-    modules: &mut Modules,
-    importers: &mut Vec<String>,
-) -> Result<String, SpecError> {
-    let module = Parser::new(&file, &tokens::of_module(&file, &text)?).module()?;
-    let name = module.name.clone();
-    if path.file_stem().is_none_or(|stem| *stem != *name) {
-        return Err(module.at.invalid(format!("the module {name} must be in the file {name}.tla")));
-    }
-    if path.with_extension("class").exists() {
-        return Err(module.at.unsupported(format!("a module with Java code in {name}.class")));
-    }
-    importers.push(name.clone());
-    for unit in &module.units {
-        let (UnitKind::Extends(imported) | UnitKind::Instance { module: imported, .. }) = &unit.what else {
-            continue;
-        };
-        let sibling = path.with_file_name(format!("{imported}.tla"));
-        let is_standard = scope::is_standard(imported);
-        let has_file = sibling.is_file();
-        match (is_standard, has_file) {
-            _ if importers.contains(imported) => {
-                return Err(unit.at.invalid(format!("the module {imported} extends or instantiates itself")));
-            }
-            (true, true) => {
-                return Err(unit
-                    .at
-                    .unsupported(format!("a file in the place of the standard module {imported}")));
-            }
-            _ if modules.contains_key(imported) => {}
-            (false, true) => drop(read_module(&sibling, read(&sibling)?, modules, importers)?),
-            // `Bags` is not built into the evaluator, so this crate supplies its text.
-            (false, false) if imported == "Bags" => {
-                let bags = ("Bags".into(), include_str!("translate/bags.tla").into());
-                read_module(&sibling, bags, modules, importers)?;
-            }
-            // The module does not exist, and the error may suggest another name.
-            (false, false) => return Err(unknown::module(&unit.at, imported, path)),
-            _ => {}
-        }
-    }
-    importers.pop();
-    modules.insert(name.clone(), module.into());
-    Ok(name)
-}
-
 /// Returns the constants that a module declares, and the modules that it extends.
 #[cfg(test)]
 pub(crate) fn declarations(text: &str) -> Result<(Vec<String>, Vec<String>), SpecError> {
     let file = Arc::from("");
     let mut constants = Vec::new();
     let mut extended = Vec::new();
-    for unit in Parser::new(&file, &tokens::of_module(&file, text)?).module()?.units {
+    for unit in files::parse_first(&file, text)?.units {
         match unit.what {
-            UnitKind::Constant(it) => constants.push(it.name),
-            UnitKind::Extends(name) => extended.push(name),
+            syntax::UnitKind::Constant(it) => constants.push(it.name),
+            syntax::UnitKind::Extends(name) => extended.push(name),
             _ => {}
         }
     }

@@ -201,6 +201,20 @@ impl Value {
         keys.items()[0].as_str().is_some() && keys.items()[values.len() - 1].as_str().is_some()
     }
 
+    /// Names the type of this value, for an error.
+    pub(crate) fn type_name(&self) -> &'static str {
+        match self.view() {
+            View::Bool(_) => "a Boolean",
+            View::Int(_) => "a number",
+            View::Str(_) => "a string",
+            View::Model(_) => "a model value",
+            View::Set(_) => "a set",
+            View::Tuple(_) => "a sequence",
+            View::Function(..) if self.is_record() => "a record",
+            View::Function(..) => "a function",
+        }
+    }
+
     /// Returns the keys and values of a function or tuple. Other values have none.
     pub(crate) fn pairs(&self) -> impl Iterator<Item = (Value, &Value)> {
         let values = if self.is_function() { self.items() } else { &[] };

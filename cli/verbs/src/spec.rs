@@ -22,6 +22,8 @@ mod module;
 #[cfg(feature = "spec")]
 mod mutate;
 #[cfg(feature = "spec")]
+mod simulate;
+#[cfg(feature = "spec")]
 mod traces;
 #[cfg(feature = "spec")]
 mod value;
@@ -34,6 +36,7 @@ const EXAMPLES: &str = "\
 Examples:
   synod spec Queue.tla                        check your own module with Queue.cfg, as TLC would (docs/specs.md)
   synod spec Queue.tla --cfg large.cfg        the same with another cfg
+  synod spec Queue.tla --simulate --seed 7    look for a violation in random walks, if the model is too large
   synod spec                                  check each of Synod's models that takes about a second
   synod spec raft                             only those of Raft
   synod spec raft --cfg small --engine tlc    one model, with TLC (needs Java; scripts/tlc --jar fetches TLC)
@@ -112,19 +115,23 @@ pub(crate) struct SpecArgs {
 
     /// Write paths that take every transition as *.itf.json, and check no property. With --counterexample, check the
     /// model and write only that path (docs/conform.md)
-    #[arg(long, value_name = "FOLDER", conflicts_with_all = ["mutate", "engine", "specs", "html", "svg"])]
+    #[arg(long, value_name = "FOLDER", group = "walks", conflicts_with_all = ["mutate", "engine", "specs", "html", "svg"])]
     pub traces: Option<PathBuf>,
 
-    /// With --traces: limit on the steps of all traces together. A model that needs more is sampled
-    #[arg(long, value_name = "N", default_value = "200000", requires = "traces", value_parser = integer_in::<usize>(2..=1_000_000_000), allow_negative_numbers = true)]
+    /// Check the safety properties along random walks, and not in all states. Exit code 3: they found no violation
+    #[arg(long, group = "walks", conflicts_with_all = ["mutate", "engine", "specs", "action"])]
+    pub simulate: bool,
+
+    /// With --traces or --simulate: limit on the steps of all paths together. A model that needs more is sampled
+    #[arg(long, value_name = "N", default_value = "200000", requires = "walks", value_parser = integer_in::<usize>(2..=1_000_000_000), allow_negative_numbers = true)]
     pub max_steps: usize,
 
-    /// With --traces: length of the random walks through a sampled model
-    #[arg(long, value_name = "N", default_value = "100", requires = "traces", value_parser = integer_in::<usize>(1..=1_000_000), allow_negative_numbers = true)]
+    /// With --traces or --simulate: length of the random walks through a sampled model
+    #[arg(long, value_name = "N", default_value = "100", requires = "walks", value_parser = integer_in::<usize>(1..=1_000_000), allow_negative_numbers = true)]
     pub depth: usize,
 
-    /// With --traces: seed for the order of the transitions in the traces, and for the sample
-    #[arg(long, value_name = "N", default_value = "0", requires = "traces", value_parser = integer_in::<u64>(0..=u64::MAX), allow_negative_numbers = true)]
+    /// With --traces or --simulate: seed for the order of the transitions, and for the random walks
+    #[arg(long, value_name = "N", default_value = "0", requires = "walks", value_parser = integer_in::<u64>(0..=u64::MAX), allow_negative_numbers = true)]
     pub seed: u64,
 
     /// With --traces: name the steps of the traces after this definition, and not after one that wraps it. May be repeated
@@ -143,6 +150,9 @@ pub(crate) fn spec(args: &SpecArgs) -> Result<Exit, Failure> {
     let file = file.filter(|file| file.extension().is_some_and(|end| end == "tla"));
     if let Some(folder) = &args.traces {
         return traces::write(args, file, folder);
+    }
+    if args.simulate {
+        return simulate::run(args, file);
     }
     match file {
         Some(file) if args.mutate && args.specs.is_none() => Ok(mutate::of_module(args, file)),

@@ -13,16 +13,18 @@ use std::{
     rc::{Rc, Weak},
 };
 
+use hashbrown::HashTable;
+
 use super::{
     compile::{Code, Compiler, Input, Mode},
     machine::{EvalResult, Machine, Stop, fail},
     relation::{Continuation, Position, Relation},
-    values::check_depth,
+    values::{apply, check_depth},
 };
 use crate::{
     expr::{Expr, Name, Operator},
-    translate::Location,
-    value::Value,
+    translate::{Location, applied},
+    value::{Value, mix},
 };
 
 /// The stack would grow until the memory is full, so recursion stops at this depth.
@@ -45,7 +47,28 @@ struct Shared {
     slot: usize,
     /// The code for each context of a use, such as the initial predicate, with the slots and operators that its value depends on.
     code: BTreeMap<Mode, (Rc<Code>, Vec<Input>)>,
+    /// The same for the applications of a function constructor.
+    applications: BTreeMap<Mode, (Rc<LazyFunction>, Vec<Input>)>,
 }
+
+/// A shared function constructor. As in TLC, only the keys that it is applied to are computed, and here each only once.
+struct LazyFunction {
+    key_slot: usize,
+    code: Code,
+    known: RefCell<KnownValues>,
+}
+
+#[derive(Default)]
+struct KnownValues {
+    /// The values are valid while the scope's slot has this number, which is negative to differ from any version.
+    mark: i64,
+    version: i64,
+    values: HashTable<(Value, Value)>,
+    bytes: usize,
+}
+
+/// The known values of one function may take one in this many bytes of the memory limit.
+const SHARE_OF_MEMORY: usize = 64;
 
 struct CompiledOperator {
     at: Location,
@@ -78,9 +101,13 @@ impl Compiler {
         shared_ids: &[usize],
         body: impl FnOnce(&mut Self) -> T,
     ) -> (Range<usize>, T) {
+        // An enclosing scope may have taken over some of them.
+        let shared_ids: Vec<_> =
+            shared_ids.iter().filter(|id| !self.definitions.shared.contains_key(id)).collect();
         let first = self.slots;
-        for id in shared_ids {
-            self.definitions.shared.insert(*id, Shared { slot: self.slots, code: BTreeMap::new() });
+        for id in &shared_ids {
+            let shared = Shared { slot: self.slots, code: BTreeMap::new(), applications: BTreeMap::new() };
+            self.definitions.shared.insert(**id, shared);
             self.slots += 2;
         }
         let slots = first..self.slots;
@@ -100,9 +127,7 @@ impl Compiler {
         let slot = shared.slot;
         let version_slot = slot + 1;
         self.definitions.shared.insert(id, shared);
-        // An action may backtrack, and give a variable another value within the same scope. The initial predicate assigns unprimed
-        // variables, and an action the primed ones.
-        let may_change = self.mode.is_initial || inputs.iter().any(|it| self.is_primed(*it));
+        let may_change = self.may_change(&inputs);
         self.inputs.extend(inputs);
         Code::new(move |m| match &m.slots[slot] {
             Some(value) if !may_change || m.slots[version_slot] == Some(Value::int(m.version)) => {
@@ -113,6 +138,40 @@ impl Compiler {
                 m.slots[slot] = Some(value.clone());
                 m.slots[version_slot] = Some(Value::int(m.version));
                 Ok(value)
+            }
+        })
+    }
+
+    /// An action may backtrack, and give a variable another value within the same scope. The initial predicate assigns unprimed
+    /// variables, and an action the primed ones.
+    fn may_change(&self, inputs: &[Input]) -> bool {
+        self.mode.is_initial || inputs.iter().any(|it| self.is_primed(*it))
+    }
+
+    /// Compiles `function[key]` for a shared function constructor. All its applications have the same code.
+    pub(super) fn shared_application(&mut self, id: usize, function: &Expr, key: &Expr) -> Code {
+        let Some(mut shared) = self.definitions.shared.remove(&id) else {
+            return self.compile_value(&applied(function.clone(), key.clone()));
+        };
+        let compile = |compiler: &mut Self| {
+            let name = Name::from(format!("key$of${id}"));
+            let application = applied(function.clone(), Expr::Var(name.clone()));
+            let (key_slot, code) = compiler.with_bound_name(&name, |it| it.compile_value(&application));
+            Rc::new(LazyFunction { key_slot, code, known: RefCell::default() })
+        };
+        let (function, inputs) =
+            shared.applications.entry(self.mode).or_insert_with(|| self.with_inputs(compile)).clone();
+        let slot = shared.slot;
+        self.definitions.shared.insert(id, shared);
+
+        let may_change = self.may_change(&inputs);
+        self.inputs.extend(inputs);
+        let key = self.compile_value(key);
+        Code::new(move |m| {
+            let key = key.run(m)?;
+            match &m.slots[slot] {
+                Some(whole) if !may_change => apply(whole, &key).cloned(),
+                _ => function.value(key, slot + 1, if may_change { m.version } else { 0 }, m),
             }
         })
     }
@@ -167,6 +226,37 @@ impl Compiler {
         self.inputs.extend(inputs.into_iter().filter(|it| !local_inputs.contains(it)));
         cell.get_or_init(|| CompiledOperator { at: operator.at.clone(), frame: first..self.slots, body });
         index
+    }
+}
+
+impl LazyFunction {
+    fn value(&self, key: Value, mark_slot: usize, version: i64, m: &mut Machine) -> EvalResult<Value> {
+        let mark = match m.slots[mark_slot].as_ref().and_then(Value::as_int) {
+            Some(mark @ ..0) => mark,
+            _ => {
+                m.last_mark -= 1;
+                m.slots[mark_slot] = Some(Value::int(m.last_mark));
+                m.last_mark
+            }
+        };
+        let hash = |key: &Value| mix(0, key.digest());
+        let is_valid = |known: &KnownValues| (known.mark, known.version) == (mark, version);
+        if is_valid(&self.known.borrow())
+            && let Some((_, value)) = self.known.borrow().values.find(hash(&key), |(other, _)| *other == key)
+        {
+            return Ok(value.clone());
+        }
+
+        // The code may enter the same scope again by a recursion, so the table is borrowed only afterwards.
+        let value = m.with_binding(self.key_slot, key.clone(), |m| self.code.run(m))?;
+        let mut known = self.known.borrow_mut();
+        if !is_valid(&known) || known.bytes > m.meter.budget.limits.memory / SHARE_OF_MEMORY {
+            known.values.clear();
+            (known.mark, known.version, known.bytes) = (mark, version, 0);
+        }
+        known.bytes += 4 * size_of::<Value>() + value.own_bytes();
+        known.values.insert_unique(hash(&key), (key, value.clone()), |(key, _)| hash(key));
+        Ok(value)
     }
 }
 

@@ -3,8 +3,8 @@
 //! The `S` of a binder `x \in S` becomes a `BindingSet`, which yields the `Elements` that are put into the slot of `x` in turn.
 //! New items count towards the memory limit (`charge_memory`) until the enclosing `with_memory_scope` ends.
 use super::{
-    compile::{Code, Compiler, Predicate, run_all},
-    machine::{EvalResult, Machine, fail},
+    compile::{Closure, Code, Compiler, Predicate, run_all},
+    machine::{EvalResult, Machine, fail, undefined},
     values::{self, elements as set_items},
 };
 use crate::{
@@ -15,6 +15,9 @@ use crate::{
 
 /// The engine builds a set in memory to enumerate it, unless it is a range. TLC enumerates larger ones without that.
 const MAX_ELEMENTS: usize = 1_000_000;
+
+/// A filter goes through a product of sets without building it, so only its time limits that.
+const MAX_FILTERED_ELEMENTS: usize = 100_000_000;
 
 /// The estimated size in bytes of one element of a set or function that is being built, and that of an empty collection.
 pub(super) const ELEMENT_BYTES: usize = 2 * size_of::<Value>();
@@ -73,16 +76,7 @@ impl Elements {
         predicate: &Predicate,
         m: &mut Machine,
     ) -> EvalResult<Vec<Value>> {
-        m.with_memory_scope(|m| {
-            let mut kept = Vec::new();
-            for index in 0..self.len() {
-                if m.with_binding(slot, self.get(index), predicate)? {
-                    m.charge_memory(ELEMENT_BYTES)?;
-                    kept.push(self.get(index));
-                }
-            }
-            Ok(kept)
-        })
+        filtered((0..self.len()).map(|index| self.get(index)), slot, predicate, m)
     }
 
     /// Returns the value of the body for each element.
@@ -209,16 +203,7 @@ impl Compiler {
                 let items = self.compile_all(items);
                 Code::new(move |m| set_of(run_all(&items, m)?, m))
             }
-            Expr::SetFilter(name, base, predicate) => {
-                let base = match **predicate {
-                    Expr::And(..) => self.candidates(name, base, predicate),
-                    _ => self.elements(base),
-                };
-                let (slot, predicate) = self.with_bound_name(name, |compiler| {
-                    compiler.in_uncertain_order(|compiler| compiler.compile_predicate(predicate))
-                });
-                Code::new(move |m| Ok(Value::sorted_set(base.run(m)?.filtered(slot, &predicate, m)?)))
-            }
+            Expr::SetFilter(name, base, predicate) => self.filter(name, base, predicate),
             Expr::SetMap(name, base, body) => {
                 let (base, slot, body) = self.compile_binder(name, base, body);
                 Code::new(move |m| set_of(base.run(m)?.mapped(slot, &body, m)?, m))
@@ -241,6 +226,15 @@ impl Compiler {
                 self.set_operation(a, b, |a, b| values::filter_by_membership(a, b, KEEP_NON_MEMBERS))
             }
             Expr::Implicit(at, set) => self.implicit(at.clone(), set),
+            Expr::Cardinality(set)
+                if let Expr::Implicit(_, set) = &**set
+                    && let Some(product) = self.product(set) =>
+            {
+                Code::new(move |m| match i32::try_from(product(m)?.count) {
+                    Ok(count) => Ok(Value::int(count.into())),
+                    Err(_) => undefined("a Cardinality beyond 32 bits".into()),
+                })
+            }
             Expr::Cardinality(set) => {
                 let set = self.elements(set);
                 Code::new(move |m| Ok(Value::int(set.run(m)?.len() as i64)))
@@ -279,22 +273,88 @@ impl Compiler {
                     Ok(values::subsets(base.items()))
                 })
             }
-            ImplicitSet::Functions(keys, range) => self.binary(keys, range, move |keys, range, m| {
-                set_items(&range)?;
-                product(&at, &vec![range; set_items(&keys)?.len()], &|items| Value::function(&keys, items), m)
-            }),
-            ImplicitSet::Tuples(sets) => {
-                let sets = self.compile_all(sets);
-                Code::new(move |m| product(&at, &run_all(&sets, m)?, &Value::tuple, m))
-            }
-            ImplicitSet::Records(fields) => {
-                let (keys, sets) = self.fields(fields);
+            ImplicitSet::Functions(..) | ImplicitSet::Tuples(_) | ImplicitSet::Records(_) => {
+                let product = self.product(set).expect("these are products");
                 Code::new(move |m| {
-                    product(&at, &run_all(&sets, m)?, &|items| Value::function(&keys, items), m)
+                    let product = product(m)?;
+                    check_allocation(&at, product.count, collection_bytes(product.sets.len()), m)?;
+                    Ok(Value::sorted_set((0..product.count).map(|index| product.get(index)).collect()))
                 })
             }
         }
     }
+
+    /// Compiles a set of functions, tuples or records. Any other set gives `None`.
+    fn product(&mut self, set: &ImplicitSet) -> Option<Closure<Product>> {
+        Some(match set {
+            ImplicitSet::Functions(keys, range) => {
+                let [keys, range] = [keys, range].map(|it| self.compile_value(it));
+                Box::new(move |m| {
+                    let (keys, range) = (keys.run(m)?, range.run(m)?);
+                    set_items(&range)?;
+                    Product::new(vec![range; set_items(&keys)?.len()], Some(keys))
+                })
+            }
+            ImplicitSet::Tuples(sets) => {
+                let sets = self.compile_all(sets);
+                Box::new(move |m| Product::new(run_all(&sets, m)?, None))
+            }
+            ImplicitSet::Records(fields) => {
+                let (keys, sets) = self.fields(fields);
+                Box::new(move |m| Product::new(run_all(&sets, m)?, Some(keys.clone())))
+            }
+            _ => return None,
+        })
+    }
+
+    /// Compiles `{name \in base : predicate}`.
+    fn filter(&mut self, name: &Name, base: &Expr, predicate: &Expr) -> Code {
+        let mut product = None;
+        if let Expr::Implicit(_, set) = base {
+            product = self.product(set);
+        }
+        let base = if let Expr::And(..) = predicate {
+            self.candidates(name, base, predicate)
+        } else {
+            self.elements(base)
+        };
+        let (slot, predicate) = self.with_bound_name(name, |compiler| {
+            compiler.in_uncertain_order(|compiler| compiler.compile_predicate(predicate))
+        });
+
+        Code::new(move |m| {
+            let error = match base.run(m) {
+                Ok(elements) => return elements.filtered(slot, &predicate, m).map(Value::sorted_set),
+                Err(error) => error,
+            };
+            // The set may have failed only because it is too large to build.
+            match product.as_ref().map(|product| product(m)) {
+                Some(Ok(product)) if (MAX_ELEMENTS..=MAX_FILTERED_ELEMENTS).contains(&product.count) => {
+                    filtered((0..product.count).map(|index| product.get(index)), slot, &predicate, m)
+                        .map(Value::sorted_set)
+                }
+                _ => Err(error),
+            }
+        })
+    }
+}
+
+fn filtered(
+    elements: impl Iterator<Item = Value>,
+    slot: usize,
+    predicate: &Predicate,
+    m: &mut Machine,
+) -> EvalResult<Vec<Value>> {
+    m.with_memory_scope(|m| {
+        let mut kept = Vec::new();
+        for element in elements {
+            if m.with_binding(slot, element.clone(), predicate)? {
+                m.charge_memory(ELEMENT_BYTES + element.own_bytes())?;
+                kept.push(element);
+            }
+        }
+        Ok(kept)
+    })
 }
 
 /// Returns the first conjunct of a condition, if it compares a field of this name with a literal.
@@ -324,36 +384,45 @@ fn union_of(sets: &[Value], m: &mut Machine) -> EvalResult<Value> {
 }
 
 /// Estimates the size of a set, tuple or function with this many items.
-fn collection_bytes(width: usize) -> usize {
+pub(super) fn collection_bytes(width: usize) -> usize {
     COLLECTION_OVERHEAD_BYTES + width * size_of::<Value>()
 }
 
 /// Accounts for a set of `count` elements with `bytes` each, before it is built.
-fn check_allocation(at: &Location, count: usize, bytes: usize, m: &mut Machine) -> EvalResult<()> {
+pub(super) fn check_allocation(at: &Location, count: usize, bytes: usize, m: &mut Machine) -> EvalResult<()> {
     if count > MAX_ELEMENTS {
         return fail(at.unsupported(format!("enumerating a set of more than {MAX_ELEMENTS} elements")));
     }
     m.check_allocation(count.saturating_mul(bytes))
 }
 
-/// Returns the Cartesian product of the sets. `make` turns each combination into a value, and keeps their order.
-fn product(
-    at: &Location,
-    sets: &[Value],
-    make: &dyn Fn(Vec<Value>) -> Value,
-    m: &mut Machine,
-) -> EvalResult<Value> {
-    let sets = sets.iter().map(set_items).collect::<EvalResult<Vec<_>>>()?;
-    let count = sets.iter().fold(1, |count, set| set.len().saturating_mul(count));
-    check_allocation(at, count, collection_bytes(sets.len()), m)?;
-    // The digits of a combination's number, in the mixed base of the sizes, select its elements.
-    let combination = |number: usize| {
-        let mut weight = count;
-        let element = |set: &&[Value]| {
+/// A Cartesian product, whose elements are tuples, or functions on `keys`.
+struct Product {
+    sets: Vec<Value>,
+    keys: Option<Value>,
+    count: usize,
+}
+
+impl Product {
+    fn new(sets: Vec<Value>, keys: Option<Value>) -> EvalResult<Product> {
+        let mut count = 1_usize;
+        for set in &sets {
+            count = count.saturating_mul(set_items(set)?.len());
+        }
+        Ok(Product { sets, keys, count })
+    }
+
+    /// The digits of the index, in the mixed base of the sizes, select the parts. The elements thus ascend.
+    fn get(&self, index: usize) -> Value {
+        let mut weight = self.count;
+        let mut parts = Vec::with_capacity(self.sets.len());
+        for set in self.sets.iter().map(Value::items) {
             weight /= set.len();
-            set[number / weight % set.len()].clone()
-        };
-        make(sets.iter().map(element).collect())
-    };
-    Ok(Value::sorted_set((0..count).map(combination).collect()))
+            parts.push(set[index / weight % set.len()].clone());
+        }
+        match &self.keys {
+            Some(keys) => Value::function(keys, parts),
+            None => Value::tuple(parts),
+        }
+    }
 }

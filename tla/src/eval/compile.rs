@@ -4,8 +4,8 @@
 //! current state, `n..2n` the next state, and later ones the other names. The compiler also finds the slots that each expression reads,
 //! so that its value can be cached while those are unchanged.
 //!
-//! A closure stops with `invalid` for a mistake in the spec that TLC reports too. `undefined` and `mismatch` (a value of the wrong type)
-//! instead leave the verdict to TLC, and `fail` raises an error that already has its place.
+//! A closure stops with `invalid` or `mismatch` (a value of the wrong type) for a mistake in the spec that TLC reports too. `undefined`
+//! instead leaves the verdict to TLC, and `fail` raises an error that already has its place.
 use std::{
     collections::{BTreeMap, HashMap, HashSet},
     mem,
@@ -243,6 +243,7 @@ impl Compiler {
             Expr::ValueOnly(inner) | Expr::Action(_, inner) | Expr::Quoted(_, inner) => {
                 self.compile_value(inner)
             }
+            Expr::Located(source, inner) => self.located(source, inner),
             // This is a use of an argument or a `LET` definition, whose value is cached under `number`.
             Expr::Shared(number, inner) => self.shared(*number, inner),
             _ => {
@@ -321,10 +322,10 @@ impl Compiler {
             Expr::ToString(value) => {
                 let is_message = self.mode.is_message;
                 self.unary(value, move |it| {
-                    if is_message || matches!(it.view(), View::Int(_) | View::Model(_)) {
+                    if is_message || matches!(it.view(), View::Bool(_) | View::Int(_) | View::Model(_)) {
                         return Ok(Value::string(&it.to_string()));
                     }
-                    mismatch("a number or a model value, as ToString needs here", it)
+                    undefined(format!("ToString is applied to {it}, which TLC may write in another way"))
                 })
             }
             Expr::HostQuery(query, operands) => self.query(*query, operands),

@@ -7,7 +7,7 @@
 use super::{
     collections::Elements,
     compile::{Code, Compiler, run_all},
-    machine::{EvalResult, Machine, invalid, undefined},
+    machine::{EvalResult, Machine, invalid, mismatch, undefined},
     values::{self, apply, sequence},
 };
 use crate::{
@@ -80,6 +80,12 @@ impl Compiler {
 
     /// Compiles `function[key]`.
     fn compile_application(&mut self, function: &Expr, key: &Expr) -> Code {
+        if let Expr::Shared(id, inner) = function
+            && matches!(inner.unshared(), Expr::FnDef(..))
+        {
+            return self.shared_application(*id, inner, key);
+        }
+
         let key = self.compile_value(key);
         // As in TLC, only the value for this key is computed.
         if let Expr::FnDef(name, keys, body) = function {
@@ -107,13 +113,13 @@ impl Compiler {
                 let items = self.compile_all(items);
                 Code::new(move |m| run_all(&items, m).map(Value::tuple))
             }
-            Expr::Len(a) => self.unary(a, |it| Ok(Value::int(sequence(it)?.len() as i64))),
+            Expr::Len(a) => self.unary(a, |it| Ok(Value::int(values::length(it)?))),
             Expr::Head(a) => self.unary(a, |it| {
                 sequence(it)?.first().cloned().map_or_else(|| empty_sequence_error("Head"), Ok)
             }),
-            Expr::Tail(a) => self.unary(a, |it| match sequence(it)?.get(1..) {
-                Some(tail) => Ok(Value::tuple(tail.to_vec())),
-                None => empty_sequence_error("Tail"),
+            Expr::Tail(a) => self.unary(a, |it| match values::length(it)? {
+                0 => empty_sequence_error("Tail"),
+                length => values::subsequence(it, 2, length),
             }),
             Expr::Append(a, b) => {
                 self.binary(a, b, |a, b, _| Ok(Value::tuple([sequence(&a)?, &[b]].concat())))
@@ -125,9 +131,7 @@ impl Compiler {
             }),
             Expr::SubSeq(items, first, last) => {
                 let [items, first, last] = [items, first, last].map(|it| self.compile_value(it));
-                Code::new(move |m| {
-                    values::subsequence(sequence(&items.run(m)?)?, first.number(m)?, last.number(m)?)
-                })
+                Code::new(move |m| values::subsequence(&items.run(m)?, first.number(m)?, last.number(m)?))
             }
             Expr::SelectSeq(name, items, predicate) => {
                 let items = self.compile_value(items);
@@ -139,6 +143,8 @@ impl Compiler {
                     Elements::Explicit(items).filtered(slot, &predicate, m).map(Value::tuple)
                 })
             }
+            Expr::Fold(fold) => self.fold(fold),
+            Expr::Primitive(primitive, at, operands) => self.primitive(primitive, at.clone(), operands),
             _ => Code::new(|_| undefined("a temporal formula in the place of a value".into())),
         }
     }
@@ -152,8 +158,11 @@ fn empty_sequence_error<T>(operator: &str) -> EvalResult<T> {
 fn updated(whole: &Value, path: &[Code], slot: usize, new: &Code, m: &mut Machine) -> EvalResult<Value> {
     let [key, rest @ ..] = path else { return m.with_binding(slot, whole.clone(), |m| new.run(m)) };
     let key = key.run(m)?;
-    // TLC only warns about this, so it is not reported as a mistake.
     let Some(index) = whole.index_of(&key) else {
+        if !whole.is_function() {
+            return mismatch(values::ANY_FUNCTION, whole);
+        }
+        // TLC only warns about this, so it is not reported as a mistake.
         return undefined(format!("an EXCEPT of the key {key}, which is not in the domain"));
     };
     Ok(whole.with_item(index, updated(&whole.items()[index], rest, slot, new, m)?))

@@ -2,7 +2,10 @@
 //! backtracking. A `Stop` says why an evaluation ended without a value.
 use std::{collections::BTreeMap, sync::Arc};
 
-use super::{Budget, Limit, Relation, State, meter::Meter, order::Order, relation::Continuation};
+use super::{
+    Budget, Limit, Relation, State, located::FailedExpression, meter::Meter, order::Order,
+    relation::Continuation,
+};
 use crate::{
     expr::Name,
     translate::{SpecError, TranslatedModel},
@@ -10,7 +13,7 @@ use crate::{
 };
 
 /// Why a formula has no value, or the search ends early.
-#[derive(Clone)]
+#[derive(Clone, PartialEq)]
 pub(crate) enum Stop {
     /// An error that already has its location in the spec.
     Failed(SpecError),
@@ -64,7 +67,7 @@ pub(super) fn fail<T>(spec_error: SpecError) -> EvalResult<T> {
 
 #[cold]
 pub(super) fn mismatch<T>(expected: &str, found: &Value) -> EvalResult<T> {
-    undefined(format!("{found} is not {expected}"))
+    invalid(format!("there is a type mistake: {found} is {}, where {expected} is needed", found.type_name()))
 }
 
 /// The maximum number of different values of `Print` and `PrintT` in a report.
@@ -83,11 +86,13 @@ const BYTES_PER_WORK: usize = 64;
 pub(crate) struct Machine {
     /// The variables, then their next values, then all bound names.
     pub(crate) slots: Vec<Option<Value>>,
-    variables: Vec<Name>,
+    pub(super) variables: Vec<Name>,
     /// The slots that the conjuncts so far have assigned.
     pub(super) assigned: Vec<usize>,
     /// A number that changes with each assignment, and when one is undone.
     pub(super) version: i64,
+    /// The latest of the falling numbers that tell the evaluations of a scope apart.
+    pub(super) last_mark: i64,
     /// The first slot of the state that is being generated. `ENABLED` has none, because TLC never treats its state as complete.
     pub(super) target: Option<usize>,
     /// The uses of actions that the current step has passed through, as indices of `ActionSite`s, the outermost first. They give a
@@ -99,6 +104,13 @@ pub(crate) struct Machine {
     pub(super) open_elements: usize,
     /// The errors of arguments, by the slots of their parameters. Such an error counts only if the parameter is read.
     pub(super) deferred: BTreeMap<usize, Stop>,
+    /// In the diagnosis of an error, the innermost expression that has failed.
+    pub(crate) failed_expression: Option<FailedExpression>,
+    /// The number of states on the path to the current one, if the caller keeps count. The initial predicate has 0.
+    pub(crate) level: Option<u32>,
+    /// The number of random elements so far for the current state, or for the constant definition with this seed.
+    pub(super) draws: u64,
+    pub(super) seed: Option<u64>,
     /// The distinct outputs of `Print` and `PrintT`.
     pub(crate) printed: Vec<String>,
     /// Counts this thread's work against the limits of the search.
@@ -118,11 +130,16 @@ impl Machine {
             variables: model.spec.vars.clone(),
             assigned: Vec::new(),
             version: 0,
+            last_mark: 0,
             target: None,
             entered: Vec::new(),
             depth: 0,
             open_elements: 0,
             deferred: BTreeMap::new(),
+            failed_expression: None,
+            level: None,
+            draws: 0,
+            seed: None,
             printed: Vec::new(),
             order: Order::new(model),
             cache_room: (budget.limits.memory / 8 / budget.limits.threads).min(64 << 20),
@@ -133,6 +150,7 @@ impl Machine {
 
     /// Sets the variables.
     pub(crate) fn load(&mut self, state: &[Value]) {
+        self.draws = 0;
         self.slots.iter_mut().zip(state).for_each(|(slot, value)| *slot = Some(value.clone()));
     }
 
@@ -156,6 +174,7 @@ impl Machine {
             Some(state) => self.load(state),
             None => self.slots[..self.variables.len()].fill(None),
         }
+        self.draws = 0;
         self.entered.clear();
         self.assigned.clear();
         self.target = Some(from.map_or(0, <[Value]>::len));

@@ -47,6 +47,8 @@ pub(super) fn is_loop(expr: &Expr) -> bool {
             | Choose(_)
             | FnDef(..)
             | SelectSeq(..)
+            | Fold(_)
+            | Primitive(..)
             | Recursive(..)
             | Enabled(_)
     )

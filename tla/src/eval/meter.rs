@@ -17,6 +17,7 @@ use crate::module::Progress;
 const WORK_PER_POLL: u64 = 10_000;
 const MAX_PROGRESS_INTERVAL: Duration = Duration::from_secs(60);
 
+#[derive(Clone)]
 pub(crate) struct Limits {
     pub(crate) memory: usize,
     pub(crate) states: usize,

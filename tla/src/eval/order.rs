@@ -13,7 +13,7 @@ use std::{
 use super::{
     Machine,
     collections::Elements,
-    machine::{EvalResult, mismatch, undefined},
+    machine::{EvalResult, Stop, invalid, mismatch, undefined},
 };
 use crate::{
     translate::{Ranks, TranslatedModel},
@@ -257,7 +257,8 @@ impl Order {
     pub(super) fn equal(&self, one: &Value, other: &Value) -> EvalResult<bool> {
         let is_equal = one == other;
         if self.mixes_types && !is_equal {
-            self.check_types(one, other)?;
+            self.check_types(one, other)
+                .or_else(|error| as_type_mistake(one, std::slice::from_ref(other), error))?;
         }
         Ok(is_equal)
     }
@@ -269,20 +270,28 @@ impl Order {
         if element.position_in(elements).is_some() {
             return Ok(true);
         }
-        self.comparable_across(std::slice::from_ref(element), elements).map(|()| false)
+        self.comparable_across(std::slice::from_ref(element), elements)
+            .or_else(|error| as_type_mistake(element, elements, error))?;
+        Ok(false)
     }
 
     /// Fails if TLC would refuse to compare `value` with values of another type, which `others` describes for the error message.
     pub(super) fn check_comparable_with_type(&self, value: &Value, others: &str) -> EvalResult<()> {
-        if self.mixes_types && !matches!(value.view(), View::Model(_)) {
-            incomparable(value, others)
-        } else {
-            Ok(())
+        match value.view() {
+            _ if !self.mixes_types => Ok(()),
+            View::Model(_) => Ok(()),
+            View::Function(..) => incomparable(value, others),
+            _ => compared_by_mistake(value, others),
         }
     }
 }
 
 impl Machine {
+    /// Sorts values in TLC's order, as far as that is known.
+    pub(crate) fn sorted<'v>(&self, values: &'v [Value]) -> Vec<&'v Value> {
+        self.order.sorted_keys(values).into_iter().map(|(_, value)| value).collect()
+    }
+
     /// Fails if TLC may be unable to compare two of these values.
     pub(crate) fn comparable(&self, values: &[Value]) -> EvalResult<()> {
         self.order.comparable(values)
@@ -306,9 +315,32 @@ fn has_same_types(one: &Value, other: &Value) -> bool {
     }
 }
 
+/// Blames the spec if the value differs in its outermost type from all others, so that TLC fails whatever the order of the parts.
+#[cold]
+fn as_type_mistake(value: &Value, others: &[Value], uncertain: Box<Stop>) -> EvalResult<()> {
+    let differs = |other: &Value| {
+        other.type_name() != value.type_name()
+            && !(other.is_function() && value.is_function())
+            && !matches!(other.view(), View::Model(_))
+    };
+    if others.iter().all(differs) {
+        compared_by_mistake(value, &others[0].to_string())
+    } else {
+        Err(uncertain)
+    }
+}
+
+#[cold]
+fn compared_by_mistake(value: &Value, other: &str) -> EvalResult<()> {
+    invalid(format!(
+        "there is a type mistake: {value} is {}, and is compared with {other}; only a model value compares with every type",
+        value.type_name()
+    ))
+}
+
 #[cold]
 fn incomparable(value: &Value, other: &str) -> EvalResult<()> {
     undefined(format!(
-        "TLC may refuse to compare {value} with {other}, because their kinds differ; only a model value compares with every kind"
+        "TLC may refuse to compare {value} with {other}, which is probably a type mistake; only a model value compares with every type"
     ))
 }

@@ -1,7 +1,7 @@
 //! The TLA+ evaluator's operations on computed values: sets, functions, sequences and division.
 //!
-//! A `Value` is reference-counted, and a set keeps its `items` sorted. An operation fails with `invalid` if the spec is wrong and TLC
-//! would reject it too. It fails with `undefined` or a type `mismatch` if this engine has no result but TLC may have one.
+//! A `Value` is reference-counted, and a set keeps its `items` sorted. An operation fails with `invalid` or a type `mismatch` if the spec is wrong
+//! and TLC would reject it too. It fails with `undefined` if this engine has no result but TLC may have one.
 use super::machine::{EvalResult, invalid, mismatch, undefined};
 use crate::{
     translate::did_you_mean,
@@ -10,6 +10,8 @@ use crate::{
 
 /// Values are compared, printed and dropped by recursion, so their depth must fit the stack.
 const MAX_DEPTH: u32 = 2_000;
+
+pub(super) const ANY_FUNCTION: &str = "a function, record or sequence";
 
 /// Refuses a value that is nested too deeply. Only steps and recursive calls can nest values without a bound.
 pub(crate) fn check_depth(value: &Value) -> EvalResult<()> {
@@ -21,7 +23,7 @@ pub(crate) fn check_depth(value: &Value) -> EvalResult<()> {
 
 #[inline]
 pub(super) fn elements(set: &Value) -> EvalResult<&[Value]> {
-    if let View::Set(elements) = set.view() { Ok(elements) } else { mismatch("a finite set", set) }
+    if let View::Set(elements) = set.view() { Ok(elements) } else { mismatch("a set", set) }
 }
 
 #[inline]
@@ -74,7 +76,7 @@ pub(super) fn domain(function: &Value) -> EvalResult<Value> {
     match function.view() {
         View::Function(keys, _) => Ok(keys.clone()),
         View::Tuple(_) => Ok(Value::sorted_set(function.pairs().map(|(key, _)| key).collect())),
-        _ => mismatch("a function", function),
+        _ => mismatch(ANY_FUNCTION, function),
     }
 }
 
@@ -103,7 +105,7 @@ fn outside_domain_error<T>(function: &Value, key: &Value) -> EvalResult<T> {
                 hint => invalid(format!("{function} has no field `{name}`{hint}")),
             }
         }
-        _ if !function.is_function() => mismatch("a function", function),
+        _ if !function.is_function() => mismatch(ANY_FUNCTION, function),
         pair => missing_key_error(key, &function.to_string(), matches!(pair, (View::Tuple(_), View::Int(0)))),
     }
 }
@@ -125,16 +127,33 @@ pub(super) fn merge(one: &Value, other: &Value) -> EvalResult<Value> {
 pub(super) fn concatenate(one: &Value, other: &Value) -> EvalResult<Value> {
     Ok(match (one.as_str(), other.as_str()) {
         (Some(one), Some(other)) => Value::string(&format!("{one}{other}")),
+        (Some(_), None) => return mismatch("a string", other),
         _ => Value::tuple([sequence(one)?, sequence(other)?].concat()),
     })
 }
 
-pub(super) fn subsequence(items: &[Value], first: i64, last: i64) -> EvalResult<Value> {
-    match items.get((first - 1) as usize..last as usize) {
-        _ if first > last => Ok(Value::tuple(Vec::new())),
-        Some(part) => Ok(Value::tuple(part.to_vec())),
-        None => invalid(format!("SubSeq is applied to {first}..{last}; keep that within 1..{}", items.len())),
+/// Computes `Len`. TLC takes a string for the sequence of its UTF-16 units.
+#[inline]
+pub(super) fn length(value: &Value) -> EvalResult<i64> {
+    match value.view() {
+        View::Str(text) => Ok(text.encode_utf16().count() as i64),
+        _ => Ok(sequence(value)?.len() as i64),
     }
+}
+
+pub(super) fn subsequence(whole: &Value, first: i64, last: i64) -> EvalResult<Value> {
+    let length = length(whole)?;
+    if first <= last && (first < 1 || last > length) {
+        return invalid(format!("SubSeq is applied to {first}..{last}; keep that within 1..{length}"));
+    }
+
+    let part = if first <= last { first as usize - 1..last as usize } else { 0..0 };
+    Ok(match whole.as_str() {
+        Some(text) => {
+            Value::string(&String::from_utf16_lossy(&text.encode_utf16().collect::<Vec<_>>()[part]))
+        }
+        None => Value::tuple(whole.items()[part].to_vec()),
+    })
 }
 
 /// Divides and rounds down, as TLA+ does.

@@ -202,10 +202,12 @@ fn children(expr: &Expr) -> Vec<&Expr> {
         | StrongFairness(a, b) | HasShape(a, Shape::Function(b)) => vec![a, b],
         Not(a) | StrictQuantifier(_, a) | HasShape(a, _) | BigUnion(a) | Cardinality(a) | IsFiniteSet(a) | Domain(a) | Len(a)
         | Head(a) | Tail(a) | Scope(_, a) | ValueOnly(a) | ToString(a) | Quoted(_, a) | Enabled(a) | Always(a)
-        | Eventually(a) => vec![a],
+        | Eventually(a) | Located(_, a) => vec![a],
         If(a, b, c) | SubSeq(a, b, c) => vec![a, b, c],
         StrictOr(all) | SetEnum(all) | TupleLit(all) | Call(_, all) | Defined(all) | HostQuery(_, all) => all.iter().collect(),
         AssignFromSet(all) | BoxAction(all) | DiamondAction(all) => all.iter().collect(),
+        Primitive(_, _, all) => all.iter().collect(),
+        Fold(fold) => fold.start.iter().chain([&fold.items, &fold.body]).collect(),
         Shared(_, a) => vec![a],
         Case(arms) => arms.iter().flat_map(|(guard, arm)| [guard, arm]).collect(),
         Choose(choice) => vec![&choice.set, &choice.condition],

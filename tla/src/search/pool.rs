@@ -12,7 +12,7 @@ use std::{
 };
 
 use super::{SharedSearch, worker::Worker};
-use crate::translate::STACK_BYTES;
+use crate::stack::{max_threads, stack_bytes};
 
 /// A range is cut into this many chunks, whatever the number of threads, so that the results do not depend on that number.
 const CHUNKS: usize = 128;
@@ -49,9 +49,8 @@ impl<'s, 'a> Pool<'s, 'a> {
             && self.job_queues.is_none()
             && self.local_worker.evaluator.machine.meter.work > WORK_BEFORE_THREADS
         {
-            self.job_queues = Some(
-                (1..self.local_worker.shared.budget.limits.threads).map_while(|_| self.spawn()).collect(),
-            );
+            let threads = self.local_worker.shared.budget.limits.threads.min(max_threads());
+            self.job_queues = Some((1..threads).map_while(|_| self.spawn()).collect());
         }
         let next_chunk_start = Arc::new(AtomicUsize::new(range.start));
         let (result_sender, result_receiver) = channel();
@@ -89,6 +88,6 @@ impl<'s, 'a> Pool<'s, 'a> {
             let mut worker = Worker::new(shared);
             jobs.into_iter().for_each(|job| job(&mut worker));
         };
-        thread::Builder::new().stack_size(STACK_BYTES).spawn_scoped(self.scope, serve).ok().map(|_| sender)
+        thread::Builder::new().stack_size(stack_bytes()).spawn_scoped(self.scope, serve).ok().map(|_| sender)
     }
 }

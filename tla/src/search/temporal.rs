@@ -63,7 +63,7 @@ impl<'a> Search<'_, 'a> {
     /// are kept if a later property reaches a limit.
     pub(super) fn liveness(&mut self, violated: &mut Vec<(Name, Lasso)>) -> Result<(), Cause> {
         let spec = &self.shared.model.spec;
-        if spec.liveness.is_empty() {
+        if !self.shared.checks_liveness() {
             return Ok(());
         }
         // The search has stored one parent for each state.
@@ -122,7 +122,13 @@ impl<'a> Search<'_, 'a> {
             for chunk in
                 self.pool.map(start..state_count.min(start + super::MAX_BATCH), work.clone(), Result::is_err)
             {
-                tables[first_table..].iter_mut().zip(chunk?).for_each(|(table, part)| table.extend(part));
+                let parts = chunk.map_err(|(state, stop)| {
+                    self.failed_state = Some(state);
+                    stop
+                })?;
+                for (table, part) in tables[first_table..].iter_mut().zip(parts) {
+                    table.extend(part);
+                }
             }
         }
         Ok((Formula::And(conjuncts), fairness))
@@ -196,17 +202,17 @@ impl<'a> Expansion<'_, 'a> {
 }
 
 impl Worker<'_> {
-    /// Returns the part of each atom's table that belongs to these states or their edges.
+    /// Returns the part of each atom's table that belongs to these states or their edges. An error comes with the number of its state.
     fn evaluate_atoms(
         &mut self,
         atoms: &[Atom<'_>],
         graph: &Graph,
         chunk: Range<usize>,
-    ) -> EvalResult<Vec<Vec<bool>>> {
+    ) -> Result<Vec<Vec<bool>>, (usize, Box<Stop>)> {
         let Worker { shared, evaluator, codec, atoms: Atoms(compiled), .. } = self;
         let states = shared.states();
         // A stored state is a row with the id of an interned value for each variable.
-        let mut state = |number: usize| codec.decode_row(states.get(number));
+        let mut state = |number: usize| codec.decode_row(shared.variables_of(states.get(number)));
         let sources: Vec<State> = chunk.clone().map(&mut state).collect();
         let has_steps = atoms.iter().any(|it| it.kind != AtomKind::State);
         let edges = |from: usize| {
@@ -215,7 +221,7 @@ impl Worker<'_> {
             graph.targets[outgoing].iter().filter(|_| has_steps)
         };
         let targets: Vec<Vec<State>> =
-            chunk.map(|from| edges(from).map(|to| state(*to as usize)).collect()).collect();
+            chunk.clone().map(|from| edges(from).map(|to| state(*to as usize)).collect()).collect();
         let mut tables: Vec<Vec<bool>> = Vec::new();
         for Atom { expr, bindings, kind } in atoms {
             let (slots, predicate) = compiled.entry(ptr::from_ref(*expr)).or_insert_with(|| {
@@ -225,16 +231,19 @@ impl Worker<'_> {
                 (slots, evaluator.compile(|it| it.in_uncertain_order(|it| it.compile_predicate(expr))))
             });
             let machine = &mut evaluator.machine;
+            // A state on a cycle has no single level.
+            machine.level = None;
             for (slot, (_, value)) in slots.iter().zip(bindings) {
                 machine.slots[*slot] = Some(codec.decode(*value));
             }
             let mut table = Vec::new();
             for (index, (source, targets)) in sources.iter().zip(&targets).enumerate() {
                 machine.load(source);
+                let in_state = |stop| (chunk.start + index, stop);
                 // For an `EnabledStep`, the previous table is that of its `ENABLED`.
                 let is_enabled = || tables[tables.len() - 1][index];
                 match kind {
-                    AtomKind::State => table.push(predicate(machine)?),
+                    AtomKind::State => table.push(predicate(machine).map_err(in_state)?),
                     AtomKind::EnabledStep if !is_enabled() => {
                         table.resize(table.len() + targets.len(), false)
                     }
@@ -242,12 +251,12 @@ impl Worker<'_> {
                         for target in targets {
                             // The primed variables take their values from the target of the edge.
                             machine.load_next(Some(target));
-                            table.push(predicate(machine)?);
+                            table.push(predicate(machine).map_err(in_state)?);
                         }
                     }
                 }
             }
-            machine.meter.spend(table.len())?;
+            machine.meter.spend(table.len()).map_err(|stop| (chunk.start, stop))?;
             tables.push(table);
         }
         Ok(tables)

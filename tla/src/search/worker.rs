@@ -9,10 +9,10 @@
 //! Formulas run on the evaluator's `Machine`, which holds the current and the next state. A `Stop` is an error or a reached limit.
 use std::{mem, ops::Range, sync::atomic::Ordering::Relaxed};
 
-use super::{SharedSearch, temporal::Atoms};
+use super::{SharedSearch, symmetry::Symmetry, temporal::Atoms};
 use crate::{
     Violation,
-    eval::{EvalResult, Evaluator, Machine, Position, Predicate, Relation, Stop},
+    eval::{Code, EvalResult, Evaluator, Machine, Position, Predicate, Relation, State, Stop},
     expr::{Expr, Literal, Name},
     store::{Codec, Rows, hash_of, row_bytes},
     translate::NamedFormulas,
@@ -26,14 +26,15 @@ const BYTES_PER_WORK_UNIT: usize = 32;
 type NamedPredicates = Vec<(Name, Predicate)>;
 
 /// The compiled formulas of a model. A `Relation` enumerates the states that satisfy its formula, whereas a `Predicate` only tests.
-pub(super) struct Formulas {
-    init: Relation,
+pub(crate) struct Formulas {
+    pub(super) init: Relation,
     pub(super) next: Relation,
-    constraints: NamedPredicates,
-    action_constraints: NamedPredicates,
-    invariants: NamedPredicates,
-    initial_properties: NamedPredicates,
-    action_properties: NamedPredicates,
+    pub(super) constraints: NamedPredicates,
+    pub(super) action_constraints: NamedPredicates,
+    pub(super) invariants: NamedPredicates,
+    pub(super) initial_properties: NamedPredicates,
+    pub(super) action_properties: NamedPredicates,
+    pub(super) view: Option<(Name, Code)>,
 }
 
 pub(super) struct Worker<'a> {
@@ -42,6 +43,7 @@ pub(super) struct Worker<'a> {
     pub(super) evaluator: Evaluator<'a>,
     pub(super) codec: Codec<'a>,
     pub(super) formulas: Formulas,
+    pub(super) symmetry: Option<Symmetry<'a>>,
     /// The compiled state predicates and actions that temporal formulas consist of.
     pub(super) atoms: Atoms,
     /// The rows of the successors of one state, one after another.
@@ -49,7 +51,7 @@ pub(super) struct Worker<'a> {
 }
 
 /// Why the search ends before it has seen all states.
-pub(super) enum Cause {
+pub(crate) enum Cause {
     Violated(Name),
     /// An evaluation stopped in the invariant, property or constraint of this name.
     InCheck(Name, Box<Stop>),
@@ -95,11 +97,10 @@ pub(super) struct ChunkResult {
     pub(super) failure: Option<Failure>,
 }
 
-impl<'a> Worker<'a> {
-    pub(super) fn new(shared: &'a SharedSearch<'a>) -> Self {
-        let model = shared.model;
-        let mut evaluator = Evaluator::new(model, shared.budget.clone());
-        let formulas = evaluator.compile(|compiler| {
+impl Formulas {
+    pub(crate) fn new(evaluator: &mut Evaluator<'_>) -> Formulas {
+        let model = evaluator.model;
+        evaluator.compile(|compiler| {
             // A module with only assumptions has no state.
             let never = Expr::Lit(Literal::Bool(false));
             let init = compiler.relation(model.spec.init.as_ref().unwrap_or(&never), Position::Init);
@@ -116,13 +117,61 @@ impl<'a> Worker<'a> {
                 invariants: checks(&model.spec.invariants),
                 initial_properties: checks(&model.spec.initial_properties),
                 action_properties: checks(&model.spec.action_properties),
+                view: model.view.as_ref().map(|(name, view)| (name.clone(), compiler.compile_value(view))),
             }
-        });
+        })
+    }
+
+    /// Checks the last state of a path, and the step to it.
+    pub(crate) fn check_end_of(&self, path: &[State], machine: &mut Machine) -> Result<(), Cause> {
+        load_last_state(path, machine);
+        fail_if_violated(first_false(&self.invariants, machine)?)?;
+        if path.len() == 1 {
+            return fail_if_violated(first_false(&self.initial_properties, machine)?);
+        }
+        load_last_step(path, machine);
+        fail_if_violated(first_false(&self.action_properties, machine)?)
+    }
+}
+
+pub(super) fn load_last_state(path: &[State], machine: &mut Machine) {
+    machine.level = Some(path.len() as u32);
+    machine.load(path.last().map_or(&[], Vec::as_slice));
+}
+
+pub(super) fn load_last_step(path: &[State], machine: &mut Machine) {
+    if let [before @ .., last] = path {
+        load_last_state(before, machine);
+        machine.load_next(Some(last));
+    }
+}
+
+impl<'a> Worker<'a> {
+    pub(super) fn new(shared: &'a SharedSearch<'a>) -> Self {
+        let model = shared.model;
+        let mut evaluator = Evaluator::new(model, shared.budget.clone());
+        let mut formulas = Formulas::new(&mut evaluator);
+        if !shared.is_reduced {
+            formulas.view = None;
+        }
+
         // A site is an occurrence of an action in the spec. Its flag says whether any step has passed through it.
         shared.has_fired.get_or_init(|| evaluator.compiler.sites.iter().map(|_| false.into()).collect());
         let limits = &shared.budget.limits;
         let codec = Codec::new(&shared.store, &evaluator.compiler.literals, limits.memory / limits.threads);
-        Worker { shared, evaluator, codec, formulas, atoms: Atoms::default(), successors: Vec::new() }
+        let symmetry = shared
+            .group
+            .as_ref()
+            .map(|group| Symmetry::new(group, &evaluator.compiler.literals, limits.memory / limits.threads));
+        Worker {
+            shared,
+            evaluator,
+            codec,
+            formulas,
+            symmetry,
+            atoms: Atoms::default(),
+            successors: Vec::new(),
+        }
     }
 
     /// Finds the successors of these states, and for `None` the initial states.
@@ -148,7 +197,10 @@ impl<'a> Worker<'a> {
         chunk: &mut ChunkResult,
     ) -> Result<(), Failure> {
         let failure = |cause| Failure { cause, state: from, successor: None };
-        let current = from.map(|it| self.codec.decode_row(states.get(it)));
+        let variables_before = from.map(|it| self.shared.variables_of(states.get(it)));
+        let current = variables_before.map(|row| self.codec.decode_row(row));
+        let level = from.and_then(|it| self.shared.level_of(states.get(it))).unwrap_or(0);
+        self.evaluator.machine.level = Some(level);
         let generated = self.generate(current.as_deref());
         let count =
             generated.map_err(|stop| failure(Cause::Stopped(self.evaluator.failed_action(), stop)))?;
@@ -158,15 +210,33 @@ impl<'a> Worker<'a> {
         let variable_count = self.shared.model.spec.vars.len();
         let rows = mem::take(&mut self.successors);
         let mut targets = Vec::with_capacity(count);
-        for row in (0..count).map(|index| &rows[index * variable_count..][..variable_count]) {
-            let target = self.check_and_record_step(from.zip(current.as_deref()), row, states, chunk);
-            targets.extend(target.map_err(|it| Failure { successor: Some(row.into()), ..failure(it) })?);
+        let has_keys = self.shared.key_start() > 0;
+        let mut with_key = Vec::new();
+        for variables in (0..count).map(|index| &rows[index * variable_count..][..variable_count]) {
+            let failure = |cause| Failure { successor: Some(variables.into()), ..failure(cause) };
+            let row = match from {
+                _ if !has_keys => variables,
+                // Many steps change nothing, and so have the same key, unless a view reads the level.
+                Some(number) if variables_before == Some(variables) && !self.shared.model.reads_level => {
+                    states.get(number)
+                }
+                _ => {
+                    self.add_key(variables, level + 1, &mut with_key).map_err(failure)?;
+                    &with_key
+                }
+            };
+            targets.extend(
+                self.check_and_record_step(from.zip(current.as_deref()), row, states, chunk)
+                    .map_err(failure)?,
+            );
         }
         self.successors = rows;
         targets.sort_unstable();
         targets.dedup();
         chunk.steps += targets.len();
-        if let Some(current) = current.filter(|_| !self.shared.model.spec.liveness.is_empty()) {
+        if let Some(current) = current
+            && self.shared.checks_liveness()
+        {
             self.check_comparable(&current, &targets, states, chunk).map_err(|stop| failure(stop.into()))?;
             chunk.edges.push(targets);
         }
@@ -214,13 +284,14 @@ impl<'a> Worker<'a> {
         states: &Rows,
         chunk: &mut ChunkResult,
     ) -> Result<Option<Target>, Cause> {
-        let Worker { evaluator: Evaluator { machine, .. }, codec, formulas, .. } = self;
-        let hash = hash_of(row);
-        let stutters = from.is_some_and(|(number, _)| states.get(number) == row);
+        let Worker { shared, evaluator: Evaluator { machine, .. }, codec, formulas, .. } = self;
+        let key = &row[shared.key_start()..];
+        let hash = hash_of(key);
+        let stutters = from.is_some_and(|(number, _)| states.get(number).ends_with(key));
         let mut target = None;
         if !stutters {
-            target = chunk.new.find(row, hash).map(|it| Target::New(it as u32));
-            target = target.or_else(|| states.find(row, hash).map(|it| Target::Known(it as u32)));
+            target = chunk.new.find_by_key(key, hash).map(|it| Target::New(it as u32));
+            target = target.or_else(|| states.find_by_key(key, hash).map(|it| Target::Known(it as u32)));
         }
         let is_new = !stutters && target.is_none();
         let mut state = None;
@@ -229,7 +300,8 @@ impl<'a> Worker<'a> {
             if checks.is_empty() {
                 return Ok(None);
             }
-            let state = &**state.get_or_insert_with(|| codec.decode_row(row));
+            let state = &**state.get_or_insert_with(|| codec.decode_row(shared.variables_of(row)));
+            machine.level = shared.level_of(row).map(|level| level - u32::from(before.is_some()));
             machine.load(before.unwrap_or(state));
             if before.is_some() {
                 machine.load_next(Some(state));
@@ -237,7 +309,10 @@ impl<'a> Worker<'a> {
             first_false(checks, machine)
         };
         let before = from.map(|(_, state)| state);
-        let mut failed_constraint = if is_new { first_failing(&formulas.constraints, None)? } else { None };
+        // A state with a known view may still be outside a constraint.
+        let is_unchecked = is_new || formulas.view.is_some();
+        let mut failed_constraint =
+            if is_unchecked { first_failing(&formulas.constraints, None)? } else { None };
         // TLC evaluates the action constraints only if the new state satisfies the state constraints.
         if failed_constraint.is_none() && before.is_some() {
             failed_constraint = first_failing(&formulas.action_constraints, before)?;
@@ -254,7 +329,7 @@ impl<'a> Worker<'a> {
                     Some(name).filter(|it| from.is_none() && !chunk.excluding_constraints.contains(it)),
                 );
                 // This state is never stored, so `check_invariants` does not see it.
-                if is_new {
+                if is_unchecked {
                     fail_if_violated(first_failing(&formulas.invariants, None)?)?;
                 }
             }
@@ -289,7 +364,9 @@ impl<'a> Worker<'a> {
         let states = self.shared.states();
         let machine = &mut self.evaluator.machine;
         let failure = numbers.find_map(|number| {
-            machine.load(&self.codec.decode_row(states.get(number)));
+            let row = states.get(number);
+            machine.level = self.shared.level_of(row);
+            machine.load(&self.codec.decode_row(self.shared.variables_of(row)));
             let cause = first_false(&self.formulas.invariants, machine).and_then(fail_if_violated).err()?;
             Some(Failure { cause, state: Some(number), successor: None })
         });
@@ -297,7 +374,7 @@ impl<'a> Worker<'a> {
     }
 }
 
-fn first_false(checks: &NamedPredicates, machine: &mut Machine) -> Result<Option<Name>, Cause> {
+pub(super) fn first_false(checks: &NamedPredicates, machine: &mut Machine) -> Result<Option<Name>, Cause> {
     for (name, test) in checks {
         if !test(machine).map_err(|stop| Cause::InCheck(name.clone(), stop))? {
             return Ok(Some(name.clone()));

@@ -112,7 +112,7 @@ impl Walk<'_, '_> {
     }
 
     /// Walks at random. The action is drawn before its arguments, so that one with many arguments does not crowd out the others.
-    fn walk_randomly(&mut self, initial_edges: &[EdgeIndex]) -> Result<(), Halt> {
+    pub(super) fn walk_randomly(&mut self, initial_edges: &[EdgeIndex]) -> Result<(), Halt> {
         self.take(initial_edges[self.random(0) % initial_edges.len()])?;
         while self.path.len() <= self.test.depth && self.coverage.steps < self.test.max_steps {
             // The lowest rank wins: edges that were never taken come first, and ties are broken at random.
@@ -128,6 +128,21 @@ impl Walk<'_, '_> {
             self.take(planned_edge)?;
         }
         Ok(())
+    }
+
+    /// Prints a progress line if the time `due` has passed, and sets that of the next.
+    pub(super) fn report_progress(&self, began: Instant, due: &mut Duration) {
+        let Some((_, on_progress)) = self.test.options.progress else { return };
+        let time = began.elapsed();
+        if time >= *due {
+            *due = time + time.min(Duration::from_secs(60));
+            let Coverage { paths, steps, .. } = self.coverage;
+            on_progress(&format!(
+                "{}: {paths} paths with {steps} steps after {} s",
+                self.graph.cfg,
+                time.as_secs()
+            ));
+        }
     }
 
     /// Returns a number that depends on the seed, the steps so far, and `salt`.
@@ -292,20 +307,8 @@ impl Cover {
     }
 
     fn report_progress(&mut self, walk: &Walk<'_, '_>) {
-        let (Some((began, due)), Some((_, on_progress))) =
-            (&mut self.progress_timer, walk.test.options.progress)
-        else {
-            return;
-        };
-        let time = began.elapsed();
-        if time >= *due {
-            *due = time + time.min(Duration::from_secs(60));
-            let Coverage { paths, steps, .. } = walk.coverage;
-            on_progress(&format!(
-                "{}: {paths} paths with {steps} steps after {} s",
-                walk.graph.cfg,
-                time.as_secs()
-            ));
+        if let Some((began, due)) = &mut self.progress_timer {
+            walk.report_progress(*began, due);
         }
     }
 }

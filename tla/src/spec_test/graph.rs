@@ -5,7 +5,8 @@
 //!
 //! Unlike the model checker's search, this graph keeps self-loops, parallel edges, and edges that violate the cfg's constraints.
 use std::{
-    mem,
+    collections::VecDeque,
+    iter, mem,
     ops::Range,
     rc::Rc,
     sync::{Arc, atomic::Ordering::Relaxed},
@@ -17,6 +18,7 @@ use crate::{
     eval::{Budget, EvalResult, Evaluator, Limits, Position, Predicate, Relation, Stop},
     expr::Name,
     log::LogQueries,
+    search::Cause,
     store::{Codec, Rows, Store, hash_of, row_bytes},
     translate::{NamedFormulas, TranslatedModel},
     value::Value,
@@ -42,12 +44,15 @@ pub(super) struct Graph<'a> {
     pub(super) edges: Vec<Edge>,
     /// The edges of each state that has been expanded.
     edge_ranges: Vec<Option<Range<usize>>>,
+    /// If the spec reads `TLCGet("level")`, a state's row ends with its level.
     states: Rows,
     /// A label has the index of its name, and then the tuple of its arguments if they are known.
     labels: Rows,
     /// Chooses the action that names a step, among the definitions that the step passes through.
     naming: Naming,
-    evaluator: Evaluator<'a>,
+    pub(super) evaluator: Evaluator<'a>,
+    /// The reason why the last expansion of a state failed.
+    pub(super) failure: Option<Cause>,
     codec: Codec<'a>,
     /// The compiled initial predicate and next-state relation.
     init: Relation,
@@ -95,6 +100,7 @@ impl<'a> Graph<'a> {
             next: evaluator.compile(|it| it.relation(next, Position::Top)),
             codec: Codec::new(store, &evaluator.compiler.literals, test.options.memory),
             evaluator,
+            failure: None,
             budget,
             cfg,
         };
@@ -134,7 +140,10 @@ impl<'a> Graph<'a> {
         if let Some(range) = &self.edge_ranges[state as usize] {
             return Ok(range.clone());
         }
-        let mut edges = self.expand(state).map_err(|stop| self.error(*stop))?;
+        let mut edges = self.expand(state).map_err(|stop| {
+            self.failure = Some(Cause::Stopped(self.evaluator.failed_action(), stop.clone()));
+            self.error(*stop)
+        })?;
         edges.sort_unstable();
         edges.dedup();
         let range = self.edges.len()..self.edges.len() + edges.len();
@@ -157,6 +166,8 @@ impl<'a> Graph<'a> {
 
     /// Evaluates the spec to list the edges that leave a state.
     fn expand(&mut self, state: u32) -> EvalResult<Vec<Edge>> {
+        let level = self.states.get(state as usize).get(self.model.spec.vars.len());
+        self.evaluator.machine.level = Some(level.copied().unwrap_or(0));
         if state == START {
             // Without a state to start from, `states` lists the initial ones. Their edges all have the name `Init`, and no arguments.
             let all = self.evaluator.states(&self.init, None)?;
@@ -165,7 +176,7 @@ impl<'a> Graph<'a> {
                 .map(|it| self.intern_edge(None, self.naming.init(), Some(Vec::new()), it))
                 .collect();
         }
-        let from = self.codec.decode_row(self.states.get(state as usize));
+        let from = self.state(state);
         let mut edges = Vec::new();
         for step in self.evaluator.steps(&self.next, &from)? {
             // One of the operator calls that the step passed through, such as `Send(n1)`, gives the edge its name and arguments.
@@ -189,10 +200,13 @@ impl<'a> Graph<'a> {
         // The machine runs compiled formulas. `load` sets its unprimed variables, and `load_next` its primed ones.
         let machine = &mut self.evaluator.machine;
         let mut is_within_constraints = true;
+        let level = machine.level.unwrap_or(0);
+        machine.level = Some(level + 1);
         for constraint in &self.constraints {
             machine.load(to);
             is_within_constraints = is_within_constraints && constraint(machine)?;
         }
+        machine.level = Some(level);
         for constraint in &self.action_constraints {
             let Some(from) = from else { break };
             machine.load(from);
@@ -200,7 +214,9 @@ impl<'a> Graph<'a> {
             is_within_constraints = is_within_constraints && constraint(machine)?;
         }
         let label = intern(&mut self.labels, &label, &self.budget);
-        let target = intern(&mut self.states, &self.codec.encode_row(to)?, &self.budget);
+        let mut row = self.codec.encode_row(to)?;
+        row.extend(self.model.reads_level.then_some(level + 1));
+        let target = intern(&mut self.states, &row, &self.budget);
         Ok(Edge { label, target, is_within_constraints, is_taken: false })
     }
 
@@ -257,6 +273,31 @@ impl<'a> Graph<'a> {
         &self.naming.names[self.labels.get(self.edges[edge].label as usize)[0] as usize]
     }
 
+    pub(super) fn state(&mut self, number: u32) -> Vec<Value> {
+        self.codec.decode_row(&self.states.get(number as usize)[..self.model.spec.vars.len()])
+    }
+
+    pub(super) fn used_bytes(&self) -> usize {
+        self.budget.used_bytes.load(Relaxed)
+    }
+
+    /// Returns the states of a shortest path to this one, along the edges that are known and within the constraints.
+    pub(super) fn shortest_path_to(&mut self, goal: u32) -> Vec<Vec<Value>> {
+        let mut parents = vec![None; self.states.len()];
+        let mut queue = VecDeque::from([START]);
+        while let Some(state) = queue.pop_front() {
+            for edge in &self.edges[self.edge_ranges[state as usize].clone().unwrap_or_default()] {
+                if edge.is_within_constraints && parents[edge.target as usize].is_none() {
+                    parents[edge.target as usize] = Some(state);
+                    queue.push_back(edge.target);
+                }
+            }
+        }
+
+        let backwards: Vec<_> = iter::successors(Some(goal), |state| parents[*state as usize]).collect();
+        backwards.into_iter().rev().skip(1).map(|state| self.state(state)).collect()
+    }
+
     /// Returns a variable of an edge's target.
     pub(super) fn value(&mut self, edge: usize, var: usize) -> Value {
         self.codec.decode(self.states.get(self.edges[edge].target as usize)[var])
@@ -269,7 +310,7 @@ impl<'a> Graph<'a> {
         Step {
             action: self.action(edge).clone(),
             arguments: self.labels.get(label as usize).get(1).map(|it| self.codec.decode(*it).items().into()),
-            state: self.codec.decode_row(self.states.get(target as usize)),
+            state: self.state(target),
             // The step tracks which variables the driver reads.
             was_read: vec![false.into(); vars.len()],
             vars,

@@ -55,6 +55,7 @@ pub(super) enum Halt {
 }
 
 /// The way in which the system left the spec.
+#[derive(Default)]
 pub(super) struct Deviation {
     pub(super) differences: Vec<Difference>,
     /// The number of results that the spec allows for the step.

@@ -30,6 +30,18 @@ pub(super) fn with_calls(module: &Module, mut report: Report) -> Report {
             .next
             .as_ref()
             .map(|next| evaluator.compile(|compiler| compiler.relation(next, Position::Top)));
+
+        if let Some(target) = report.repeats_from.filter(|number| (1..trace.len()).contains(number))
+            && let Some(next) = &next_state_relation
+            && let [Some(from), Some(to)] =
+                [trace.len(), target].map(|number| parse_state(&model.spec.vars, &trace[number - 1]))
+            && let Some(step) =
+                evaluator.steps(next, &from).unwrap_or_default().iter().find(|step| step.state == to)
+        {
+            report.closing_step = step.call().map(|call| ActionCall::new(&model, call));
+            report.closing_calls = ActionCall::all(&model, step);
+        }
+
         let mut calls_of_step = |index: usize| {
             let [from, to] = [index.checked_sub(1)?, index]
                 .map(|position| parse_state(&model.spec.vars, &trace[position]));

@@ -12,8 +12,8 @@ pub(crate) struct Action {
     pub(crate) at: Location,
     /// The path of its instance, such as `R!`.
     prefix: String,
-    /// Identifies the action by the memory address of its syntax node, and the number of the enclosing `INSTANCE`, if any.
-    identity: (usize, Option<usize>),
+    /// The memory address of its syntax node, which identifies the action together with the prefix.
+    address: usize,
 }
 
 impl Action {
@@ -36,13 +36,16 @@ impl Lowering<'_> {
         scope: Scope,
         action: Expr,
     ) -> Expr {
-        let instance = self.names.instance_at(scope);
-        let identity = (std::ptr::from_ref(node).addr(), instance);
-        let number = self.actions.iter().position(|it| it.identity == identity).unwrap_or_else(|| {
-            let prefix = self.names.prefix(instance);
-            self.actions.push(Action { name: name.map(Into::into), at: node.at.clone(), prefix, identity });
-            self.actions.len() - 1
-        });
+        let prefix = self.names.prefix(self.names.instance_at(scope));
+        let address = std::ptr::from_ref(node).addr();
+        let number =
+            self.actions.iter().position(|it| it.address == address && it.prefix == prefix).unwrap_or_else(
+                || {
+                    let at = if node.at.is_in_library() { self.at } else { &node.at };
+                    self.actions.push(Action { name: name.map(Into::into), at: at.clone(), prefix, address });
+                    self.actions.len() - 1
+                },
+            );
         Expr::Action(Label { action: number, is_named: name.is_some(), arguments }, action.into())
     }
 }

@@ -28,7 +28,8 @@ impl<'a> Lowering<'a> {
     pub(super) fn lower_set(&mut self, node: &'a Node, cx: Context) -> Lowered {
         let element = self.types.unknown();
         let ty = self.types.set(element);
-        Ok((self.lower_value(node, ty, cx)?, element))
+        let set = self.lower_value(node, ty, cx)?;
+        Ok((self.located_set(node, set, cx), element))
     }
 
     /// Builds a set whose members can be tested without enumerating it, such as `[a : S]`.

@@ -45,13 +45,12 @@ pub(super) fn guarded(condition: Expr, then: Expr, error: &SpecError) -> Expr {
 }
 
 /// Builds `function[key]`. As in TLC, a function constructor is computed only for that key, also behind an argument or a `LET`.
-pub(super) fn applied(function: Expr, key: Expr) -> Expr {
-    // `Shared` and `Scope` cache the value of an argument or a `LET` definition. The application moves inside them, next to the
-    // constructor, because caching would compute the whole function.
+pub(crate) fn applied(function: Expr, key: Expr) -> Expr {
     match function {
-        _ if !matches!(function.unshared(), Expr::FnDef(..)) => binary_op(Expr::FnApp, function, key),
-        Expr::Shared(_, inner) => applied((*inner).clone(), key),
-        Expr::Scope(shared_ids, inner) => Expr::Scope(shared_ids, applied(*inner, key).into()),
+        // The application moves next to the constructor, where the compiler recognises it.
+        Expr::Scope(shared_ids, inner) if matches!(inner.unshared(), Expr::FnDef(..)) => {
+            Expr::Scope(shared_ids, applied(*inner, key).into())
+        }
         _ => binary_op(Expr::FnApp, function, key),
     }
 }

@@ -24,11 +24,21 @@ pub(super) struct Config {
     pub(super) properties: Vec<Node>,
     pub(super) constraints: Vec<Node>,
     pub(super) action_constraints: Vec<Node>,
-    /// The sections that do not bear on the verdict, each with its definition.
-    pub(super) ignored: Vec<(&'static str, Node)>,
-    pub(super) constants: Vec<(Location, String, Replacement)>,
+    pub(super) symmetry: Option<Node>,
+    pub(super) view: Option<Node>,
+    pub(super) alias: Option<Node>,
+    pub(super) constants: Vec<Setting>,
     /// The tokens of the constants' values, in the order of the text, which determines TLC's order of strings and model values.
     pub(super) words: Vec<String>,
+}
+
+/// An entry of the section `CONSTANT`, which may also replace a definition.
+pub(super) struct Setting {
+    pub(super) at: Location,
+    pub(super) name: String,
+    /// The `M` of `name <- [M] other` or `name = [M] value`.
+    pub(super) module: Option<String>,
+    pub(super) replacement: Replacement,
 }
 
 pub(super) enum Replacement {
@@ -64,37 +74,8 @@ impl Config {
                 // The lexer has already turned `CONSTANTS` into `CONSTANT`.
                 if section != "CONSTANT" {
                     names.push(Node::new(at, Form::Call(vec![name], Vec::new())));
-                } else if config.constants.iter().any(|(_, other, _)| *other == name) {
-                    return Err(at.invalid(format!("{name} has a value already")));
-                } else if parser.take("<-") {
-                    if parser.is("[") {
-                        return Err(at.unsupported("a replacement within one module, `<- [Module]`"));
-                    }
-                    config.constants.push((at, name, Replacement::Definition(parser.name()?)));
                 } else {
-                    if parser.is("(") {
-                        return Err(at.unsupported("a value for an operator with these arguments"));
-                    }
-                    parser
-                        .expect("=")
-                        .map_err(|spec_error| misspelled_section(&at, &name).unwrap_or(spec_error))?;
-                    if parser.is("[") && parser.is_ahead(2, "]") {
-                        return Err(at.unsupported("a value within one module, `= [Module]`"));
-                    }
-                    let first = parser.next;
-                    let value =
-                        if parser.is("<<") || parser.is("[") { None } else { Some(value(&mut parser)?) };
-                    config.words.extend(tokens[first..parser.next].iter().map(|it| it.text.clone()));
-                    // Any other sign after a value would continue an expression, as in `1..3`.
-                    let ends = [",", "CONSTANT", END].into_iter().any(|sign| parser.is(sign));
-                    let is_expression = parser.ahead(0).kind == TokenKind::Sign && !ends;
-                    let Some(value) = value.filter(|_| !is_expression) else {
-                        return Err(at.invalid(format!(
-                            "a cfg has no ranges or other expressions; list a set as in `{name} = {{1, 2, 3}}`, or define \
-                             `MC{name} == …` in the module and write `{name} <- MC{name}`"
-                        )));
-                    };
-                    config.constants.push((at, name, Replacement::Value(value)));
+                    config.read_setting(&mut parser, at, name)?;
                 }
             }
             let is_one = names.len() == 1;
@@ -110,7 +91,9 @@ impl Config {
                 "PROPERTY" | "PROPERTIES" => config.properties.append(&mut names),
                 "CONSTRAINT" | "CONSTRAINTS" => config.constraints.append(&mut names),
                 "ACTION_CONSTRAINT" | "ACTION_CONSTRAINTS" => config.action_constraints.append(&mut names),
-                "SYMMETRY" | "VIEW" | "ALIAS" if is_one => config.ignored.push((section, names.remove(0))),
+                "SYMMETRY" if is_one => config.symmetry = names.pop(),
+                "VIEW" if is_one => config.view = names.pop(),
+                "ALIAS" if is_one => config.alias = names.pop(),
                 "POSTCONDITION" | "POSTCONDITIONS" => return Err(at.unsupported("a POSTCONDITION")),
                 _ => {
                     let misspelled =
@@ -124,6 +107,57 @@ impl Config {
         Ok(config)
     }
 
+    /// Reads an entry of the section `CONSTANT`, after its name.
+    fn read_setting(&mut self, parser: &mut Parser<'_>, at: Location, name: String) -> Result<(), SpecError> {
+        if parser.is("(") {
+            return Err(at.unsupported("a value for an operator with these arguments"));
+        }
+        let is_definition = parser.take("<-");
+        if !is_definition {
+            parser.expect("=").map_err(|spec_error| misspelled_section(&at, &name).unwrap_or(spec_error))?;
+        }
+
+        let mut module = None;
+        if parser.is_ahead(2, "]") && parser.take("[") {
+            module = Some(parser.name()?);
+            parser.expect("]")?;
+        }
+        if self.constants.iter().any(|other| other.name == name && other.module == module) {
+            return Err(at.invalid(format!("{name} has a value already")));
+        }
+
+        let replacement = if is_definition {
+            Replacement::Definition(parser.name()?)
+        } else {
+            Replacement::Value(self.read_value(parser, &at, &name)?)
+        };
+        self.constants.push(Setting { at, name, module, replacement });
+        Ok(())
+    }
+
+    fn read_value(
+        &mut self,
+        parser: &mut Parser<'_>,
+        at: &Location,
+        name: &str,
+    ) -> Result<Literal, SpecError> {
+        if !parser.is("<<") && !parser.is("[") {
+            let first = parser.next;
+            let value = value(parser)?;
+            self.words.extend(parser.tokens[first..parser.next].iter().map(|it| it.text.clone()));
+            // Any other sign after a value would continue an expression, as in `1..3`.
+            if parser.ahead(0).kind != TokenKind::Sign
+                || [",", "CONSTANT", END].into_iter().any(|sign| parser.is(sign))
+            {
+                return Ok(value);
+            }
+        }
+        Err(at.invalid(format!(
+            "a cfg has no ranges or other expressions; list a set as in `{name} = {{1, 2, 3}}`, or define \
+             `MC{name} == …` in the module and write `{name} <- MC{name}`"
+        )))
+    }
+
     /// Removes the sections that only bound or shape a search, and returns a note on each.
     pub(super) fn drop_search_settings(&mut self) -> Vec<String> {
         let of_states = self.constraints.drain(..).map(|it| ("CONSTRAINT", it));
@@ -131,7 +165,9 @@ impl Config {
         let note = |(section, node)| {
             format!("{section} {} is ignored: it applies only to model checking", name_of(&node))
         };
-        of_states.chain(of_steps).chain(self.ignored.drain(..)).map(note).collect()
+        let others = [("SYMMETRY", &mut self.symmetry), ("VIEW", &mut self.view), ("ALIAS", &mut self.alias)];
+        let others = others.into_iter().filter_map(|(section, node)| Some((section, node.take()?)));
+        of_states.chain(of_steps).chain(others).map(note).collect()
     }
 }
 
@@ -157,19 +193,19 @@ fn value(parser: &mut Parser<'_>) -> Result<Literal, SpecError> {
         parser.expect("}")?;
         return Ok(Literal::Set(elements.into_iter().collect()));
     }
+
+    let sign = if parser.ahead(1).kind == TokenKind::Number && parser.take("-") { "-" } else { "" };
     let token = parser.ahead(0);
     let value = match (token.kind, &*token.text) {
-        (TokenKind::Number, digits) => {
-            Literal::Int(digits.parse::<i32>().map_err(|_| parser.unexpected("a 32-bit number"))?.into())
-        }
+        (TokenKind::Number, digits) => Literal::Int(
+            format!("{sign}{digits}")
+                .parse::<i32>()
+                .map_err(|_| parser.unexpected("a 32-bit number"))?
+                .into(),
+        ),
         (TokenKind::Text, text) => Literal::Str(text.into()),
         (TokenKind::Name, truth @ ("TRUE" | "FALSE")) => Literal::Bool(truth == "TRUE"),
-        // TLC gives a name such as `p_1` the type `p`, and refuses to compare it with values of other types.
-        (TokenKind::Name, name) if name.len() > 2 && name.as_bytes()[1] == b'_' => {
-            return Err(parser.place().unsupported(format!("the typed model value {name}")));
-        }
         (TokenKind::Name, name) => Literal::Model(name.into()),
-        (TokenKind::Sign, "-") => return Err(parser.place().unsupported("a negative number in a cfg")),
         _ => return Err(parser.unexpected("a number, a string, a model value or a set of these")),
     };
     parser.next += 1;

@@ -83,9 +83,9 @@ impl<'a> Lowering<'a> {
     /// Returns the context in which to expand a symbol. An argument or a `LET` definition from outside the `ENABLED` is marked as such.
     pub(super) fn context_for_symbol(&self, symbol: usize, mut cx: Context) -> Context {
         if let Some(enabled_scope) = &mut cx.enabled_scope {
-            // Symbols are numbered as they are made, and the first `module_symbols` are the modules' own.
+            // Symbols are numbered as they are made.
             enabled_scope.is_from_outside |=
-                (self.module_symbols..enabled_scope.first_symbol).contains(&symbol);
+                symbol < enabled_scope.first_symbol && self.names.symbols[symbol].module.is_none();
         }
         cx
     }

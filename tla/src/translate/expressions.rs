@@ -220,7 +220,13 @@ impl Parser<'_> {
                 self.unit(&mut units)?;
             }
             let other = units.iter().find(|it| {
-                it.is_local || !matches!(it.what, UnitKind::Definition(_) | UnitKind::Recursive(_))
+                it.is_local
+                    || !matches!(
+                        it.what,
+                        UnitKind::Definition(_)
+                            | UnitKind::Recursive(_)
+                            | UnitKind::Instance { name: Some(_), .. }
+                    )
             });
             if let Some(unit) = other {
                 return Err(unit.at.unsupported("a LET with anything other than definitions"));
@@ -270,13 +276,9 @@ impl Parser<'_> {
         let at = self.place();
         let token = self.peek().ok_or_else(|| self.unexpected(""))?;
         if token.kind == TokenKind::Name {
-            let path = self.path()?;
-            let mut arguments = Vec::new();
-            if self.take("(") {
-                arguments = self.list(Self::argument)?;
-                self.expect(")")?;
-            }
-            return Ok(Node::new(at, Form::Call(path, arguments)));
+            let (path, mut arguments) = self.path()?;
+            arguments.extend(self.arguments()?);
+            return Ok(self.with_selectors(Node::new(at, Form::Call(path, arguments))));
         }
         self.next += 1;
         let form = match (token.kind, &*token.text) {
@@ -318,7 +320,7 @@ impl Parser<'_> {
     }
 
     /// Reads an argument, which may be a bare operator such as `+`. That stands for `LAMBDA a, b : a + b`.
-    fn argument(&mut self) -> Result<Node, SpecError> {
+    pub(super) fn argument(&mut self) -> Result<Node, SpecError> {
         let is_bare = self.is_ahead(1, ",") || self.is_ahead(1, ")");
         let tables = [(&BUILTIN_INFIX, 2, true), (&DEFINABLE_INFIX, 2, false), (&PREFIX, 1, true)];
         let found = tables.into_iter().filter(|_| is_bare).find_map(|(table, arity, is_builtin)| {
@@ -337,13 +339,59 @@ impl Parser<'_> {
         Ok(Node::new(at.clone(), Form::Lambda(parameters, Node::new(at, body).into())))
     }
 
-    /// Reads a name with the instances before it, such as `I!Op`.
-    fn path(&mut self) -> Result<Vec<String>, SpecError> {
+    /// Reads the arguments in parentheses, if any come next.
+    fn arguments(&mut self) -> Result<Vec<Node>, SpecError> {
+        if !self.take("(") {
+            return Ok(Vec::new());
+        }
+        let arguments = self.list(Self::argument)?;
+        self.expect(")")?;
+        Ok(arguments)
+    }
+
+    /// Reads a name with the instances before it, such as `I(a)!Op`. Returns the names, and the arguments of the instances.
+    fn path(&mut self) -> Result<(Vec<String>, Vec<Node>), SpecError> {
         let mut path = vec![self.name()?];
-        while self.take("!") {
+        let mut arguments = Vec::new();
+        loop {
+            let after = self.length_of_parentheses();
+            if !self.is_ahead(after, "!") || self.ahead(after + 1).kind != TokenKind::Name {
+                return Ok((path, arguments));
+            }
+            arguments.extend(self.arguments()?);
+            self.expect("!")?;
             path.push(self.name()?);
         }
-        Ok(path)
+    }
+
+    /// Counts the tokens of the parentheses that come next, with their contents.
+    fn length_of_parentheses(&self) -> usize {
+        if !self.is("(") {
+            return 0;
+        }
+        let mut open = 0;
+        for index in 0..self.tokens.len() - self.next {
+            open += i32::from(self.is_ahead(index, "(")) - i32::from(self.is_ahead(index, ")"));
+            if open == 0 {
+                return index + 1;
+            }
+        }
+        0
+    }
+
+    /// Reads the `!2` of `Inv!2`, which selects an operand of the definition, and the `!:` of `Theorem!:`, which selects all of it.
+    fn with_selectors(&mut self, mut node: Node) -> Node {
+        while self.is("!") {
+            let token = self.ahead(1);
+            if let (TokenKind::Number, Ok(position)) = (token.kind, token.text.parse()) {
+                let position = Node::new(self.place(), Form::Number(position));
+                node = Node::new(self.place(), Form::Builtin("!", vec![node, position]));
+            } else if !self.is_ahead(1, ":") {
+                break;
+            }
+            self.next += 2;
+        }
+        node
     }
 
     /// A name in a subscript takes no arguments: the parentheses of `WF_vars(Next)` hold the action.
@@ -351,7 +399,9 @@ impl Parser<'_> {
         if self.is("<<") || self.is("(") {
             return self.primary();
         }
-        Ok(Node::new(self.place(), Form::Call(self.path()?, Vec::new())))
+        let at = self.place();
+        let (path, arguments) = self.path()?;
+        Ok(Node::new(at, Form::Call(path, arguments)))
     }
 
     /// Reads the rest of `{a, b}`, `{x \in S : p}` or `{e : x \in S}`, after the opening brace.

@@ -3,23 +3,28 @@
 //! For `R == INSTANCE Register WITH x <- y + 1`, the module `Register` is resolved anew. Its `VARIABLE x` then declares a symbol that
 //! stands for `y + 1`, and its definitions become `R!Read` and so on.
 //!
+//! An instance with parameters, or in a `LET`, is resolved again at each use, when the names around it have their values.
+//!
 //! Symbols and instances are referred to by their indices in the `SymbolTable`. The instance `None` is the root module.
-use std::{collections::BTreeMap, iter};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    iter, ptr,
+};
 
 use super::{
     Location, SpecError, did_you_mean,
     levels::LevelInfo,
     lower::Level,
-    scope::{Exports, Meaning, Scope, Substitution, SymbolTable},
-    syntax::{Form, Node, Unit, UnitKind},
+    scope::{Exports, Meaning, Scope, Substitution, Symbol, SymbolTable},
+    syntax::{Form, Node, Parameter, Unit, UnitKind},
 };
 
 pub(super) struct Instance {
     /// The instance whose module has this one.
     outer: Option<usize>,
-    pub(super) name: Option<String>,
-    /// Whether the module declares any constant or variable.
-    has_parameters: bool,
+    name: Option<String>,
+    /// Whether it substitutes for a constant or variable that the root module has too, because both extend the same module.
+    rebinds_root: bool,
     /// Whether each variable stands for the root module's variable of the same name.
     keeps_variables: bool,
 }
@@ -41,32 +46,96 @@ pub(super) struct ModuleGroup<'a> {
 }
 
 impl<'a> SymbolTable<'a> {
-    /// Resolves `INSTANCE module WITH …`, and returns the definitions that it provides, as pairs of a name and a symbol.
-    pub(super) fn instance(
+    /// Returns the names that an `INSTANCE` adds to a scope: its own, or without one those of its definitions.
+    pub(super) fn define_instance(&mut self, unit: &'a Unit, outer: Scope) -> Result<Exports<'a>, SpecError> {
+        let UnitKind::Instance { name: Some(name), parameters, .. } = &unit.what else {
+            return self.instantiate(unit, outer);
+        };
+        let scope = self.with_formals(&unit.at, outer, parameters.iter().map(|it| (&*it.name, it.arity)))?;
+        let exports = self.instantiate(unit, scope)?;
+        let definitions = self.import(&unit.at, Scope::default(), &exports)?;
+
+        let arities = parameters.iter().map(|parameter| parameter.arity).collect();
+        Ok(vec![(name, self.add_symbol(Meaning::Instance { definitions, unit, outer }, arities))])
+    }
+
+    /// Resolves a path such as `I(a)!Op(b)`, whose arguments are symbols. Returns the symbol of `Op`, and the arguments that are left for it.
+    pub(super) fn resolve_with_arguments<'s>(
         &mut self,
         at: &Location,
-        module: &'a str,
-        substitutions: &'a [(String, Node)],
-        scope: Scope,
-        outer: Option<usize>,
-    ) -> Result<Exports<'a>, SpecError> {
+        mut scope: Scope,
+        path: &[String],
+        mut arguments: &'s [usize],
+    ) -> Result<(usize, &'s [usize]), SpecError> {
+        for name in &path[..path.len() - 1] {
+            let Meaning::Instance { definitions, unit, outer } =
+                self.symbols[self.find(at, scope, name)?].meaning
+            else {
+                unreachable!("the path was checked with its definition")
+            };
+            scope = definitions;
+            if let UnitKind::Instance { parameters, .. } = &unit.what
+                && !parameters.is_empty()
+            {
+                let with_arguments = self.link_arguments(outer, parameters, arguments);
+                let exports = self.instantiate(unit, with_arguments)?;
+                scope = self.import(at, Scope::default(), &exports)?;
+                arguments = &arguments[parameters.len()..];
+            }
+        }
+        Ok((self.find(at, scope, &path[path.len() - 1])?, arguments))
+    }
+
+    /// Returns the scope in which each parameter names the symbol of its argument.
+    pub(super) fn link_arguments(
+        &mut self,
+        mut scope: Scope,
+        parameters: &'a [Parameter],
+        arguments: &[usize],
+    ) -> Scope {
+        for (parameter, &argument) in iter::zip(parameters, arguments) {
+            self.symbols[argument].arities = vec![0; parameter.arity];
+            scope = self.link(scope, &parameter.name, argument);
+        }
+        scope
+    }
+
+    /// Resolves `INSTANCE module WITH …`, and returns the definitions that it provides, as pairs of a name and a symbol.
+    fn instantiate(&mut self, unit: &'a Unit, scope: Scope) -> Result<Exports<'a>, SpecError> {
+        let Unit { at, what: UnitKind::Instance { name, module, with: substitutions, .. }, is_local } = unit
+        else {
+            unreachable!("the caller has matched an INSTANCE")
+        };
         let number = self.instances.len();
-        self.instances.push(Instance { outer, name: None, has_parameters: false, keeps_variables: true });
+        let outer = self.instance_at(scope);
+        let rebinds_root = self.rebinds_root(outer);
+        self.instances.push(Instance { outer, name: name.clone(), rebinds_root, keeps_variables: true });
         let mut module_group =
             ModuleGroup { instance: Some((number, substitutions, scope)), ..ModuleGroup::default() };
-        let mut exports = self.exports(module, &mut module_group)?;
+        let mut exports = self.exports(at, module, &mut module_group)?;
+
         if let Some((name, _)) =
             substitutions.iter().find(|(name, _)| !module_group.declared.contains(&&**name))
         {
             let hint = did_you_mean(name, module_group.declared);
             return Err(at.invalid(format!("{module} has no constant or variable `{name}`{hint}")));
         }
-        self.instances[number].has_parameters = !module_group.declared.is_empty();
         if module_group.has_variables {
             // A module with variables accepts only constant expressions for its constants, so a higher level is an error.
             self.require_level(at, &module_group.constant_levels, Level::Constant)?;
         }
+
         exports.retain(|(name, _)| !module_group.declared.contains(name));
+        let mut seen = BTreeSet::new();
+        exports.retain(|(_, symbol)| seen.insert(*symbol));
+        for (_, symbol) in &mut exports {
+            // SANY copies each definition, unless a plain INSTANCE passes it on unchanged.
+            if name.is_some() || *is_local || self.has_parameters(*symbol) {
+                let copy_of = Some((unit, self.original(*symbol)));
+                self.symbols.push(Symbol { copy_of, ..self.symbols[*symbol].clone() });
+                *symbol = self.symbols.len() - 1;
+            }
+        }
         Ok(exports)
     }
 
@@ -84,6 +153,7 @@ impl<'a> SymbolTable<'a> {
         let Some((instance, substitutions, outer_scope)) = module_group.instance else {
             let meaning = if is_variable { Meaning::Variable(name) } else { Meaning::Constant(name) };
             let symbol = self.add_symbol(meaning, vec![0; arity]);
+            self.declarations.push((unit, symbol));
             if is_variable {
                 self.variables.push(name);
                 self.symbols[symbol].level_info = LevelInfo::of(Level::State);
@@ -111,6 +181,10 @@ impl<'a> SymbolTable<'a> {
             })?,
         };
         self.note_level(unit, substitute, module_group)?;
+        if let Some(&(_, in_root)) = self.declarations.iter().find(|(other, _)| ptr::eq(*other, unit)) {
+            self.instances[instance].rebinds_root |=
+                in_root != substitute && !self.is_variable(substitute, name);
+        }
         if !is_variable {
             return Ok(vec![(name, substitute)]);
         }
@@ -146,7 +220,9 @@ impl<'a> SymbolTable<'a> {
             // The symbol is a variable of an instantiated module.
             Meaning::Substituted(it) => self.instances[it.instance].keeps_variables && it.name == name,
             // The symbol is the expression after a `<-`, where a bare name is parsed as a call.
-            Meaning::Argument(Node { at, form: Form::Call(path, _), .. }, scope) => {
+            Meaning::Argument(Node { at, form: Form::Call(path, arguments), .. }, scope)
+                if arguments.is_empty() =>
+            {
                 self.resolve(at, *scope, path).is_ok_and(|symbol| self.is_variable(symbol, name))
             }
             _ => false,
@@ -177,15 +253,41 @@ impl<'a> SymbolTable<'a> {
             .any(|it| self.instances[it].outer == outer)
     }
 
+    pub(super) fn rebinds_root(&self, instance: Option<usize>) -> bool {
+        instance.is_some_and(|it| self.instances[it].rebinds_root)
+    }
+
+    /// Returns the symbol that a definition has within its own module.
+    pub(super) fn original(&self, symbol: usize) -> usize {
+        self.symbols[symbol].copy_of.map_or(symbol, |(_, original)| original)
+    }
+
     /// A definition of a module without constants and variables means the same, however the module is imported.
     pub(super) fn is_same_definition(&self, one: usize, other: usize) -> bool {
-        let unparameterised_definition =
-            |symbol: usize| match (&self.symbols[symbol].meaning, self.symbols[symbol].instance) {
-                (_, Some(instance)) if self.instances[instance].has_parameters => None,
-                (Meaning::Defined { definition, .. }, _) => Some(std::ptr::from_ref(*definition)),
-                _ => None,
-            };
-        unparameterised_definition(one).is_some()
-            && unparameterised_definition(one) == unparameterised_definition(other)
+        match (&self.symbols[one].meaning, &self.symbols[other].meaning) {
+            (Meaning::Defined { definition: first, .. }, Meaning::Defined { definition: second, .. }) => {
+                ptr::eq(*first, *second) && !self.has_parameters(one)
+            }
+            (Meaning::Refused(first), Meaning::Refused(second)) => first == second,
+            _ => false,
+        }
+    }
+
+    /// Returns whether the module of this definition, or one that it extends, declares a constant or a variable.
+    pub(super) fn has_parameters(&self, symbol: usize) -> bool {
+        if matches!(self.symbols[symbol].meaning, Meaning::Standard(_)) {
+            return false;
+        }
+        let mut modules = Vec::from_iter(self.symbols[symbol].module);
+        while let Some(module) = modules.pop() {
+            for unit in &module.units {
+                match &unit.what {
+                    UnitKind::Constant(_) | UnitKind::Variable(_) => return true,
+                    UnitKind::Extends(name) => modules.extend(self.modules.get(name).map(|it| &**it)),
+                    _ => {}
+                }
+            }
+        }
+        false
     }
 }

@@ -40,6 +40,17 @@ fn level_error(at: &Location) -> SpecError {
     at.invalid("a level error: a variable, prime or temporal operator appears where TLA+ allows none")
 }
 
+/// A temporal formula must allow steps that change nothing, so an action in one needs a subscript.
+fn action_under(sign: &str, at: &Location) -> SpecError {
+    let remedy = match sign {
+        "[]" => "write `[][A]_vars`: each step satisfies A, or leaves vars unchanged",
+        _ => {
+            "use a state predicate, or write `[]<><<A>>_vars`: steps that satisfy A and change vars recur for ever"
+        }
+    };
+    at.invalid(format!("`{sign}` is applied to an action A, which has primes; {remedy}"))
+}
+
 impl SymbolTable<'_> {
     /// Rejects parts above this level, and applies the same limit to later arguments for their parameters.
     pub(super) fn require_level(
@@ -112,10 +123,12 @@ impl SymbolTable<'_> {
             }
             "[]" if is_written_as("[A]_v", &operands[0]) => Level::Temporal,
             "<>" if is_written_as("<<A>>_v", &operands[0]) => Level::Temporal,
-            "[]" | "<>" | "~>" if has(Level::Action) => return Err(level_error(at)),
+            "[]" | "<>" | "~>" if has(Level::Action) => return Err(action_under(sign, at)),
             "[]" | "<>" | "~>" => Level::Temporal,
             r"/\" | r"\/" | "=>" | "<=>" | r"\A" | r"\E" if has(Level::Action) && has(Level::Temporal) => {
-                return Err(level_error(at));
+                return Err(at.invalid(
+                    "an action, which has primes, is combined with a temporal formula; to say that each step satisfies A, write `[][A]_vars`",
+                ));
             }
             r"/\" | r"\/" | "=>" | "<=>" | r"\A" | r"\E" | "~" | "(" | "::" | "IF" | "CASE" => {
                 return Ok(joined(parts));

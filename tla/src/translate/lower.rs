@@ -21,6 +21,7 @@ use super::{
     build::{and, binary_op, int, non_assigning},
     config::Replacement,
     enabled::EnabledScope,
+    overrides::Overrides,
     recursion::Recursion,
     scope::{Meaning, Scope, SymbolTable},
     sharing::Usage,
@@ -80,8 +81,9 @@ pub(super) struct Term {
 
 pub(super) type Lowered = Result<(Expr, Type), SpecError>;
 
-/// The limits of inlining: the number of nodes, and the depth.
+/// The limits of inlining: the numbers of nodes and of symbols, and the depth.
 const MAX_NODES: usize = 400_000;
+const MAX_SYMBOLS: usize = 1_000_000;
 const MAX_DEPTH: usize = 1_000;
 
 /// The state of lowering one model. This file handles names and calls, and its siblings add the methods for the other syntax.
@@ -106,12 +108,16 @@ pub(super) struct Lowering<'a> {
     is_in_action: bool,
     /// The bodies of the definitions with primes that have been used so far.
     pub(super) used_action_bodies: BTreeSet<*const Node>,
-    /// The number of symbols that the modules have. Later ones are arguments, bound names and `LET` definitions.
-    pub(super) module_symbols: usize,
+    /// The warnings about the definitions that have been used so far.
+    pub(super) warnings: BTreeSet<String>,
+    pub(super) reads_level: bool,
+    /// The place of a `RandomElement`, and whether one stands outside the constant definitions so far.
+    pub(super) draws_at: Option<Location>,
+    pub(super) has_unseeded_draw: bool,
     /// The scope of the root module, in which the names of the cfg are resolved.
     root: Scope,
     /// The symbols that the cfg gives a value (`=`) or another definition (`<-`).
-    replacements: Vec<(usize, &'a Replacement)>,
+    pub(super) overrides: Overrides<'a>,
     variable_types: BTreeMap<&'a str, Type>,
     /// The recursive definitions whose bodies are being lowered.
     pub(super) recursions: Vec<Recursion>,
@@ -128,12 +134,15 @@ impl<'a> Lowering<'a> {
     pub(super) fn new(
         names: SymbolTable<'a>,
         root: Scope,
-        replacements: Vec<(usize, &'a Replacement)>,
+        overrides: Overrides<'a>,
         purpose: Purpose<'a>,
         at: &'a Location,
     ) -> Self {
         Lowering {
-            module_symbols: names.symbols.len(),
+            warnings: BTreeSet::new(),
+            reads_level: false,
+            draws_at: None,
+            has_unseeded_draw: false,
             names,
             types: TypeTable::new(),
             mixes_types: false,
@@ -147,7 +156,7 @@ impl<'a> Lowering<'a> {
             used_action_bodies: BTreeSet::new(),
             is_in_action: false,
             root,
-            replacements,
+            overrides,
             variable_types: BTreeMap::new(),
             recursions: Vec::new(),
             shared: BTreeMap::new(),
@@ -159,35 +168,22 @@ impl<'a> Lowering<'a> {
 
     /// Translates one syntax node with its children, and raises `self.level` to the level of the result.
     pub(super) fn lower(&mut self, node: &'a Node, cx: Context) -> Result<Term, SpecError> {
-        self.size += 1;
+        // An error within the library is reported at the user's call.
+        let at = if node.at.is_in_library() { self.at } else { &node.at };
+        let outer_at = mem::replace(&mut self.at, at);
         self.depth += 1;
-        if self.size > MAX_NODES || self.depth > MAX_DEPTH {
-            return Err(node.at.unsupported("definitions that grow this large when they are expanded"));
-        }
+        self.count_node()?;
+
         let outer_level = mem::replace(&mut self.level, Level::Constant);
-        let outer_at = mem::replace(&mut self.at, &node.at);
         let was_in_action = self.is_in_action;
         self.is_in_action |= cx.role == Role::Next;
         let (expr, ty) = match &node.form {
             Form::Number(number) => (int(*number), Type::NUMBER),
             Form::Text(text) => (Expr::Lit(Literal::Str(Name::from(&**text))), Type::TEXT),
-            Form::Call(path, arguments) => {
-                let symbol = self.names.resolve(&node.at, cx.scope, path)?;
-                let first_new_symbol = self.names.symbols.len();
-                let mut argument =
-                    |node| self.names.add_symbol(Meaning::Argument(node, cx.scope), Vec::new());
-                let arguments: Vec<_> = arguments.iter().map(&mut argument).collect();
-                // `with_shared_symbols` caches each argument for the length of the call, so that it is evaluated at most once. A recursive
-                // operator, or one of a standard module, ensures that by itself.
-                match self.names.symbols[symbol].meaning {
-                    Meaning::Standard(_) | Meaning::Defined { is_recursive: true, .. } => {
-                        self.call(symbol, &arguments, cx)?
-                    }
-                    _ => self
-                        .with_shared_symbols(first_new_symbol..first_new_symbol + arguments.len(), |it| {
-                            it.call(symbol, &arguments, cx)
-                        })?,
-                }
+            Form::Call(path, arguments) => self.lower_call(path, arguments, cx)?,
+            Form::Builtin("!", _) => {
+                let (part, scope) = self.names.selected_part(node, cx.scope)?;
+                self.inline(&[], &[], part, cx.within(scope))?
             }
             Form::Builtin(sign, operands) => self.lower_builtin(sign, operands, cx)?,
             Form::Record(is_set, fields) => self.lower_record(*is_set, fields, cx)?,
@@ -200,12 +196,39 @@ impl<'a> Lowering<'a> {
         };
         // For some purposes, a condition keeps its source text, so that an error can quote it.
         let expr = self.quoted(node, expr, ty, cx);
+        let expr = self.located(node, expr, cx);
+
         let level = self.level;
         self.is_in_action = was_in_action;
         self.level = level.max(outer_level);
         self.at = outer_at;
         self.depth -= 1;
         Ok(Term { expr, ty, level })
+    }
+
+    /// Fails once the expanded definitions have grown too large.
+    pub(super) fn count_node(&mut self) -> Result<(), SpecError> {
+        self.size += 1;
+        if self.size > MAX_NODES || self.depth > MAX_DEPTH || self.names.symbols.len() > MAX_SYMBOLS {
+            return Err(self.at.unsupported("definitions that grow this large when they are expanded"));
+        }
+        Ok(())
+    }
+
+    fn lower_call(&mut self, path: &[String], arguments: &'a [Node], cx: Context) -> Lowered {
+        let symbols = self.names.symbols.len()..self.names.symbols.len() + arguments.len();
+        let mut add = |node| self.names.add_symbol(Meaning::Argument(node, cx.scope), Vec::new());
+        let arguments: Vec<_> = arguments.iter().map(&mut add).collect();
+        let (symbol, arguments) = self.names.resolve_with_arguments(self.at, cx.scope, path, &arguments)?;
+
+        // `with_shared_symbols` caches each argument for the length of the call, so that it is evaluated at most once. A recursive
+        // operator, or one of a standard module, ensures that by itself.
+        match self.names.symbols[symbol].meaning {
+            Meaning::Standard(_) | Meaning::Defined { is_recursive: true, .. } => {
+                self.call(symbol, arguments, cx)
+            }
+            _ => self.with_shared_symbols(symbols, |it| it.call(symbol, arguments, cx)),
+        }
     }
 
     /// Translates a node that is evaluated to a value of this type.
@@ -225,6 +248,9 @@ impl<'a> Lowering<'a> {
                 }
             };
         }
+
+        self.warnings.extend(self.names.symbols[symbol].warning.clone());
+        let symbol = self.names.original(symbol);
         if let Meaning::Defined { definition, .. } = self.names.symbols[symbol].meaning {
             self.used_by_actions.extend(self.is_in_action.then_some(&*definition.name));
             if self.names.symbols[symbol].level_info.level == Level::Action {
@@ -265,7 +291,9 @@ impl<'a> Lowering<'a> {
                 // `lower_shared` lowers the node, or reuses its translation from the cache `self.shared`.
                 _ => self.lower_shared(symbol, node, cx.within(scope)),
             },
+            Meaning::Refused(error) => Err(error),
             Meaning::Defined { definition, scope, is_recursive } => {
+                let had_unseeded_draw = mem::take(&mut self.has_unseeded_draw);
                 let (expr, ty) = match &definition.body.form {
                     // A recursive `f[x \in S] == …` that is used as a whole becomes `[x \in S |-> f[x]]`.
                     Form::Binding(_, binders, _) if definition.is_recursive_function => {
@@ -286,8 +314,12 @@ impl<'a> Lowering<'a> {
                         self.inline(&definition.parameters, arguments, &definition.body, cx.within(scope))?
                     }
                 };
-                let is_constant =
-                    self.level == Level::Constant && arguments.is_empty() && symbol < self.module_symbols;
+                let is_constant = self.level == Level::Constant
+                    && arguments.is_empty()
+                    && self.names.symbols[symbol].module.is_some();
+                let expr = if is_constant { self.seeded(&definition.name, expr) } else { expr };
+                self.has_unseeded_draw |= had_unseeded_draw;
+
                 let validates_log = self.purpose.is_log();
                 match cx.role {
                     // TLC computes a constant definition before the search, so it does not branch within one. `non_assigning` marks
@@ -295,6 +327,7 @@ impl<'a> Lowering<'a> {
                     Role::Init | Role::Next if is_constant && self.purpose.is_model_check() => self
                         .call(symbol, &[], cx.with(Role::Value))
                         .map(|(expr, ty)| (non_assigning(expr), ty)),
+                    _ if definition.body.at.is_in_library() => Ok((expr, ty)),
                     // Only actions get a label, by which counterexamples and errors name them. A log may also name a read without primes.
                     Role::Next if self.level == Level::Action || validates_log => {
                         let arguments = self.lower_label_arguments(definition, arguments, cx);
@@ -305,7 +338,7 @@ impl<'a> Lowering<'a> {
             }
             // This arm matches a name that `RECURSIVE` has only declared, a parameter of a definition that is only being checked, and
             // the `I` of `I == INSTANCE M`.
-            Meaning::ForwardDeclared | Meaning::Formal | Meaning::Instance(_) => {
+            Meaning::ForwardDeclared | Meaning::Formal | Meaning::Instance { .. } => {
                 Err(self.at.unsupported("a name without a value"))
             }
         }
@@ -319,29 +352,8 @@ impl<'a> Lowering<'a> {
         body: &'a Node,
         cx: Context,
     ) -> Lowered {
-        let bind = |scope, (parameter, argument): (&'a Parameter, &usize)| {
-            self.names.link(scope, &parameter.name, *argument)
-        };
-        let scope = iter::zip(parameters, arguments).fold(cx.scope, bind);
+        let scope = self.names.link_arguments(cx.scope, parameters, arguments);
         self.lower(body, cx.within(scope)).map(|term| (term.expr, term.ty))
-    }
-
-    /// Returns the cfg's replacement for this symbol.
-    pub(super) fn cfg_override(&self, symbol: usize) -> Result<Option<&'a Replacement>, SpecError> {
-        let entry = &self.names.symbols[symbol];
-        let is_same = |other: usize| match (&entry.meaning, &self.names.symbols[other].meaning) {
-            (Meaning::Standard(one), Meaning::Standard(other)) => one == other,
-            (Meaning::Defined { definition: one, .. }, Meaning::Defined { definition: other, .. }) => {
-                std::ptr::eq(*one, *other)
-            }
-            _ => symbol == other,
-        };
-        match self.replacements.iter().find(|(other, _)| is_same(*other)) {
-            Some(_) if entry.instance.is_some() => {
-                Err(self.at.unsupported("a definition that the cfg replaces, within an INSTANCE"))
-            }
-            found => Ok(found.map(|(_, replacement)| *replacement)),
-        }
     }
 
     /// Translates the arguments of an action for its label. The action may never use them as values, so an error here does not count.
@@ -354,13 +366,19 @@ impl<'a> Lowering<'a> {
         if cx.enabled_scope.is_some() || action.parameters.iter().any(|it| it.arity > 0) {
             return None;
         }
-        let saved = (self.level, self.at, self.depth, self.is_in_action);
+        self.tentatively(|lowering| {
+            arguments.iter().map(|it| Some(lowering.call(*it, &[], cx.with(Role::Value)).ok()?.0)).collect()
+        })
+    }
+
+    /// Translates something beside the current expression, whose translation goes on as before, also after an error.
+    pub(super) fn tentatively<T>(&mut self, translate: impl FnOnce(&mut Self) -> T) -> T {
+        let saved = (self.level, self.at, self.depth, self.is_in_action, self.purpose);
         let recursions = self.recursions.len();
-        let values =
-            arguments.iter().map(|it| Some(self.call(*it, &[], cx.with(Role::Value)).ok()?.0)).collect();
-        (self.level, self.at, self.depth, self.is_in_action) = saved;
+        let result = translate(self);
+        (self.level, self.at, self.depth, self.is_in_action, self.purpose) = saved;
         self.recursions.truncate(recursions);
-        values
+        result
     }
 
     /// Translates a `LET`.

@@ -8,8 +8,10 @@
 //!
 //! `Lowering` translates the syntax tree to `Expr`, and `self.at` is its place in the source. `SetEnum` is `{a, b}`, `SetFilter` is
 //! `{x \in S : p}`, `SetMap` is `{e : x \in S}`, and `BigUnion` is `UNION S`.
+use std::collections::BTreeSet;
+
 use super::{
-    build::{after_evaluating, and, binary_op, guarded, int, truth, unary_op},
+    build::{after_evaluating, and, binary_op, if_else, int, truth, unary_op},
     lower::Lowering,
 };
 use crate::expr::{Expr, ImplicitSet, Literal, Name, Shape};
@@ -34,7 +36,7 @@ impl Lowering<'_> {
     pub(super) fn eager_parts_of(&self, set: &Expr) -> Vec<Expr> {
         let mut operands = Vec::new();
         if self.purpose.is_model_check() && is_tested_by_parts(set) {
-            collect_eager_parts(set, self.mixes_types, &mut operands);
+            collect_eager_parts(set, self.mixes_types, &mut BTreeSet::new(), &mut operands);
         }
         operands
     }
@@ -51,6 +53,11 @@ impl Lowering<'_> {
 
     /// Tests membership by the structure of the set, which may be infinite.
     pub(super) fn member(&mut self, element: &Expr, set: Expr) -> Expr {
+        // An argument is expanded at each of its uses here, so nested calls can make the test exponentially large.
+        if let Err(too_large) = self.count_node() {
+            return Expr::Fail(too_large.into());
+        }
+
         let is_in = |set: Expr| binary_op(Expr::In, element.clone(), set);
         match set {
             _ if !is_tested_by_parts(&set) => is_in(set),
@@ -96,6 +103,9 @@ impl Lowering<'_> {
     fn member_of_implicit(&mut self, element: &Expr, set: ImplicitSet) -> Expr {
         let has_shape = |shape: Shape| Expr::HasShape(element.clone().into(), shape);
         let value_at = |key: Expr| binary_op(Expr::FnApp, element.clone(), key);
+        let as_set =
+            binary_op(Expr::Or, has_shape(Shape::Model), unary_op(Expr::IsFiniteSet, element.clone()));
+        let as_function = unary_op(Expr::Domain, element.clone());
         match set {
             // The set is `Nat`, `Int` or `STRING`.
             ImplicitSet::All(shape) => has_shape(shape),
@@ -105,11 +115,11 @@ impl Lowering<'_> {
                 binary_op(Expr::Le, element.clone(), high),
             ]),
             ImplicitSet::Subsets(base) => and([
-                self.shape_test(has_shape(Shape::Set), truth(false), "SUBSET"),
+                self.shape_test(has_shape(Shape::Set), truth(false), as_set, "SUBSET"),
                 self.subset(element.clone(), base),
             ]),
             ImplicitSet::Sequences(values) => and([
-                self.shape_test(has_shape(Shape::Sequence), has_shape(Shape::Model), "Seq"),
+                self.shape_test(has_shape(Shape::Sequence), has_shape(Shape::Model), as_function, "Seq"),
                 self.has_values_in(element, values),
             ]),
             ImplicitSet::Functions(keys, values) => {
@@ -124,7 +134,7 @@ impl Lowering<'_> {
             ImplicitSet::Records(mut fields) => {
                 let shape = has_shape(Shape::Record(fields.iter().map(|(name, _)| name.clone()).collect()));
                 let is_comparable = binary_op(Expr::Or, has_shape(Shape::AnyRecord), has_shape(Shape::Model));
-                let shape = self.shape_test(shape, is_comparable, "a set of records");
+                let shape = self.shape_test(shape, is_comparable, as_function, "a set of records");
                 if self.mixes_types {
                     // The ranks are TLC's order of strings, in which it tests the fields.
                     fields.sort_by_key(|(name, _)| self.ranks.get(name));
@@ -137,16 +147,17 @@ impl Lowering<'_> {
         }
     }
 
-    /// Tests the shape of a value. If the value has another shape, TLC fails unless `is_comparable` holds.
-    fn shape_test(&mut self, shape: Expr, is_comparable: Expr, what: &str) -> Expr {
+    /// Tests the shape of a value. If the value has another shape, TLC fails unless `is_comparable` holds. The evaluation of
+    /// `type_check` then fails if that is a plain type mistake.
+    fn shape_test(&mut self, shape: Expr, is_comparable: Expr, type_check: Expr, what: &str) -> Expr {
         // TLC is known to evaluate the unchanged lines of Synod's own specs without an error, so those need no guard.
         if !self.purpose.is_model_check() || self.is_bundled_line() {
             return shape;
         }
         let refusal =
             self.at.unsupported(format!("a value of another shape in a test of membership in {what}"));
-        let false_if_comparable_else_error = guarded(is_comparable, truth(false), &refusal);
-        binary_op(Expr::Or, shape, false_if_comparable_else_error)
+        let error = after_evaluating(vec![type_check], Expr::Fail(refusal.into()));
+        binary_op(Expr::Or, shape, if_else(is_comparable, truth(false), error))
     }
 
     /// Builds `\A key \in DOMAIN element : element[key] \in values`.
@@ -211,25 +222,33 @@ pub(super) fn is_symbolic(set: &Expr) -> bool {
 
 /// TLC filters a set at once if it is enumerated or a range, and otherwise only when it has to.
 fn is_enumerated_eagerly(base: &Expr) -> bool {
-    match base.unshared() {
-        Expr::SetFilter(_, inner, _) => is_enumerated_eagerly(inner),
-        Expr::Union(one, other) | Expr::Intersect(one, other) | Expr::SetMinus(one, other) => {
-            is_enumerated_eagerly(one) && is_enumerated_eagerly(other)
+    let mut seen = BTreeSet::new();
+    let mut parts = vec![base];
+    while let Some(part) = parts.pop() {
+        match part {
+            Expr::Shared(id, inner) if seen.insert(*id) => parts.push(inner),
+            Expr::Scope(_, inner) | Expr::SetFilter(_, inner, _) => parts.push(inner),
+            Expr::Union(one, other) | Expr::Intersect(one, other) | Expr::SetMinus(one, other) => {
+                parts.extend([&**one, other])
+            }
+            Expr::BigUnion(sets) => match &**sets {
+                Expr::SetEnum(sets) => parts.extend(sets),
+                Expr::SetMap(_, _, set) => parts.push(set),
+                _ => {}
+            },
+            Expr::Implicit(_, set) if !matches!(**set, ImplicitSet::Range(..)) => return false,
+            _ => {}
         }
-        Expr::BigUnion(sets) => match &**sets {
-            Expr::SetEnum(sets) => sets.iter().all(is_enumerated_eagerly),
-            Expr::SetMap(_, _, set) => is_enumerated_eagerly(set),
-            _ => true,
-        },
-        Expr::Implicit(_, set) => matches!(**set, ImplicitSet::Range(..)),
-        _ => true,
     }
+    true
 }
 
-/// Appends to `all` the subexpressions of `set` that TLC evaluates before any test of membership.
-fn collect_eager_parts(set: &Expr, mixes_types: bool, all: &mut Vec<Expr>) {
+/// Appends to `all` the subexpressions of `set` that TLC evaluates before any test of membership. `seen` has the shared
+/// expressions so far.
+fn collect_eager_parts(set: &Expr, mixes_types: bool, seen: &mut BTreeSet<usize>, all: &mut Vec<Expr>) {
     let parts: Vec<&Expr> = match set {
         Expr::Lit(_) | Expr::Var(_) => return,
+        Expr::Shared(id, _) if !seen.insert(*id) => return,
         Expr::Shared(..) | Expr::Scope(..) if is_symbolic(set) => vec![set.unshared()],
         // TLC combines two enumerated sets at once, and so compares their elements.
         Expr::Union(one, other) | Expr::Intersect(one, other) | Expr::SetMinus(one, other)
@@ -251,5 +270,7 @@ fn collect_eager_parts(set: &Expr, mixes_types: bool, all: &mut Vec<Expr>) {
         },
         _ => return all.push(set.clone()),
     };
-    parts.into_iter().for_each(|part| collect_eager_parts(part, mixes_types, all));
+    for part in parts {
+        collect_eager_parts(part, mixes_types, seen, all);
+    }
 }

@@ -57,7 +57,7 @@ pub(crate) struct ParsedModules(Modules);
 impl ParsedModules {
     /// Adds the modules of a model.
     pub(crate) fn read(&mut self, model: &crate::Module) -> Result<(), SpecError> {
-        read_module(&model.tla, read(&model.tla)?, &mut self.0, &mut Vec::new()).map(drop)
+        read_module(&model.tla, &mut self.0).map(drop)
     }
 
     pub(crate) fn translate(&self, model: &crate::Module) -> Result<TranslatedModel, SpecError> {
@@ -93,8 +93,7 @@ impl ParsedModules {
         {
             actions.insert(name);
         }
-        // `Bags` is a standard module whose text this crate supplies.
-        let specs = self.0.values().filter(|it| &*it.at.file != "Bags");
+        let specs = self.0.values().filter(|it| !it.at.is_in_library());
         let has_spec = specs.clone().any(|it| !it.name.starts_with("MC"));
         for module in specs.filter(|it| !(has_spec && it.name.starts_with("MC"))) {
             let (file, text) = read(module.at.file.as_ref().as_ref())?;
@@ -108,7 +107,7 @@ impl ParsedModules {
                     .visit_definition(definition, body);
             }
             found.sort_by_key(|mutant| mutant.line);
-            mutants_by_file.insert(file, found);
+            mutants_by_file.entry(file).or_insert_with(Vec::new).extend(found);
         }
         Ok(mutants_by_file)
     }

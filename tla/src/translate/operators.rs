@@ -16,7 +16,6 @@ use super::{
         after_evaluating, and, applied, binary_op, guarded, if_else, int, non_assigning, truth, unary_op,
     },
     lower::{Context, Level, Lowered, Lowering, Role, Term},
-    scope::Meaning,
     syntax::Node,
     types::Type,
 };
@@ -193,7 +192,7 @@ impl<'a> Lowering<'a> {
             ("=>", [when, then]) => {
                 let when = self.lower_value(when, Type::BOOLEAN, cx)?;
                 let then = self.formula(then, cx)?;
-                if cx.role == Role::Value {
+                if cx.role == Role::Value || self.level == Level::Temporal {
                     binary_op(Expr::Implies, when, then)
                 } else {
                     if_else(when, then, truth(true))
@@ -340,7 +339,7 @@ impl<'a> Lowering<'a> {
             "Print" => (&[key, item], item),
             "PrintT" => (&[item], Type::BOOLEAN),
             "ToString" if self.purpose.is_model_check() || self.purpose.is_log() => (&[item], Type::TEXT),
-            _ => return Err(self.at.unsupported(format!("the operator {name}"))),
+            _ => return self.lower_primitive(name, arguments, cx),
         };
         let mut values = Vec::new();
         for (argument, parameter) in arguments.iter().zip(parameters) {
@@ -359,10 +358,7 @@ impl<'a> Lowering<'a> {
         }
         if name == "SelectSeq" {
             // The second argument is an operator. Applying it to a fresh variable gives the test for each item.
-            let bound = self.fresh("item");
-            let term = Term { expr: Expr::Var(bound.clone()), ty: item, level: Level::Constant };
-            // The flag of a bound symbol records whether its value was computed under a prime.
-            let item = self.names.add_symbol(Meaning::Bound(term, Some(cx.is_primed)), Vec::new());
+            let (bound, item) = self.bind_parameter(item);
             let (test, _) = self.call(arguments[1], &[item], cx)?;
             return Ok((Expr::SelectSeq(bound, values.remove(0).into(), test.into()), result));
         }

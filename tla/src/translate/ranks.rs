@@ -101,12 +101,18 @@ impl Ranks {
                 },
             )
         });
-        // Synod's own text of `Bags` is not the one that TLC reads.
+        // The texts of the built-in library are not those that TLC reads.
         let parsed =
-            modules.values().filter(|it| *it.at.file != *"Bags").map(|it| (&*it.name, ModuleWords::of(it)));
-        let by_module = standard.chain(parsed).collect();
+            modules.values().filter(|it| !it.at.is_in_library()).map(|it| (&*it.name, ModuleWords::of(it)));
+        let mut by_module: HashMap<_, _> = standard.chain(published_modules()).chain(parsed).collect();
+
+        // An unused definition may instantiate a missing module, which TLC reads at some point after the root.
+        let imports = by_module.values().flat_map(ModuleWords::imports);
+        let missing: Vec<_> = imports.filter(|name| !by_module.contains_key(name)).collect();
+        by_module.extend(missing.iter().map(|name| (*name, ModuleWords::default())));
+
         let mut analysed = Vec::new();
-        analysis_order(&by_module, root, &mut analysed);
+        analysis_order(&by_module, root, &mut Vec::new(), &mut analysed);
         let built_in = RESERVED.split(' ').chain(BUILT_IN.split(' ')).map(Word::uncertain);
         let names = reading_order(&by_module, root)
             .into_iter()
@@ -115,15 +121,7 @@ impl Ranks {
         let words_through_root = built_in.clone().count() + cfg_words.len() + by_module[root].names.len();
         let words =
             built_in.chain(cfg_words.iter().map(|word| Word::certain(word))).chain(names).chain(strings);
-        // A definition that Synod's parser has skipped may instantiate a module, which TLC reads at some point after the root.
-        let has_skipped_instance = modules.values().any(|module| {
-            // Reserved words are tokens of the kind `Sign`. The `units` are the module's parsed declarations and definitions.
-            let instance_keywords =
-                module.tokens.iter().filter(|it| it.kind == TokenKind::Sign && it.text == "INSTANCE").count();
-            instance_keywords
-                > module.units.iter().filter(|unit| matches!(unit.what, UnitKind::Instance { .. })).count()
-        });
-        let ranked_words = if has_skipped_instance { words_through_root } else { usize::MAX };
+        let ranked_words = if missing.is_empty() { usize::MAX } else { words_through_root };
         let mut ranks = HashMap::new();
         for (rank, Word { text: word, is_certain }) in words.enumerate().take(ranked_words) {
             if !ranks.contains_key(word) {
@@ -144,24 +142,33 @@ impl Ranks {
     }
 }
 
+/// Returns the words of the published modules for which the library has its own text.
+fn published_modules<'a>() -> Vec<(&'a str, ModuleWords<'a>)> {
+    let mut modules = Vec::new();
+    for entry in include_str!("library/names.txt").split("MODULE").skip(1) {
+        let parts: Vec<Vec<_>> = entry.split('|').map(|part| part.split_whitespace().collect()).collect();
+        let [name, extended, instantiated, names] = parts.try_into().expect("each entry has four parts");
+        let names = names.into_iter().map(Word::certain).collect();
+        modules.push((name[0], ModuleWords { extended, instantiated, names, strings: Vec::new() }));
+    }
+    modules
+}
+
 impl<'a> ModuleWords<'a> {
     fn of(module: &'a Module) -> Self {
         let mut words = ModuleWords { names: vec![Word::certain(&module.name)], ..ModuleWords::default() };
         let mut strings = Vec::new();
+        words.instantiated.extend(module.instantiated());
         for unit in &module.units {
-            match &unit.what {
-                UnitKind::Extends(other) => words.extended.push(other),
-                UnitKind::Instance { module, .. } => words.instantiated.push(module),
-                _ => {}
+            if let UnitKind::Extends(other) = &unit.what {
+                words.extended.push(other);
             }
             strings_of_unit(&unit.what, &mut strings);
         }
         let mut first_line_of_string = HashMap::new();
-        for (before, token) in module.tokens.iter().zip(&module.tokens[1..]) {
-            // SANY reads the step `<1>a` of a proof as one token.
-            let may_be_step = before.text == ">" && before.bytes.end == token.bytes.start;
+        for token in &module.tokens {
             match token.kind {
-                TokenKind::Name => words.names.push(Word { text: &token.text, is_certain: !may_be_step }),
+                TokenKind::Name => words.names.push(Word::certain(&token.text)),
                 TokenKind::Text => drop(first_line_of_string.entry(&*token.text).or_insert(token.line)),
                 _ => {}
             }
@@ -181,7 +188,7 @@ impl<'a> ModuleWords<'a> {
 /// Adds the string literals (`Text`) of a declaration or definition, with their lines.
 fn strings_of_unit<'a>(unit: &'a UnitKind, strings: &mut Vec<(&'a str, usize)>) {
     match unit {
-        UnitKind::Definition(it) => strings_of(&it.body, strings),
+        UnitKind::Definition(it) | UnitKind::Proved(it) => strings_of(&it.body, strings),
         UnitKind::Assumption(node) | UnitKind::Theorem(node) => strings_of(node, strings),
         UnitKind::Instance { with, .. } => with.iter().for_each(|(_, node)| strings_of(node, strings)),
         _ => {}
@@ -227,10 +234,20 @@ fn reading_order<'a>(by_module: &HashMap<&str, ModuleWords<'a>>, root: &'a str) 
     }
 }
 
-/// Appends the modules to `done` in the order of their analysis: each after those that it imports.
-fn analysis_order<'a>(by_module: &HashMap<&str, ModuleWords<'a>>, module: &'a str, done: &mut Vec<&'a str>) {
-    if !done.contains(&module) {
-        by_module[module].imports().into_iter().for_each(|other| analysis_order(by_module, other, done));
-        done.push(module);
+/// Appends the modules to `done` in the order of their analysis: each after those that it imports. A user's module with the name of a
+/// published one can close a cycle, which `begun` cuts.
+fn analysis_order<'a>(
+    by_module: &HashMap<&str, ModuleWords<'a>>,
+    module: &'a str,
+    begun: &mut Vec<&'a str>,
+    done: &mut Vec<&'a str>,
+) {
+    if begun.contains(&module) {
+        return;
     }
+    begun.push(module);
+    for other in by_module[module].imports() {
+        analysis_order(by_module, other, begun, done);
+    }
+    done.push(module);
 }

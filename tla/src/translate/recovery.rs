@@ -1,6 +1,6 @@
 //! The TLA+ parser's error recovery. It distinguishes a typo from unsupported TLA+, and skips the latter.
 //!
-//! A definition that is skipped stays defined, and any use of it is refused. Theorems and proofs say nothing to a model checker.
+//! A definition that is skipped stays defined, and any use of it is refused.
 //!
 //! The parser reads each top-level declaration or definition (a `Unit`) through `unit_or_skip`. For example, `Half == 0.5` is valid TLA+
 //! that the engine does not support, so it is skipped. `Inv == x != 2` is a typo, and fails the whole module.
@@ -20,7 +20,7 @@ const STARTS_A_UNIT: &str =
     "CONSTANT VARIABLE ASSUME AXIOM THEOREM INSTANCE LOCAL RECURSIVE USE HIDE ---- ====";
 
 /// Returns whether the token is one of these operators, brackets or keywords, which are separated by spaces.
-fn is_one_of(signs: &str, token: &Token) -> bool {
+pub(super) fn is_one_of(signs: &str, token: &Token) -> bool {
     token.kind == TokenKind::Sign && signs.split(' ').any(|sign| sign == token.text)
 }
 
@@ -35,12 +35,10 @@ impl Parser<'_> {
         let is_operator = *kind == TokenKind::Sign && !is_one_of(", ) ( ] } >>", token);
         if *kind == TokenKind::Unsupported {
             return at.unsupported(text);
-        } else if is_one_of(PROOF_KEYWORDS, token) {
+        } else if is_one_of(PROOF_KEYWORDS, token) || *kind == TokenKind::Step {
             return at.unsupported("a proof");
         } else if is_not_equal {
             return at.invalid("`!=` is not a TLA+ operator; did you mean `#`?");
-        } else if text == "!" && follows(")") {
-            return at.unsupported("an INSTANCE with parameters");
         } else if follows("!") || text == "!" {
             return at.unsupported("`!` that selects a part of a definition");
         } else if follows(".") && *kind == TokenKind::Number {
@@ -83,6 +81,11 @@ impl Parser<'_> {
 
     /// Reads a unit of a module, or skips a definition or a theorem with a construct that the parser does not know.
     pub(super) fn unit_or_skip(&mut self, units: &mut Vec<Unit>) -> Result<(), SpecError> {
+        if self.take("USE") || self.take("HIDE") {
+            self.skip_facts();
+            return Ok(());
+        }
+
         let start = self.next;
         let units_before = units.len();
         // An expression ends before a sign that the parser does not know. Such a definition is only the beginning of the one that is written.
@@ -94,67 +97,64 @@ impl Parser<'_> {
         let Err(spec_error) = parsed else { return Ok(()) };
         self.rewind_to_unit(start);
         units.truncate(units_before);
+        if spec_error.is_invalid {
+            return Err(spec_error);
+        }
+        if self.take("THEOREM") || self.take("AXIOM") {
+            units.extend(self.theorem_with_proof(spec_error)?);
+            return Ok(());
+        }
+
         let at = self.place();
         let is_local = self.take("LOCAL");
-        let is_proof = is_one_of("THEOREM USE HIDE", self.ahead(0));
-        let is_typo = spec_error.is_invalid;
-        let end = self.end_of_unit(is_proof).filter(|_| !is_typo).ok_or_else(|| spec_error.clone())?;
-        self.next += usize::from(is_proof);
         // The head of a definition is its name and parameters, up to the `==`.
-        match self.head() {
-            Ok((name, parameters, _)) => {
-                let body = Node::new(spec_error.at.clone(), Form::Unreadable(spec_error));
-                let what =
-                    UnitKind::Definition(Definition { name, parameters, body, is_recursive_function: false });
-                units.push(Unit { at, is_local, what });
-            }
-            Err(_) if is_proof => {}
-            Err(_) => return Err(spec_error),
-        }
+        let (Some(end), Ok((name, parameters, _))) = (self.end_of_definition(), self.head()) else {
+            return Err(spec_error);
+        };
+        let body = Node::new(spec_error.at.clone(), Form::Unreadable(spec_error));
+        let what = UnitKind::Definition(Definition { name, parameters, body, is_recursive_function: false });
+        units.push(Unit { at, is_local, what });
         self.next = end;
         Ok(())
     }
 
     /// Moves back to the token at which a unit starts, which is outside any bulleted list or nested expression.
-    fn rewind_to_unit(&mut self, start: usize) {
+    pub(super) fn rewind_to_unit(&mut self, start: usize) {
         self.next = start;
         self.bullet_column = 0;
         self.depth = 0;
     }
 
-    /// Returns the index of the first token after the current unit. It returns `None` in doubt, because skipping too much could silently
-    /// drop an `ASSUME`.
-    fn end_of_unit(&mut self, is_proof: bool) -> Option<usize> {
+    /// Returns whether a declaration or definition begins at the next token.
+    pub(super) fn is_at_unit(&mut self) -> bool {
         let start = self.next;
-        let column = self.ahead(0).column;
-        // These count the open `LET`s, the `==` outside them, and each `ASSUME` that still lacks its `PROVE`. Such an `ASSUME` or a
-        // second `==` may be another unit.
+        let is_at_unit = is_one_of(STARTS_A_UNIT, self.ahead(0)) || self.head().is_ok();
+        self.rewind_to_unit(start);
+        is_at_unit
+    }
+
+    /// Returns the index of the first token after the current definition. It returns `None` in doubt, because skipping too much could
+    /// silently drop an `ASSUME`.
+    fn end_of_definition(&mut self) -> Option<usize> {
+        let start = self.next;
         let mut open_lets = 0;
         let mut definitions = 0;
-        let mut open_assumes = 0;
         for index in start + 1..self.tokens.len() {
-            let token = &self.tokens[index];
+            let (before, token) = (&self.tokens[index - 1], &self.tokens[index]);
             self.next = index;
-            let begins_a_line =
-                self.tokens[index - 1].line < token.line && (!is_proof || token.column <= column);
-            let continues_previous_line = is_one_of("== THEOREM", &self.tokens[index - 1]);
-            let starts_next_unit = token.text == END
-                || begins_a_line
-                    && open_lets == 0
-                    && !continues_previous_line
-                    && (is_one_of(STARTS_A_UNIT, token) || self.head().is_ok());
-            self.rewind_to_unit(start);
-            match &*token.text {
-                _ if starts_next_unit && token.kind != TokenKind::Text => {
-                    return (open_assumes == 0 && (is_proof || definitions == 1)).then_some(index);
-                }
-                _ if token.kind != TokenKind::Sign => {}
-                "LET" => open_lets += 1,
-                "IN" => open_lets -= 1,
-                "==" if open_lets == 0 => definitions += 1,
-                "ASSUME" => open_assumes += 1,
-                "PROVE" => open_assumes -= 1,
-                "VARIABLE" | "CONSTANT" if open_assumes == 0 => return None,
+            let may_begin_unit = before.line < token.line && open_lets == 0 && !is_one_of("==", before);
+            let is_at_end = is_one_of(END, token) || may_begin_unit && self.is_at_unit();
+            self.next = start;
+            if is_at_end {
+                // A second `==` outside a `LET` may be another unit.
+                return (definitions == 1).then_some(index);
+            }
+
+            match (token.kind, &*token.text) {
+                (TokenKind::Sign, "LET") => open_lets += 1,
+                (TokenKind::Sign, "IN") => open_lets -= 1,
+                (TokenKind::Sign, "==") if open_lets == 0 => definitions += 1,
+                (TokenKind::Sign, "ASSUME" | "VARIABLE" | "CONSTANT") => return None,
                 _ => {}
             }
         }

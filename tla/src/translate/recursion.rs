@@ -52,10 +52,14 @@ impl<'a> Lowering<'a> {
     /// Returns the symbol of the recursive function that this node names, if it names one that the cfg does not override.
     pub(super) fn recursive_function(&self, node: &Node, scope: Scope) -> Option<usize> {
         // The parser makes a `Call` of every use of a name, even without arguments.
-        let Form::Call(path, _) = &node.form else { return None };
+        let Form::Call(path, arguments) = &node.form else { return None };
+        if !arguments.is_empty() {
+            return None;
+        }
         let symbol = self.resolve_alias(self.names.resolve(&node.at, scope, path).ok()?);
         let Meaning::Defined { definition, .. } = self.names.symbols[symbol].meaning else { return None };
-        (definition.is_recursive_function && matches!(self.cfg_override(symbol), Ok(None))).then_some(symbol)
+        (definition.is_recursive_function && matches!(self.cfg_override(symbol), Ok(None)))
+            .then(|| self.names.original(symbol))
     }
 
     /// Follows an argument that is only a name to the symbol of that name.

@@ -29,7 +29,7 @@ pub(super) const STANDARD: &[(&str, &[&str])] = &[
         ],
     ),
 ];
-const PREDEFINED: &str = "TRUE/ FALSE/ BOOLEAN/ STRING/";
+pub(super) const PREDEFINED: &str = "TRUE/ FALSE/ BOOLEAN/ STRING/";
 
 pub(super) fn is_standard(module: &str) -> bool {
     STANDARD.iter().any(|(name, _)| *name == module)
@@ -60,8 +60,14 @@ pub(super) enum Meaning<'a> {
     Bound(Term, Option<bool>),
     /// A parameter or bound name of a definition that is only being checked.
     Formal,
-    /// The `I` of `I == INSTANCE M`, with the definitions that `I!` selects from.
-    Instance(Scope),
+    /// The `I` of `I == INSTANCE M`, with the definitions that `I!` selects from, its source, and the scope around that.
+    Instance {
+        definitions: Scope,
+        unit: &'a Unit,
+        outer: Scope,
+    },
+    /// A definition whose use gives this error.
+    Refused(SpecError),
 }
 
 /// A variable of an instantiated module, and the symbol of what stands for it.
@@ -72,6 +78,7 @@ pub(super) struct Substitution<'a> {
     pub(super) value: usize,
 }
 
+#[derive(Clone)]
 pub(super) struct Symbol<'a> {
     pub(super) meaning: Meaning<'a>,
     /// The number of arguments that each parameter takes.
@@ -84,6 +91,12 @@ pub(super) struct Symbol<'a> {
     pub(super) parameters: Vec<usize>,
     /// The highest level that an argument for this parameter may have.
     pub(super) max_level: Level,
+    /// The module that the symbol belongs to. An argument, a bound name or a `LET` definition has none when it is lowered.
+    pub(super) module: Option<&'a Module>,
+    /// For a definition that an `INSTANCE` provides, that statement and the symbol within the module. A cfg replaces the two separately.
+    pub(super) copy_of: Option<(&'a Unit, usize)>,
+    /// The warning for a model that uses the symbol.
+    pub(super) warning: Option<String>,
 }
 
 /// The names that a module gives to those that extend it, each with its symbol.
@@ -108,6 +121,12 @@ pub(super) struct SymbolTable<'a> {
     pub(super) variables: Vec<&'a str>,
     pub(super) constants: Vec<(&'a Location, &'a str)>,
     pub(super) assumptions: Vec<(&'a Node, Scope)>,
+    /// The declarations of the root module's constants and variables, with their symbols.
+    pub(super) declarations: Vec<(&'a Unit, usize)>,
+    /// The scope at the end of each module.
+    pub(super) module_scopes: HashMap<&'a str, Scope>,
+    /// The imported modules that are being resolved.
+    pub(super) open_modules: Vec<&'a str>,
 }
 
 impl<'a> SymbolTable<'a> {
@@ -122,139 +141,23 @@ impl<'a> SymbolTable<'a> {
             variables: Vec::new(),
             constants: Vec::new(),
             assumptions: Vec::new(),
+            declarations: Vec::new(),
+            module_scopes: HashMap::new(),
+            open_modules: Vec::new(),
         };
         let (scope, _) = names.resolve_module(&modules[root], &mut ModuleGroup::default())?;
         Ok((names, scope))
     }
 
-    /// Resolves a module, and returns the scope at its end and its exports. The root module and each `INSTANCE` have their own
-    /// `module_group`, which caches the exports of the modules that they extend.
-    fn resolve_module(
-        &mut self,
-        module: &'a Module,
-        module_group: &mut ModuleGroup<'a>,
-    ) -> Result<(Scope, Exports<'a>), SpecError> {
-        let first_symbol = self.symbols.len();
-        let instance = module_group.instance.map(|(instance_index, ..)| instance_index);
-        let predefined = self.add_standard_operators(&[PREDEFINED]);
-        let mut scope = self.import(&module.at, Scope::default(), &predefined)?;
-        let mut exports = Vec::new();
-        // A unit is one top-level statement, such as a declaration or a definition.
-        for unit in &module.units {
-            let new_names = match &unit.what {
-                UnitKind::Extends(name) => self.exports(name, module_group)?,
-                // `declare` creates the symbol. Within an `INSTANCE`, the name stands for what `WITH` substitutes for it.
-                UnitKind::Constant(Parameter { name, arity }) => {
-                    self.declare(unit, name, *arity, module_group)?
-                }
-                UnitKind::Variable(name) => self.declare(unit, name, 0, module_group)?,
-                UnitKind::Instance { name, module, with } => {
-                    let instance_index = self.instances.len();
-                    // This call appends to `self.instances`, and resolves the module under the substitutions `with`.
-                    let instance_exports = self.instance(&unit.at, module, with, scope, instance)?;
-                    self.instances[instance_index].name.clone_from(name);
-                    match name {
-                        None => instance_exports,
-                        Some(name) => {
-                            let instance_scope =
-                                self.import(&unit.at, Scope::default(), &instance_exports)?;
-                            vec![(&**name, self.add_symbol(Meaning::Instance(instance_scope), Vec::new()))]
-                        }
-                    }
-                }
-                UnitKind::Recursive(_) | UnitKind::Definition(_) => {
-                    scope = self.define_and_check(unit, scope)?;
-                    let UnitKind::Definition(Definition { name, .. }) = &unit.what else { continue };
-                    vec![(&**name, self.find(&unit.at, scope, name)?)]
-                }
-                UnitKind::Assumption(node) | UnitKind::Theorem(node) => {
-                    let level_info = self.check_expression(node, scope)?;
-                    // TLC does not check the assumptions of an instantiated module.
-                    if matches!(unit.what, UnitKind::Assumption(_)) && instance.is_none() {
-                        // An assumption is rejected unless it is constant.
-                        self.require_level(&unit.at, &[level_info], Level::Constant)?;
-                        self.assumptions.push((node, scope));
-                    }
-                    continue;
-                }
-            };
-            scope = self.import(&unit.at, scope, &new_names)?;
-            if !unit.is_local {
-                exports.extend(new_names);
-            }
-        }
-        if self.symbols[first_symbol..]
-            .iter()
-            .any(|symbol| matches!(symbol.meaning, Meaning::ForwardDeclared))
-        {
-            return Err(module.at.invalid("an operator is declared RECURSIVE, and never defined"));
-        }
-        self.symbols[first_symbol..]
-            .iter_mut()
-            .for_each(|symbol| symbol.instance = symbol.instance.or(instance));
-        Ok((scope, exports))
-    }
-
-    pub(super) fn exports(
-        &mut self,
-        name: &'a str,
-        module_group: &mut ModuleGroup<'a>,
-    ) -> Result<Exports<'a>, SpecError> {
-        if let Some((_, operators)) = STANDARD.iter().find(|(module, _)| *module == name) {
-            return Ok(self.add_standard_operators(operators));
-        }
-        // A module is resolved once in each group, so that two `EXTENDS` of it give the same symbols.
-        if !module_group.read.contains_key(name) {
-            let (_, exports) = self.resolve_module(&self.modules[name], module_group)?;
-            module_group.read.insert(name, exports);
-        }
-        Ok(module_group.read[name].clone())
-    }
-
-    fn add_standard_operators(&mut self, operators: &[&'static str]) -> Exports<'a> {
-        let operators = operators.iter().flat_map(|list| list.split(' ')).filter_map(|it| it.split_once('/'));
-        let arities = |digits: &str| digits.bytes().map(|digit| usize::from(digit - b'0')).collect();
-        operators
-            .map(|(name, digits)| (name, self.add_symbol(Meaning::Standard(name), arities(digits))))
-            .collect()
-    }
-
-    /// Adds names to a scope. A name may come again only with the same meaning.
-    fn import(
-        &mut self,
-        at: &Location,
-        mut scope: Scope,
-        names: &[(&'a str, usize)],
-    ) -> Result<Scope, SpecError> {
-        for &(name, symbol) in names {
-            match self
-                .lookup(scope, name)
-                .map(|old| (old, &self.symbols[old].meaning, &self.symbols[symbol].meaning))
-            {
-                None => scope = self.link(scope, name, symbol),
-                Some((_, Meaning::Standard(_), Meaning::Standard(_))) => {}
-                Some((old, ..)) if old == symbol => {}
-                // A definition from a module without constants and variables means the same through every import.
-                Some((old, ..)) if self.is_same_definition(old, symbol) => {}
-                // TLC's parser, SANY, only warns of some names that come twice from other modules.
-                Some((old, ..)) if [old, symbol].iter().any(|it| self.symbols[*it].instance.is_some()) => {
-                    return Err(at.unsupported(format!("a second meaning for the name {name}")));
-                }
-                Some(_) => {
-                    return Err(
-                        at.invalid(format!("`{name}` is already defined; give this one another name"))
-                    );
-                }
-            }
-        }
-        Ok(scope)
-    }
-
-    /// Adds a definition, or the forward declaration of a recursive one, to a scope.
+    /// Adds a definition, the forward declaration of a recursive one, or a named instance to a scope.
     pub(super) fn define(&mut self, unit: &'a Unit, outer: Scope) -> Result<Scope, SpecError> {
         let (name, arities, definition) = match &unit.what {
             UnitKind::Recursive(Parameter { name, arity }) => (name, vec![0; *arity], None),
-            UnitKind::Definition(it) => {
+            UnitKind::Instance { .. } => {
+                let names = self.define_instance(unit, outer)?;
+                return self.import(&unit.at, outer, &names);
+            }
+            UnitKind::Definition(it) | UnitKind::Proved(it) => {
                 (&it.name, it.parameters.iter().map(|it| it.arity).collect(), Some(it))
             }
             _ => return Ok(outer),
@@ -277,25 +180,28 @@ impl<'a> SymbolTable<'a> {
         Ok(inner)
     }
 
-    fn define_and_check(&mut self, unit: &'a Unit, outer: Scope) -> Result<Scope, SpecError> {
-        let inner = self.define(unit, outer)?;
-        if let UnitKind::Definition(Definition { name, parameters, body, is_recursive_function }) = &unit.what
-        {
-            let scope = if *is_recursive_function { inner } else { outer };
-            let scope =
-                self.with_formals(&unit.at, scope, parameters.iter().map(|it| (&*it.name, it.arity)))?;
-            let formals = parameters.iter().filter_map(|it| self.lookup(scope, &it.name)).collect();
-            let symbol = self.find(&unit.at, inner, name)?;
-            let level_info = self.check_expression(body, scope)?;
-            self.symbols[symbol].parameters = formals;
-            self.symbols[symbol].level_info = level_info;
-        }
-        Ok(inner)
+    /// Checks a definition, and records its level. `outer` is the scope before it, and `inner` also has its name.
+    pub(super) fn check_definition(
+        &mut self,
+        at: &Location,
+        definition: &'a Definition,
+        outer: Scope,
+        inner: Scope,
+    ) -> Result<(), SpecError> {
+        let Definition { name, parameters, body, is_recursive_function } = definition;
+        let scope = if *is_recursive_function { inner } else { outer };
+        let scope = self.with_formals(at, scope, parameters.iter().map(|it| (&*it.name, it.arity)))?;
+        let formals = parameters.iter().filter_map(|it| self.lookup(scope, &it.name)).collect();
+
+        let symbol = self.find(at, inner, name)?;
+        self.symbols[symbol].level_info = self.check_expression(body, scope)?;
+        self.symbols[symbol].parameters = formals;
+        Ok(())
     }
 
     /// Checks the names in an expression, and returns its level. `require_level` returns the highest level among the parts, and fails if
     /// that exceeds the given maximum. With `Level::Action`, it thus rejects a temporal formula.
-    fn check_expression(&mut self, node: &'a Node, scope: Scope) -> Result<LevelInfo, SpecError> {
+    pub(super) fn check_expression(&mut self, node: &'a Node, scope: Scope) -> Result<LevelInfo, SpecError> {
         let mut levels = Vec::new();
         match &node.form {
             // The parser has skipped an `Unreadable` body as unsupported. That is an error only if the model uses the definition.
@@ -303,8 +209,11 @@ impl<'a> SymbolTable<'a> {
             // Any use of a name is a `Call`, even without arguments.
             Form::Call(path, arguments) => {
                 let symbol = self.resolve(&node.at, scope, path)?;
-                let Symbol { arities, meaning, .. } = &self.symbols[symbol];
-                if matches!(meaning, Meaning::Instance(_)) {
+                let mut arities = Vec::<usize>::new();
+                for length in 1..=path.len() {
+                    arities.extend(&self.symbols[self.resolve(&node.at, scope, &path[..length])?].arities);
+                }
+                if matches!(self.symbols[symbol].meaning, Meaning::Instance { .. }) {
                     return Err(node.at.invalid(format!(
                         "`{0}` is an INSTANCE; write `{0}!` and one of its definitions",
                         path.join("!")
@@ -319,11 +228,16 @@ impl<'a> SymbolTable<'a> {
                         .at
                         .invalid(format!("`{name}` takes {takes} argument{plural}, but is given {has}")));
                 }
-                let arities = arities.clone();
                 for (argument, arity) in iter::zip(arguments, arities) {
                     levels.push(self.check_argument(argument, arity, scope)?);
                 }
-                self.level_of_call(&node.at, symbol, &levels)
+                // The arguments of the instances come first.
+                let own = levels.split_off(levels.len() - self.symbols[symbol].arities.len());
+                self.level_of_call(&node.at, symbol, &own)
+            }
+            Form::Builtin("!", _) => {
+                let (part, scope) = self.selected_part(node, scope)?;
+                self.check_expression(part, scope)
             }
             Form::Builtin(operator, operands) => {
                 for operand in operands {
@@ -351,7 +265,14 @@ impl<'a> SymbolTable<'a> {
                 self.level_of_builtin(&node.at, operator, &[], &levels)
             }
             Form::Let(units, body) => {
-                let inner = units.iter().try_fold(scope, |scope, unit| self.define_and_check(unit, scope))?;
+                let mut inner = scope;
+                for unit in units {
+                    let outer = inner;
+                    inner = self.define(unit, outer)?;
+                    if let UnitKind::Definition(definition) = &unit.what {
+                        self.check_definition(&unit.at, definition, outer, inner)?;
+                    }
+                }
                 self.check_expression(body, inner)
             }
             Form::Lambda(..) => Err(node.at.unsupported("a LAMBDA where a value is needed")),
@@ -395,7 +316,7 @@ impl<'a> SymbolTable<'a> {
     }
 
     /// Extends a scope with parameters or bound names, each given with its arity.
-    fn with_formals(
+    pub(super) fn with_formals(
         &mut self,
         at: &Location,
         scope: Scope,
@@ -418,12 +339,54 @@ impl<'a> SymbolTable<'a> {
         path: &[String],
     ) -> Result<usize, SpecError> {
         for name in &path[..path.len() - 1] {
-            let Meaning::Instance(inner) = self.symbols[self.find(at, scope, name)?].meaning else {
-                return Err(at.unsupported(format!("`{name}!`, which selects a part of a definition")));
+            scope = match &self.symbols[self.find(at, scope, name)?].meaning {
+                Meaning::Instance { definitions, .. } => *definitions,
+                _ => {
+                    return Err(
+                        at.unsupported(format!("`{name}!` before a label or the name of a LET definition"))
+                    );
+                }
             };
-            scope = inner;
         }
         self.find(at, scope, &path[path.len() - 1])
+    }
+
+    /// Returns the operand that `Inv!2` stands for, or the body for `Inv`, with the scope of the definition.
+    pub(super) fn selected_part(&self, node: &'a Node, scope: Scope) -> Result<(&'a Node, Scope), SpecError> {
+        let refusal = || node.at.unsupported("`!` that selects such a part of a definition");
+        match &node.form {
+            Form::Call(path, arguments) if arguments.is_empty() => {
+                match self.symbols[self.resolve(&node.at, scope, path)?].meaning {
+                    Meaning::Defined { definition, scope, is_recursive: false }
+                        if definition.parameters.is_empty() =>
+                    {
+                        Ok((&definition.body, scope))
+                    }
+                    _ => Err(refusal()),
+                }
+            }
+            Form::Builtin("!", parts) if let Form::Number(position @ 1..) = parts[1].form => {
+                let (mut whole, scope) = self.selected_part(&parts[0], scope)?;
+                while let Form::Builtin("(" | "::", inner) = &whole.form {
+                    whole = &inner[0];
+                }
+                match &whole.form {
+                    // SANY numbers the operands of these in another way than this parser.
+                    Form::Builtin("CASE" | "WF_" | "SF_" | "!", _) => Err(refusal()),
+                    Form::Builtin(_, operands) | Form::Call(_, operands) => {
+                        let missing = || {
+                            node.at.invalid(format!(
+                                "`!{position}` selects from a formula with {} parts",
+                                operands.len()
+                            ))
+                        };
+                        Ok((operands.get(position as usize - 1).ok_or_else(missing)?, scope))
+                    }
+                    _ => Err(refusal()),
+                }
+            }
+            _ => Err(refusal()),
+        }
     }
 
     pub(super) fn find(&self, at: &Location, scope: Scope, name: &str) -> Result<usize, SpecError> {
@@ -474,6 +437,9 @@ impl<'a> SymbolTable<'a> {
             level_info: LevelInfo::default(),
             parameters: Vec::new(),
             max_level: Level::Temporal,
+            module: None,
+            copy_of: None,
+            warning: None,
         });
         self.symbols.len() - 1
     }

@@ -13,7 +13,7 @@ use std::ops::Range;
 
 use super::{
     enabled::EnabledScope,
-    lower::{Context, Level, Lowered, Lowering, Role, Term},
+    lower::{Context, Level, Lowered, Lowering, Role},
     syntax::Node,
 };
 use crate::expr::{Expr, Name};
@@ -39,8 +39,19 @@ impl<'a> Lowering<'a> {
         self.shared.extend(symbols.clone().map(|symbol| (symbol, Vec::new())));
         let (expr, ty) = body(self)?;
         let terms = symbols.filter_map(|symbol| self.shared.remove(&symbol)).flatten();
-        let id_of = |(_, term): (_, Term)| if let Expr::Shared(it, _) = term.expr { Some(it) } else { None };
-        let shared_ids: Vec<_> = terms.filter_map(id_of).collect();
+        let mut shared_ids = Vec::new();
+        for (_, term) in terms {
+            let Expr::Shared(id, inner) = &term.expr else { continue };
+            shared_ids.push(*id);
+            // A function is computed key by key. The arguments of the call that builds it must stay cached from one key to the next, or
+            // nested calls would take exponential time.
+            let mut inner = &**inner;
+            while let (Expr::Scope(inner_ids, body), Expr::FnDef(..)) = (inner, inner.unshared()) {
+                shared_ids.extend(inner_ids);
+                inner = body;
+            }
+        }
+
         // The parts of a temporal formula are evaluated in different states.
         if shared_ids.is_empty() || self.level == Level::Temporal {
             return Ok((expr, ty));

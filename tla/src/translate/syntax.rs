@@ -16,6 +16,22 @@ pub(super) struct Module {
     pub(super) tokens: Vec<Token>,
 }
 
+impl Module {
+    /// Returns the modules after each `INSTANCE`, also in a `LET` or a proof.
+    pub(super) fn instantiated(&self) -> impl Iterator<Item = &str> {
+        let pairs = self.tokens.windows(2);
+        pairs
+            .filter(|pair| pair[0].kind == TokenKind::Sign && pair[0].text == "INSTANCE")
+            .map(|pair| &*pair[1].text)
+    }
+
+    /// Returns whether this place is in the module, whose file may have others.
+    pub(super) fn contains(&self, at: &Location) -> bool {
+        self.at.file == at.file
+            && self.tokens.last().is_some_and(|last| (self.at.line..=last.line).contains(&at.line))
+    }
+}
+
 /// A declaration or definition in a module or a `LET`.
 pub(super) struct Unit {
     pub(super) at: Location,
@@ -29,9 +45,16 @@ pub(super) enum UnitKind {
     Variable(String),
     Recursive(Parameter),
     Definition(Definition),
-    Instance { name: Option<String>, module: String, with: Vec<(String, Node)> },
+    Instance {
+        name: Option<String>,
+        parameters: Vec<Parameter>,
+        module: String,
+        with: Vec<(String, Node)>,
+    },
     Assumption(Node),
     Theorem(Node),
+    /// A named theorem with a proof. Only a use of its name can make an error in it count.
+    Proved(Definition),
 }
 
 pub(super) struct Parameter {
@@ -88,7 +111,7 @@ impl Node {
 pub(super) enum Form {
     Number(i64),
     Text(String),
-    /// A name or a definable operator, with its arguments. `I!Op` has two names.
+    /// A name or a definable operator, with its arguments. `I(a)!Op(b)` has two names, and the arguments `a` and `b`.
     Call(Vec<String>, Vec<Node>),
     /// A construct of the language, such as `IF` or `\cup`, with its operands.
     Builtin(&'static str, Vec<Node>),
@@ -162,7 +185,7 @@ impl<'a> Parser<'a> {
         let at = self.place();
         let is_local = self.take("LOCAL");
         let all = if self.is("INSTANCE") {
-            vec![self.instance(None)?]
+            vec![self.instance(None, Vec::new())?]
         } else if is_local {
             vec![self.definition()?]
         } else if self.take("CONSTANT") {
@@ -173,9 +196,8 @@ impl<'a> Parser<'a> {
             self.list(Self::parameter)?.into_iter().map(UnitKind::Recursive).collect()
         } else if self.take("ASSUME") {
             self.statement(UnitKind::Assumption)?
-        } else if self.is("AXIOM") {
-            return Err(at.unsupported("an AXIOM"));
-        } else if self.take("THEOREM") {
+        } else if self.take("THEOREM") || self.take("AXIOM") {
+            // TLC evaluates neither.
             self.statement(UnitKind::Theorem)?
         } else {
             vec![self.definition()?]
@@ -219,11 +241,8 @@ impl<'a> Parser<'a> {
     fn definition(&mut self) -> Result<UnitKind, SpecError> {
         let at = self.place();
         let (name, parameters, binders) = self.head()?;
-        if self.is("INSTANCE") {
-            if !parameters.is_empty() || binders.is_some() {
-                return Err(at.unsupported("an INSTANCE with parameters"));
-            }
-            return self.instance(Some(name));
+        if self.is("INSTANCE") && binders.is_none() {
+            return self.instance(Some(name), parameters);
         }
         let from = self.next;
         let mut body = self.expression()?;
@@ -235,19 +254,26 @@ impl<'a> Parser<'a> {
         Ok(UnitKind::Definition(Definition { name, parameters, body, is_recursive_function }))
     }
 
-    fn instance(&mut self, name: Option<String>) -> Result<UnitKind, SpecError> {
+    fn instance(&mut self, name: Option<String>, parameters: Vec<Parameter>) -> Result<UnitKind, SpecError> {
         self.expect("INSTANCE")?;
         let module = self.name()?;
         let substitution = |parser: &mut Self| {
             let name = parser.name()?;
             parser.expect("<-")?;
-            Ok((name, parser.expression()?))
+            Ok((name, parser.argument()?))
         };
         let with = if self.take("WITH") { self.list(substitution)? } else { Vec::new() };
-        Ok(UnitKind::Instance { name, module, with })
+        Ok(UnitKind::Instance { name, parameters, module, with })
     }
 
     pub(super) fn parameter(&mut self) -> Result<Parameter, SpecError> {
+        // An infix operator is declared as in `_ ++ _`.
+        if self.is_ahead(2, "_") && self.take("_") {
+            let name = self.definable_operator().ok_or_else(|| self.unexpected("an infix operator"))?;
+            self.expect("_")?;
+            return Ok(Parameter { name: name.into(), arity: 2 });
+        }
+
         let name = self.name()?;
         let mut arity = 0;
         if self.take("(") {

@@ -5,7 +5,7 @@ use std::{
     sync::{Arc, LazyLock},
 };
 
-use super::{Location, SpecError};
+use super::{Location, SpecError, did_you_mean, expressions::signs};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum TokenKind {
@@ -15,6 +15,8 @@ pub(super) enum TokenKind {
     Text,
     /// An operator, a bracket or a reserved word, in one of its spellings.
     Sign,
+    /// The number and label of a step of a proof, such as `<1>a`.
+    Step,
     /// A construct that the parser does not support. The text names it.
     Unsupported,
 }
@@ -77,14 +79,26 @@ pub(super) const SPELLINGS: &[(&str, &str)] = &[
     ("PROPOSITION", "THEOREM"),
 ];
 
-/// Returns the tokens from a module's first line to its last. Text before and after them is not part of the module.
-pub(super) fn of_module(file: &Arc<str>, text: &str) -> Result<Vec<Token>, SpecError> {
-    let is_head =
-        |at: &usize| text[*at..].trim_start_matches('-').trim_start_matches(' ').starts_with("MODULE");
-    let start = text.match_indices("----").map(|(at, _)| at).find(is_head);
-    let start = start.ok_or_else(|| {
-        Location { file: file.clone(), line: 1 }.invalid("there is no line `---- MODULE Name ----`")
-    })?;
+/// The Unicode symbols of TLA+, each followed by its spelling in ASCII.
+const UNICODE: &str = r"≜== ←<- →-> ↦|-> ⟨<< ⟩>> ∀\A ∃\E ∷:: ℕNat ℤInt ℝReal ¬~ □[] ◇<> ∧/\ ∨\/ ⇒=> ≡<=> ⇔<=> ↝~> ⇸-+-> ≠# ≤<= ≥>=
+    ∈\in ∉\notin ⊂\subset ⊆\subseteq ⊃\supset ⊇\supseteq ∩\cap ∪\cup ×\X ÷\div ∘\o ‥.. …... ⊕\oplus ⊖\ominus ⊙\odot ⊘\oslash
+    ⊗\otimes ≈\approx ≔:= ⩴::= ≍\asymp ◯\bigcirc ●\bullet ⋅\cdot ≅\cong ≐\doteq ‼!! ⁇?? ≪\ll ≫\gg ⊢|- ⊣-| ⊨|= ⫤=| ≺\prec ⪯\preceq
+    ≻\succ ⪰\succeq ∝\propto ∼\sim ≃\simeq ⊓\sqcap ⊔\sqcup ⊏\sqsubset ⊑\sqsubseteq ⊐\sqsupset ⊒\sqsupseteq ⋆\star ⊎\uplus ‖|| ≀\wr ⁺^+";
+
+/// Returns the name of each module in a file, with the offset at which it begins.
+pub(super) fn module_heads(text: &str) -> impl Iterator<Item = (&str, usize)> {
+    text.match_indices("MODULE").filter_map(|(offset, keyword)| {
+        let before = text[..offset].trim_end_matches(' ').strip_suffix("----")?;
+        Some((leading_word(text[offset + keyword.len()..].trim_start()), before.trim_end_matches('-').len()))
+    })
+}
+
+fn leading_word(text: &str) -> &str {
+    &text[..text.find(|letter: char| !letter.is_ascii_alphanumeric() && letter != '_').unwrap_or(text.len())]
+}
+
+/// Returns the tokens of the module that begins at the offset `start`, up to its last line.
+pub(super) fn of_module(file: &Arc<str>, text: &str, start: usize) -> Result<Vec<Token>, SpecError> {
     let mut lexer = Lexer::new(file, text);
     lexer.skip(start);
     let mut tokens = Vec::new();
@@ -167,6 +181,42 @@ pub(crate) fn imports(text: &str) -> Vec<String> {
     names
 }
 
+/// Recognises `<1>`, `<2>a`, `<+>` and `<*>` at the start of a text.
+fn length_of_step(text: &str) -> Option<usize> {
+    let inside = text.strip_prefix('<')?;
+    let after_level =
+        inside.strip_prefix(['+', '*']).unwrap_or(inside.trim_start_matches(|c: char| c.is_ascii_digit()));
+    let label = after_level.strip_prefix('>')?;
+    (after_level.len() < inside.len()).then(|| text.len() - label.len() + leading_word(label).len())
+}
+
+/// Reads `\b101`, `\o17` or `\hFF`.
+fn number_in_other_base(word: &str) -> Option<u64> {
+    let base = match &word[1..2] {
+        "b" | "B" => 2,
+        "o" | "O" => 8,
+        "h" | "H" => 16,
+        _ => return None,
+    };
+    u64::from_str_radix(&word[2..], base).ok()
+}
+
+/// Returns the longest operator with which a word begins, as SANY does. So `Nodes\down` is a set difference.
+fn backslash_sign<'t>(word: &'t str, after: &str) -> &'t str {
+    let known = signs().chain([r"\A", r"\E", r"\AA", r"\EE", r"\cdot"]);
+    let length = known.filter(|sign| word.starts_with(sign)).map(str::len).max().unwrap_or(1);
+    if length == word.len() {
+        return word;
+    }
+
+    // In `S \unoin T`, an operand follows. The word then stays whole, so that the error can suggest the right one.
+    let after = after.trim_start_matches(' ');
+    let next_word = leading_word(after);
+    let is_before_operand =
+        after.starts_with(['{', '"']) || !["", "THEN", "ELSE", "IN", "EXCEPT"].contains(&next_word);
+    if is_before_operand && !did_you_mean(word, signs()).is_empty() { word } else { &word[..length] }
+}
+
 struct Lexer<'a> {
     file: &'a Arc<str>,
     rest: &'a str,
@@ -187,7 +237,7 @@ impl<'a> Lexer<'a> {
         let end_of_run = |from: usize, belongs: fn(char) -> bool| {
             rest[from..].find(|c| !belongs(c)).map_or(rest.len(), |end| from + end)
         };
-        let word = &rest[..end_of_run(0, |c| c.is_ascii_alphanumeric() || c == '_')];
+        let word = leading_word(rest);
         let (kind, length, text) = if rest.starts_with("----") {
             (TokenKind::Sign, end_of_run(0, |c| c == '-'), "----")
         } else if rest.starts_with(END) {
@@ -201,23 +251,27 @@ impl<'a> Lexer<'a> {
                 _ => TokenKind::Name,
             };
             (kind, word.len(), word)
-        } else if first == '<'
-            && end_of_run(1, |c| c.is_ascii_digit()) > 1
-            && rest[end_of_run(1, |c| c.is_ascii_digit())..].starts_with('>')
-        {
-            // A token such as `<1>` numbers a step of a proof.
-            (TokenKind::Unsupported, end_of_run(1, |c| c.is_ascii_digit()) + 1, "a proof")
+        } else if let Some(length) = length_of_step(rest) {
+            (TokenKind::Step, length, &rest[..length])
         } else if first == '"' {
             return self.string().map(Some);
         } else if first == '\\' && rest[1..].starts_with(|c: char| c.is_ascii_alphabetic()) {
-            let end = end_of_run(1, |c| c.is_ascii_alphanumeric());
-            match rest[..end].contains(|c: char| c.is_ascii_digit()) || rest[1..].starts_with(['h', 'H']) {
-                // TLA+ writes such numbers as `\b101`, `\o17` or `\hFF`.
-                true => (TokenKind::Unsupported, end, "a number in a base other than ten"),
-                false => (TokenKind::Sign, end, &rest[..end]),
+            let (whole, after) = rest.split_at(end_of_run(1, |c| c.is_ascii_alphanumeric()));
+            if let Some(number) = number_in_other_base(whole) {
+                return Ok(Some(self.take(TokenKind::Number, whole.len(), &number.to_string())));
             }
+            let sign = backslash_sign(whole, after);
+            (TokenKind::Sign, sign.len(), sign)
+        } else if rest.starts_with("⟩_") {
+            (TokenKind::Sign, "⟩_".len(), ">>_")
         } else if !first.is_ascii() {
-            (TokenKind::Unsupported, first.len_utf8(), "a character beyond ASCII")
+            match UNICODE.split_whitespace().find_map(|entry| entry.strip_prefix(first)) {
+                Some(name) if name.starts_with(char::is_alphabetic) => {
+                    (TokenKind::Name, first.len_utf8(), name)
+                }
+                Some(sign) => (TokenKind::Sign, first.len_utf8(), sign),
+                None => (TokenKind::Unsupported, first.len_utf8(), "a character that is no symbol of TLA+"),
+            }
         } else {
             let sign =
                 (1..=MAX_SIGN).rev().filter_map(|length| rest.get(..length)).find(|it| KNOWN.contains(it));
@@ -244,15 +298,16 @@ impl<'a> Lexer<'a> {
             let letter = match letter {
                 '"' if is_supported => return Ok(self.take(TokenKind::Text, offset + 1, &text)),
                 '"' => {
-                    let what = "a string with a character beyond ASCII, or a rare escape";
+                    let what = "a string with an unknown escape, or bytes that are not UTF-8";
                     return Ok(self.take(TokenKind::Unsupported, offset + 1, what));
                 }
                 '\\' => match letters.next() {
                     Some((_, 'n')) => Some('\n'),
                     Some((_, 't')) => Some('\t'),
+                    Some((_, 'r')) => Some('\r'),
                     other => other.map(|(_, letter)| letter).filter(|letter| ['"', '\\'].contains(letter)),
                 },
-                _ => Some(letter).filter(|letter| (' '..='~').contains(letter)),
+                _ => Some(letter).filter(|letter| *letter != char::REPLACEMENT_CHARACTER),
             };
             match letter {
                 Some(letter) => text.push(letter),

@@ -2,7 +2,7 @@
 use std::{fs, path::Path};
 
 use super::{
-    Location, SpecError, did_you_mean,
+    Location, SpecError, did_you_mean, library,
     scope::{STANDARD, Scope, SymbolTable},
     syntax::UnitKind,
 };
@@ -11,10 +11,8 @@ use crate::{cfg::SECTIONS, module::folder_of};
 /// Operators of programming languages, and what TLA+ has for them.
 const FOREIGN_OPERATORS: &[(&str, &str)] = &[("&&", r"/\"), ("||", r"\/"), ("/", r"\div"), (":=", "=")];
 
-/// Modules that come with TLC, its proof system or the community modules, apart from those whose names end in `Ext`.
-const EXTERNAL_MODULES: &str = "Reals RealTime Randomization Toolbox Json TLAPS Functions Folds Graphs IOUtils CSV SVG Relation Bitwise Combinatorics \
-    UndirectedGraphs GraphViz HTML DyadicRationals DifferentialEquations Statistics VectorClocks ShiViz Apalache Variants \
-    NaturalsInduction WellFoundedInduction";
+/// These modules come with the TLA+ tools or the community modules, and are not built in.
+const EXTERNAL_MODULES: &str = "Reals RealTime Toolbox Combinatorics HTML DyadicRationals DifferentialEquations Quorum ShiViz Apalache Variants";
 
 impl SymbolTable<'_> {
     pub(super) fn unknown_name_error(&self, at: &Location, scope: Scope, name: &str) -> SpecError {
@@ -30,14 +28,18 @@ impl SymbolTable<'_> {
         });
         let hint = if let Some(unit) = later_definition {
             format!(" yet; its definition in line {} must come first, or be declared RECURSIVE", unit.at.line)
-        } else if let Some((module, _)) = standard {
+        } else if let Some(module) = standard.map(|(module, _)| *module) {
             format!("; add {module} to EXTENDS")
         } else if let Some((_, in_tla)) = FOREIGN_OPERATORS.iter().find(|(foreign, _)| *foreign == name) {
             format!("; did you mean `{in_tla}`?")
         } else {
             // In a cfg, a misspelled keyword is read as one more name of the section before it.
             let keywords = SECTIONS.iter().copied().filter(|_| !at.file.ends_with(".tla"));
-            did_you_mean(name, self.visible(scope).map(|(name, _)| name).chain(keywords))
+            let hint = did_you_mean(name, self.visible(scope).map(|(name, _)| name).chain(keywords));
+            match library::home_of(name) {
+                Some(module) if hint.is_empty() => format!("; define it, or add {module} to EXTENDS"),
+                _ => hint,
+            }
         };
         at.invalid(format!("`{name}` is not defined{hint}"))
     }
@@ -58,11 +60,10 @@ pub(super) fn module(at: &Location, name: &str, beside: &Path) -> SpecError {
     let files = fs::read_dir(folder_of(beside)).into_iter().flatten().flatten();
     let own: Vec<_> =
         files.filter_map(|it| Some(it.file_name().to_str()?.strip_suffix(".tla")?.to_owned())).collect();
-    let standard = STANDARD.iter().map(|(module, _)| *module).chain(["Bags"]);
+    let standard = STANDARD.iter().map(|(module, _)| *module).chain(library::names());
     match did_you_mean(name, own.iter().map(String::as_str).chain(standard)) {
-        _ if name.ends_with("Ext")
-            || name.ends_with("Theorems")
-            || EXTERNAL_MODULES.split(' ').any(|it| it == name) =>
+        hint if EXTERNAL_MODULES.split(' ').any(|it| it == name)
+            || hint.is_empty() && (name.ends_with("Ext") || name.contains("Theorems")) =>
         {
             at.unsupported(format!("the module {name}, which is not in this folder"))
         }

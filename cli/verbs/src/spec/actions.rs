@@ -4,7 +4,7 @@
 //! algorithm. That excludes a choice among actions, a wrapper with bounds such as `MCRestart`, and a model's counter such as `Spend`.
 use std::{collections::BTreeMap, fmt, ops::Range};
 
-use synod_tla::{ActionCall, Model, Report, SpecDir, Verdict};
+use synod_tla::{ActionCall, Model, Report, SpecDir, TraceState, Verdict};
 
 use super::value::Value;
 
@@ -15,6 +15,10 @@ pub(super) struct Label {
 }
 
 impl Label {
+    fn of(call: &ActionCall) -> Label {
+        Label { name: call.name.clone(), arguments: call.arguments.clone().unwrap_or_default() }
+    }
+
     /// Shows each message as its type, and each string without quotes.
     pub(super) fn abridged(self) -> Label {
         Label { arguments: self.arguments.iter().map(|it| Value::read(it).to_string()).collect(), ..self }
@@ -28,14 +32,21 @@ impl fmt::Display for Label {
     }
 }
 
-/// Returns a label for each state of the counterexample, with the name that TLC gives the step to it.
+/// Returns a label for each state of the counterexample, with the name that TLC gives the step to it. The step that closes a
+/// loop comes last.
 pub(super) fn as_reported(report: &Report) -> Vec<Label> {
     let Verdict::Violated(violation) = &report.outcome.verdict else { return Vec::new() };
+    let mut labels = of_path(&violation.story, &report.arguments);
+    labels.extend(report.closing_step.as_ref().map(Label::of));
+    labels
+}
+
+pub(super) fn of_path(states: &[TraceState], arguments: &[Option<Vec<String>>]) -> Vec<Label> {
     let label = |index: usize| Label {
-        name: violation.story[index].action.as_deref().unwrap_or("an action").into(),
-        arguments: report.arguments.get(index).cloned().flatten().unwrap_or_default(),
+        name: states[index].action.as_deref().unwrap_or("an action").into(),
+        arguments: arguments.get(index).cloned().flatten().unwrap_or_default(),
     };
-    (0..violation.story.len()).map(label).collect()
+    (0..states.len()).map(label).collect()
 }
 
 /// Works like [`as_reported`], and names the actions of the algorithm instead of those of its model.
@@ -48,9 +59,9 @@ pub(super) fn of_algorithm(specs: &SpecDir, model: &Model, report: &Report) -> V
         found.map_or((true, true), |(module, body)| (is_choice(&call.name, body), module.starts_with("MC")))
     };
     let mut labels = as_reported(report);
-    for (label, calls) in labels.iter_mut().zip(&report.calls) {
+    for (label, calls) in labels.iter_mut().zip(report.calls.iter().chain([&report.closing_calls])) {
         if let Some(call) = calls.iter().min_by_key(rank).filter(|it| !rank(it).0) {
-            *label = Label { name: call.name.clone(), arguments: call.arguments.clone().unwrap_or_default() };
+            *label = Label::of(call);
         }
     }
     labels

@@ -11,12 +11,12 @@ use std::{
     time::{Duration, Instant},
 };
 
-use anstream::{eprintln, print, println};
+use anstream::{eprint, eprintln, print, println};
 use anyhow::anyhow;
 use serde_json::json;
 use synod_lab_core::commands::shell_quote;
 use synod_tla::{
-    Engine, Model, Options, Outcome, Partial, Report, SpecDir, TlaError, Verdict, Violation, When,
+    Engine, Model, NoVerdict, Options, Outcome, Partial, Report, SpecDir, TlaError, TraceState, Verdict, When,
 };
 
 use super::{
@@ -80,7 +80,7 @@ pub(super) fn check(args: &SpecArgs) -> Result<Exit, Failure> {
                 {
                     let labels = actions::of_algorithm(&specs, checked.model, report);
                     let labels: Vec<_> = labels.into_iter().map(Label::abridged).collect();
-                    print!("{}", format_counterexample(violation, &labels));
+                    print!("{}", format_counterexample(&violation.story, &labels, report.repeats_from));
                 }
                 // A list of all of Synod's models stays at one line for each.
                 if !args.cfg.is_empty() || !specs.is_built_in(&checked.model.cfg) {
@@ -88,9 +88,7 @@ pub(super) fn check(args: &SpecArgs) -> Result<Exit, Failure> {
                 }
             }
             Err(error) => {
-                if complain(error) == Exit::Inconclusive {
-                    verdicts::print_partial(&checked.known);
-                }
+                explain(error, &checked.known);
                 // If this machine lacks something for one model, it lacks it for the next one, too.
                 if checked.exit() == Exit::Environment {
                     return ControlFlow::Break(());
@@ -252,14 +250,17 @@ struct Checked<'a> {
 
 impl<'a> Checked<'a> {
     fn of(specs: &SpecDir, model: &'a Model, options: &Options) -> Self {
-        let report = specs.check(model, options).map_err(|error| match error {
+        let NoVerdict { error, known, .. } = match specs.check_or_explain(model, options) {
+            Ok(report) => return Checked { model, report: Ok(report), known: Partial::default() },
+            Err(no_verdict) => *no_verdict,
+        };
+        let error = match error {
             TlaError::BadSpec { why, .. } if !specs.is_built_in(&model.cfg) => {
                 TlaError::BadModule { path: specs.module(model).tla, why }
             }
             error => error,
-        });
-        let known = report.as_ref().err().map(|error| specs.known_after(model, error)).unwrap_or_default();
-        Checked { model, report, known }
+        };
+        Checked { model, report: Err(error), known }
     }
 
     fn line(&self, outcome: &Outcome) -> String {
@@ -308,6 +309,28 @@ impl<'a> Checked<'a> {
     }
 }
 
+/// Prints the error, and what is known in spite of it.
+pub(super) fn explain(error: &TlaError, known: &Partial) {
+    verdicts::print_output(&known.printed);
+    let exit = complain(error);
+
+    if let Some(expression) = &known.expression {
+        eprintln!("  in the expression {expression}");
+        for (name, value) in &known.values {
+            eprintln!("        {name} = {value}");
+        }
+    }
+    if !known.path.states.is_empty() {
+        let labels = actions::of_path(&known.path.states, &known.path.arguments);
+        eprint!("  at the end of this path:\n{}", format_counterexample(&known.path.states, &labels, None));
+    }
+
+    verdicts::print_notes(&known.notes, &known.warnings);
+    if exit == Exit::Inconclusive {
+        verdicts::print(&known.verdicts);
+    }
+}
+
 /// Prints the error with a remedy, and returns its exit code.
 pub(crate) fn complain(error: &TlaError) -> Exit {
     eprintln!("error: {error}");
@@ -331,11 +354,15 @@ pub(crate) fn exit(error: &TlaError) -> Exit {
     }
 }
 
-/// Returns the first state in full, and then what each action changed.
-pub(super) fn format_counterexample(violation: &Violation, labels: &[Label]) -> String {
+/// Returns the first state in full, and then what each action changed, and how a loop closes.
+pub(super) fn format_counterexample(
+    states: &[TraceState],
+    labels: &[Label],
+    repeats_from: Option<usize>,
+) -> String {
     let mut text = String::new();
     let mut before: &[(String, String)] = &[];
-    for (trace_state, number) in violation.story.iter().zip(1..) {
+    for (trace_state, number) in states.iter().zip(1..) {
         let action = match number {
             1 => "initial state".to_owned(),
             _ => labels[number - 1].to_string(),
@@ -347,6 +374,16 @@ pub(super) fn format_counterexample(violation: &Violation, labels: &[Label]) -> 
             }
         }
         before = &trace_state.state;
+    }
+
+    match repeats_from {
+        Some(from) if from >= states.len() => text += "  and then nothing happens, for ever\n",
+        Some(from) => {
+            let action = labels.get(states.len()).map_or("an action".into(), Label::to_string);
+            text +=
+                &format!("      {action} leads back to state {from}\n  repeats forever from state {from}\n");
+        }
+        None => {}
     }
     text
 }

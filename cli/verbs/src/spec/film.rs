@@ -127,6 +127,8 @@ fn behaviour(specs: &SpecDir, model: &Model, report: &Report, violation: &Violat
 /// Returns the nodes and the steps of a counterexample.
 /// `labels` has the actions with their arguments, and `loop_start` is where a loop begins.
 fn acts(behaviour: &[TraceState], labels: Vec<Label>, loop_start: Option<usize>) -> (Vec<String>, Vec<Act>) {
+    let closing_step =
+        labels.get(behaviour.len()).map_or(String::new(), |label| format!("{label}, and then "));
     let trace_states: Vec<_> =
         behaviour.iter().zip(labels).map(|(it, label)| State::new(it, label)).collect();
     let nodes = nodes(&trace_states);
@@ -150,7 +152,7 @@ fn acts(behaviour: &[TraceState], labels: Vec<Label>, loop_start: Option<usize>)
     if let (Some(loop_start), Some(last)) = (loop_start, acts.last()) {
         let name = match acts.len() == loop_start {
             true => "nothing else happens, for ever".to_owned(),
-            false => format!("repeats forever from step {loop_start}"),
+            false => format!("{closing_step}repeats forever from step {loop_start}"),
         };
         acts.push(Act { name, node: None, handled: None, states: last.states.clone() });
     }

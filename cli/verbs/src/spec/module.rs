@@ -4,14 +4,14 @@
 //! the verdicts that are known after a search has hit a limit. A report's `refusal` is why the built-in engine left the model to TLC.
 use std::{path::Path, time::Instant};
 
-use anstream::{print, println};
+use anstream::{eprintln, print, println};
 use anyhow::anyhow;
 use serde_json::{Value as Json, json};
-use synod_tla::{Module, Partial, Report, TlaError, Verdict, Violation};
+use synod_tla::{ActionCall, Module, Partial, Report, TlaError, Verdict, Violation};
 
 use super::{
     SpecArgs, actions,
-    check::{complain, exit, format_counterexample, options},
+    check::{exit, explain, format_counterexample, options},
     film::TimelineWriter,
     verdicts,
 };
@@ -27,9 +27,15 @@ pub(super) fn check(args: &SpecArgs, file: &Path) -> Result<Exit, Failure> {
         Ok(module) => module,
         Err(error) => return Ok(without_verdict(args, &error, &Partial::default())),
     };
-    let report = match module.check_with(&options(args)) {
+    let report = match module.check_or_explain(&options(args)) {
         Ok(report) => report,
-        Err(error) => return Ok(without_verdict(args, &error, &module.known_after(&error))),
+        Err(no_verdict) => {
+            let exit = without_verdict(args, &no_verdict.error, &no_verdict.known);
+            if matches!(no_verdict.error, TlaError::LimitReached { limit: "memory", .. }) && !args.json {
+                eprintln!("note: --simulate looks for a violation in random walks, which need little memory");
+            }
+            return Ok(exit);
+        }
     };
     let verdict = if report.outcome.verdict == Verdict::Holds { Exit::Holds } else { Exit::Violated };
     let name = module.cfg.display().to_string();
@@ -55,15 +61,19 @@ pub(super) fn without_verdict(args: &SpecArgs, error: &TlaError, known: &Partial
                 "properties": verdicts,
                 "warnings": known.warnings,
                 "notes": known.notes,
+                "expression": known.expression,
+                "values": known.values.iter().cloned().collect::<Json>(),
+                "path": known.path.to_json(),
+                "printed": known.printed,
             })
         );
-    } else if complain(error) == Exit::Inconclusive {
-        verdicts::print_partial(known);
+    } else {
+        explain(error, known);
     }
     exit(error)
 }
 
-fn print(name: &str, report: &Report, seconds: f32) {
+pub(super) fn print(name: &str, report: &Report, seconds: f32) {
     verdicts::print_remarks(report);
     let outcome = &report.outcome;
     let by = format!("({}, {seconds:.1} s)", report.engine);
@@ -78,21 +88,16 @@ fn print(name: &str, report: &Report, seconds: f32) {
         return;
     };
     println!("{name}  VIOLATED: {violation}  {by}");
-    print!("{}", format_counterexample(violation, &actions::as_reported(report)));
-    match report.repeats_from {
-        Some(from) if from >= violation.story.len() => println!("  and then nothing happens, for ever"),
-        Some(from) => println!("  repeats forever from state {from}"),
-        None if violation.property.as_deref() == Some(Violation::DEADLOCK) => {
-            println!(
-                "  deadlock: no action is enabled. Look for a wrong guard or a missing prime. If the spec may end, write CHECK_DEADLOCK FALSE into its cfg"
-            );
-        }
-        None => {}
+    print!("{}", format_counterexample(&violation.story, &actions::as_reported(report), report.repeats_from));
+    if violation.property.as_deref() == Some(Violation::DEADLOCK) {
+        println!(
+            "  deadlock: no action is enabled. Look for a wrong guard or a missing prime. If the spec may end, write CHECK_DEADLOCK FALSE into its cfg"
+        );
     }
     verdicts::print_with_actions(report);
 }
 
-fn document(name: &str, report: &Report, exit: Exit) -> Json {
+pub(super) fn document(name: &str, report: &Report, exit: Exit) -> Json {
     let violation = match &report.outcome.verdict {
         Verdict::Holds => None,
         Verdict::Violated(violation) => Some(violation),
@@ -105,6 +110,7 @@ fn document(name: &str, report: &Report, exit: Exit) -> Json {
         "violated": violation.and_then(|it| it.property.as_deref()),
         "counterexample": report.counterexample_json(),
         "repeats_from": report.repeats_from,
+        "closing_step": report.closing_step.as_ref().map(ActionCall::to_json),
         "distinct": report.outcome.distinct,
         "depth": report.outcome.depth,
         "checks_deadlock": report.checks_deadlock,

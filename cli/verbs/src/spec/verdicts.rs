@@ -1,7 +1,7 @@
 //! Prints the verdict on each property of a spec, as text and as JSON.
 use anstream::{eprintln, println};
 use serde_json::{Value as Json, json};
-use synod_tla::{Partial, PropertyVerdict, Report, Status};
+use synod_tla::{PropertyVerdict, Report, Status};
 
 pub(crate) fn word_and_reason(status: &Status) -> (&'static str, Option<&str>) {
     match status {
@@ -43,7 +43,7 @@ pub(super) fn print_with_actions(report: &Report) {
 
 /// Prints the remarks that precede a verdict.
 pub(super) fn print_remarks(report: &Report) {
-    report.printed.iter().for_each(|value| println!("{value}"));
+    print_output(&report.printed);
     if let Some(refusal) = &report.refusal {
         println!("{refusal}; TLC checked the model");
     }
@@ -55,8 +55,9 @@ pub(crate) fn print_notes(notes: &[String], warnings: &[String]) {
     warnings.iter().for_each(|warning| eprintln!("warning: {warning}"));
 }
 
-/// Prints what is known after a limit.
-pub(super) fn print_partial(known: &Partial) {
-    print_notes(&known.notes, &known.warnings);
-    print(&known.verdicts);
+/// Prints the values of the spec's `Print` and `PrintT`.
+pub(super) fn print_output(printed: &[String]) {
+    for value in printed {
+        println!("{value}");
+    }
 }

@@ -27,3 +27,28 @@ SubBag(bag) ==
     LET counts == UNION {1..bag[item] : item \in DOMAIN bag}
     IN  UNION {{part \in [items -> counts] : part \sqsubseteq bag} : items \in SUBSET DOMAIN bag}
 ====
+
+---- MODULE BagsExt ----
+LOCAL INSTANCE Bags
+LOCAL INSTANCE Integers
+LOCAL INSTANCE Folds
+LOCAL INSTANCE Primitives
+
+BagAdd(bag, item) == (item :> CopiesIn(item, bag) + 1) @@ bag
+BagRemoveAll(bag, item) == [kept \in DOMAIN bag \ {item} |-> bag[kept]]
+BagRemove(bag, item) ==
+    IF item \in DOMAIN bag /\ bag[item] # 1 THEN [bag EXCEPT ![item] = @ - 1] ELSE BagRemoveAll(bag, item)
+
+LOCAL Repeat(Combine(_, _), start, item, times) == FoldElements(LAMBDA sum, round : Combine(sum, item), start, 1..times)
+
+\* Unlike FoldSet, this fold passes the result so far as the first argument.
+FoldBag(Combine(_, _), start, bag) ==
+    FoldElements(LAMBDA sum, item : Repeat(Combine, sum, item, bag[item]), start, DOMAIN bag)
+SumBag(bag) == FoldItems(LAMBDA sum, item : sum + item * bag[item], 0, InAnyOrder(DOMAIN bag))
+ProductBag(bag) == FoldItems(LAMBDA product, item : product * item ^ bag[item], 1, InAnyOrder(DOMAIN bag))
+
+\* As in TLC, the copies of each element are folded from `start` by themselves, and Pick has no effect.
+MapThenFoldBag(Combine(_, _), start, Image(_), Pick(_), bag) ==
+    LET OfCopies(item) == Repeat(Combine, start, Image(item), bag[item])
+    IN  MapThenFoldSet(Combine, start, OfCopies, LAMBDA rest : CHOOSE item \in rest : TRUE, DOMAIN bag)
+====

@@ -1,0 +1,135 @@
+//! Applies the cfg's `SYMMETRY` and `VIEW`, with which several states count as one.
+//!
+//! As in TLC, the search keeps the first state that it meets of each class, and finds it by a key that the whole class shares. So every
+//! counterexample is a real behaviour. A cycle of classes need not be one, which is why liveness is never checked on them.
+//!
+//! ```text
+//! a plain row      [variables…]               the variables are the key
+//! a row with key   [variables…, level, key…]  the key is the canonical state, or the number of its view
+//! ```
+use std::collections::BTreeSet;
+
+use super::{
+    SharedSearch,
+    symmetry::Group,
+    worker::{Cause, Worker, first_false},
+};
+use crate::{
+    eval::{Budget, EvalResult, Evaluator, Limits},
+    translate::TranslatedModel,
+    value::mix,
+};
+
+/// The number of pairs of a state and a permutation at which the spec is tested for symmetry.
+const SAMPLES: u64 = 200;
+
+/// Evaluates the `SYMMETRY`. The search is sound without one, so an error becomes a warning.
+pub(super) fn group_of(model: &TranslatedModel, memory: usize) -> Result<Option<Group>, String> {
+    let Some((name, functions)) = &model.symmetry else { return Ok(None) };
+    let functions = Evaluator::new(model, Budget::new(Limits::of_memory(memory))).value(functions);
+    functions.and_then(|functions| Group::new(&functions)).map(Some).map_err(|stop| {
+        let why = match stop.into_spec_error(None, &model.at) {
+            Ok(error) if error.is_invalid => error.what,
+            Ok(error) => format!("the built-in engine does not support {}", error.what),
+            Err(_limit) => "it does not fit into memory".into(),
+        };
+        format!("SYMMETRY {name} is ignored: {why}")
+    })
+}
+
+impl SharedSearch<'_> {
+    /// Returns the index at which the key begins in a row.
+    pub(super) fn key_start(&self) -> usize {
+        if self.is_reduced || self.model.reads_level { self.model.spec.vars.len() + 1 } else { 0 }
+    }
+
+    pub(super) fn variables_of<'r>(&self, row: &'r [u32]) -> &'r [u32] {
+        &row[..self.model.spec.vars.len()]
+    }
+
+    pub(super) fn level_of(&self, row: &[u32]) -> Option<u32> {
+        row.get(self.model.spec.vars.len()).copied()
+    }
+}
+
+impl Worker<'_> {
+    /// Fills `row` with the variables of a state, its level and its key.
+    pub(super) fn add_key(&mut self, variables: &[u32], level: u32, row: &mut Vec<u32>) -> Result<(), Cause> {
+        row.clear();
+        row.extend_from_slice(variables);
+        row.push(level);
+        let key_start = row.len();
+        row.extend_from_slice(variables);
+
+        let machine = &mut self.evaluator.machine;
+        if let Some(symmetry) = &mut self.symmetry {
+            machine.meter.spend(symmetry.permutations() / 4)?;
+            let tlc_order = self.formulas.view.is_some().then_some(&*machine);
+            symmetry.canonicalise(&mut row[key_start..], &mut self.codec, tlc_order)?;
+        }
+
+        if let Some((name, view)) = &self.formulas.view {
+            machine.load(&self.codec.decode_row(&row[key_start..]));
+            machine.level = Some(level);
+            let value = view.run(machine).map_err(|stop| Cause::InCheck(name.clone(), stop))?;
+            row.truncate(key_start);
+            row.push(self.codec.encode(&value)?);
+        }
+        Ok(())
+    }
+
+    /// Returns a warning if a sample of the states shows that the spec treats symmetric states differently. TLC just trusts the cfg.
+    pub(super) fn find_asymmetry(&mut self) -> Option<String> {
+        let (name, _) = self.shared.model.symmetry.as_ref()?;
+        let others = self.symmetry.as_ref()?.permutations() - 1;
+        let states = self.shared.states();
+        let pairs = (states.len() * others) as u64;
+        for sample in 0..SAMPLES.min(pairs) {
+            let pair = if pairs <= SAMPLES { sample } else { mix(mix(0, sample), 0) % pairs } as usize;
+            if let Ok(Some(what)) = self.difference_from_image(states.get(pair / others), 1 + pair % others) {
+                return Some(format!(
+                    "{what} is not symmetric under {name}, so a violation may go unnoticed; look for a CHOOSE or a constant that singles \
+                     out a model value, or remove the SYMMETRY"
+                ));
+            }
+        }
+        None
+    }
+
+    /// Names a formula that tells a state from its image.
+    fn difference_from_image(&mut self, row: &[u32], permutation: usize) -> EvalResult<Option<String>> {
+        let state = self.shared.variables_of(row);
+        let mut image = state.to_vec();
+        self.symmetry.as_mut().expect("the caller has checked it").permute(
+            &mut image,
+            permutation,
+            &mut self.codec,
+        )?;
+
+        let machine = &mut self.evaluator.machine;
+        machine.level = self.shared.level_of(row);
+        machine.load(&self.codec.decode_row(&image));
+        for checks in [&self.formulas.constraints, &self.formulas.invariants] {
+            if let Ok(Some(name)) = first_false(checks, machine) {
+                return Ok(Some(name.to_string()));
+            }
+        }
+
+        let differs = self.canonical_successors(state)? != self.canonical_successors(&image)?;
+        Ok(differs.then(|| "the next-state relation".into()))
+    }
+
+    fn canonical_successors(&mut self, state: &[u32]) -> EvalResult<BTreeSet<Vec<u32>>> {
+        let mut all = BTreeSet::new();
+        for successor in self.evaluator.states(&self.formulas.next, Some(&self.codec.decode_row(state)))? {
+            let mut row = self.codec.encode_row(&successor)?;
+            self.symmetry.as_mut().expect("the caller has checked it").canonicalise(
+                &mut row,
+                &mut self.codec,
+                None,
+            )?;
+            all.insert(row);
+        }
+        Ok(all)
+    }
+}

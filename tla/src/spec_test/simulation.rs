@@ -1,0 +1,225 @@
+//! Simulation: checks the safety properties along random walks, for a model that is too large to search.
+//!
+//! The walks are those of a sampled test, and the `Checker` takes the place of the user's code. The graph starts afresh whenever it has
+//! grown large, so the number of steps is not limited by memory.
+use std::time::{Duration, Instant};
+
+use super::{
+    Coverage, SpecTest, TestError,
+    graph::{Graph, START},
+    walk::{AllowedEdges, Halt, MatchingEdges, ROOT, SystemUnderTest, Walk},
+};
+use crate::{
+    Module, NoVerdict, PropertyVerdict, Report, Status, TlaError, Violation, cfg, checker,
+    eval::{Budget, Evaluator, Limits, State, note_printed},
+    pluscal, report,
+    search::{Cause, Failed, Formulas, check_assumptions},
+    store::Store,
+    translate::{Location, Purpose, SpecError, TranslatedModel, translate, with_a_deep_stack},
+};
+
+/// The size at which the graph starts afresh. Walks prefer edges that it has not seen taken, so a fixed size keeps them the same for any
+/// memory limit of at least twice as much.
+const GRAPH_BYTES: usize = 32 << 20;
+
+/// The result of [`SpecTest::simulate`].
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Simulation {
+    /// The counterexample, if a walk has found one. It need not be a shortest one, and its report counts no distinct states.
+    pub violation: Option<Report>,
+    /// Each property is violated or not checked: random walks never show that one holds.
+    pub verdicts: Vec<PropertyVerdict>,
+    /// The number of walks.
+    pub walks: usize,
+    /// The steps of all walks together, where an initial state is one too.
+    pub steps: usize,
+    /// Warnings about the model, as in a [`Report`].
+    pub warnings: Vec<String>,
+    /// The first hundred different values that the spec has printed.
+    pub printed: Vec<String>,
+}
+
+impl SpecTest {
+    /// Looks for a violation of an invariant or an action property, or for a deadlock, in random walks through the model itself.
+    ///
+    /// The walks follow [`seed`](Self::seed), [`depth`](Self::depth) and [`max_steps`](Self::max_steps). Liveness is not checked.
+    ///
+    /// # Errors
+    /// The module has a mistake, or the built-in engine refuses it, or one walk exceeds the memory limit.
+    pub fn simulate(&self) -> Result<Simulation, Box<NoVerdict>> {
+        let module = Module::find(&self.tla, self.cfg.as_deref())?;
+        let cfg = module.cfg_text()?;
+        let checks_deadlock = cfg::checks_deadlock(&cfg).unwrap_or(true);
+        let pluscal_warnings = pluscal::warnings(&module.tla)?;
+
+        with_a_deep_stack(&module.tla, || {
+            let model = translate(&module.tla, &module.cfg, Purpose::Model)?;
+            let mut evaluator = Evaluator::new(&model, Budget::new(Limits::of_memory(self.options.memory)));
+            let formulas = Formulas::new(&mut evaluator);
+            let warnings = [checker::warnings(&model), pluscal_warnings].concat();
+            let mut simulation = Simulation { warnings, ..Simulation::default() };
+
+            let assumed = check_assumptions(&mut evaluator);
+            simulation.printed.clone_from(&evaluator.machine.printed);
+            let found = match assumed {
+                Ok(()) => self.walk_all(&model, &module, checks_deadlock, &mut simulation)?,
+                Err((cause, at)) => Some(Found { cause, at, path: Vec::new() }),
+            };
+
+            let Some(Found { cause, at, path }) = found else {
+                return Ok(Simulation {
+                    verdicts: unchecked_verdicts(&model, &cfg, checks_deadlock),
+                    ..simulation
+                });
+            };
+            let failed = Failed {
+                evaluator: &mut evaluator,
+                formulas: &formulas,
+                path,
+                distinct: 0,
+                printed: &simulation.printed,
+            };
+            let report = failed
+                .report(cause, at)
+                .map_err(|why| why.into_no_verdict(&module.cfg.to_string_lossy(), None))?;
+            let mut report = Report { checks_deadlock, warnings: simulation.warnings.clone(), ..report };
+            report.assign_verdicts(&cfg);
+            Ok(Simulation { verdicts: report.verdicts.clone(), violation: Some(report), ..simulation })
+        })
+    }
+
+    /// Walks up to the limit of steps, or to the first violation or error.
+    fn walk_all<'a>(
+        &self,
+        model: &'a TranslatedModel,
+        module: &Module,
+        checks_deadlock: bool,
+        simulation: &mut Simulation,
+    ) -> Result<Option<Found<'a>>, TlaError> {
+        let mut progress = (Instant::now(), self.options.progress.map_or(Duration::MAX, |(after, _)| after));
+        // The graph's own progress line would count the states of a search.
+        let mut quiet = self.clone();
+        quiet.options.progress = None;
+
+        while simulation.steps < self.max_steps {
+            let store = Store::new();
+            let mut graph = Graph::new(model, &store, module, &quiet).map_err(spec_error)?;
+            let formulas = Formulas::new(&mut graph.evaluator);
+            let mut checker =
+                Checker { formulas, checks_deadlock, path: Vec::new(), last_step: (START, START) };
+            let mut walk = Walk::new(graph, &mut checker, self);
+            walk.coverage =
+                Coverage { paths: simulation.walks, steps: simulation.steps, ..Coverage::default() };
+
+            let walked = walk.until_graph_is_full(&mut progress);
+            let Walk { mut graph, coverage, .. } = walk;
+            (simulation.walks, simulation.steps) = (coverage.paths, coverage.steps);
+            for text in graph.evaluator.machine.printed.drain(..) {
+                note_printed(&mut simulation.printed, text);
+            }
+
+            if let Some(cause) = graph.failure.take() {
+                // The last step stays, because it may be the violation.
+                let (from, _) = checker.last_step;
+                let mut path = graph.shortest_path_to(from);
+                path.extend(checker.path.pop());
+                return Ok(Some(Found { cause, at: &model.at, path }));
+            }
+            if let Err(Halt::Error(error)) = walked {
+                return Err(spec_error(error));
+            }
+        }
+        Ok(None)
+    }
+}
+
+/// A violation or an error, and the path to it.
+struct Found<'a> {
+    cause: Cause,
+    at: &'a Location,
+    path: Vec<State>,
+}
+
+impl Walk<'_, '_> {
+    /// `progress` has the start of the simulation, and the time from then to the next progress line.
+    fn until_graph_is_full(&mut self, (began, due): &mut (Instant, Duration)) -> Result<(), Halt> {
+        let initial_edges = self.candidate_edges(ROOT)?;
+        if initial_edges.is_empty() {
+            return Err(self
+                .test
+                .model_error("no state satisfies the initial predicate and the constraints")
+                .into());
+        }
+
+        let initial_bytes = self.graph.used_bytes();
+        let room = GRAPH_BYTES.min(self.test.options.memory.saturating_sub(initial_bytes) / 2);
+        while self.coverage.steps < self.test.max_steps && self.graph.used_bytes() - initial_bytes <= room {
+            self.run_path(|walk| walk.walk_randomly(&initial_edges))?;
+            self.report_progress(*began, due);
+        }
+        Ok(())
+    }
+}
+
+/// Takes each step as it is planned, and checks it. A violation becomes the graph's `failure`, and halts the walk.
+struct Checker {
+    formulas: Formulas,
+    checks_deadlock: bool,
+    /// The current walk, or the last one after its end.
+    path: Vec<State>,
+    /// The numbers of its last two states.
+    last_step: (u32, u32),
+}
+
+impl SystemUnderTest for Checker {
+    fn take(&mut self, graph: &mut Graph<'_>, edge: usize, _: &AllowedEdges) -> Result<MatchingEdges, Halt> {
+        if graph.edges_of(START)?.contains(&edge) {
+            self.path.clear();
+            self.last_step = (START, START);
+        }
+        let target = graph.edges[edge].target;
+        self.last_step = (self.last_step.1, target);
+        self.path.push(graph.state(target));
+
+        if !graph.edges[edge].is_taken {
+            graph.failure = self.formulas.check_end_of(&self.path, &mut graph.evaluator.machine).err();
+        }
+        if graph.failure.is_none() && graph.edges_of(target)?.is_empty() && self.checks_deadlock {
+            graph.failure = Some(Cause::Violated(Violation::DEADLOCK.into()));
+        }
+        if graph.failure.is_some() {
+            return Err(Halt::Deviation(Default::default()));
+        }
+        Ok(MatchingEdges { edges: vec![edge], has_read_target: true })
+    }
+
+    fn end_path(&mut self) -> Result<(), Halt> {
+        Ok(())
+    }
+}
+
+fn unchecked_verdicts(model: &TranslatedModel, cfg: &str, checks_deadlock: bool) -> Vec<PropertyVerdict> {
+    let verdict = |name: &str| {
+        let reason = match name {
+            Violation::DEADLOCK if !checks_deadlock => report::DEADLOCK_IS_OFF,
+            _ if model.spec.liveness.iter().any(|(other, _)| **other == *name) => {
+                "random walks do not check liveness"
+            }
+            _ => "no random walk violated it",
+        };
+        PropertyVerdict { property: name.into(), status: Status::NotChecked(reason.into()) }
+    };
+    report::properties(cfg).into_iter().map(verdict).collect()
+}
+
+fn spec_error(error: TestError) -> TlaError {
+    let TestError::Spec(error) = error else { unreachable!("the other errors concern the code under test") };
+    error
+}
+
+impl From<SpecError> for Box<NoVerdict> {
+    fn from(error: SpecError) -> Self {
+        error.error(None).into()
+    }
+}
