@@ -8,6 +8,7 @@ mod reports;
 mod threads;
 mod typos;
 mod instances;
+mod pluscal;
 mod edits;
 mod evaluation;
 mod follow;
