@@ -73,9 +73,7 @@ def check(model: Model, engine: str, seconds: float) -> Result:
     if "error" in document:
         return Result("no verdict", detail=document["error"].splitlines()[0])
     if document["holds"]:
-        # The built-in engine explores the states that SYMMETRY and VIEW spare TLC.
-        is_reduced = any(note.startswith(("SYMMETRY", "VIEW")) for note in document["notes"])
-        return Result("holds", None if is_reduced else document["distinct"])
+        return Result("holds", document["distinct"])
     return Result("violated", detail=document["violated"] or "")
 
 

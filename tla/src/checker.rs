@@ -7,9 +7,10 @@ use std::thread;
 use crate::{
     Engine, Model, Module, NoVerdict, Options, Report, SpecDir, TlaError,
     eval::Limits,
+    module::texts_from,
     search::{Unfinished, search},
     tlc,
-    translate::{Purpose, TranslatedModel, translate, with_a_deep_stack},
+    translate::{Purpose, TranslatedModel, does_io, lexemes, translate, with_a_deep_stack},
 };
 
 /// TLC checks liveness during the search, so it may need far fewer states for a violation. If it is installed, it takes a model with such
@@ -93,7 +94,7 @@ fn fall_back_to_tlc(
     let is_unsound_in_tlc = matches!(why, Unfinished::Limit(..))
         && translate(&module.tla, &module.cfg, Purpose::Model)
             .is_ok_and(|model| model.reductions().is_some() && !model.spec.liveness.is_empty());
-    if options.engine.is_some() || is_unsound_in_tlc {
+    if options.engine.is_some() || is_unsound_in_tlc || may_do_io(module) {
         return Err(why.into_no_verdict(cfg, None));
     }
 
@@ -116,6 +117,19 @@ fn fall_back_to_tlc(
         }
         (Err(error), _) => Err(error.into()),
     }
+}
+
+/// TLC would run a spec's commands and write its files, so it gets such a spec only if the user asks for it.
+fn may_do_io(module: &Module) -> bool {
+    let (files, mut texts): (Vec<_>, Vec<_>) = texts_from(&module.tla).into_iter().unzip();
+    let imports_tools = files.iter().any(|file| {
+        ["IOUtils", "CSV", "Json", "SVG", "TLCExt"].iter().any(|name| file.ends_with(format!("{name}.tla")))
+    });
+
+    // A cfg can call an operator too, with `<-`.
+    texts.extend(module.cfg_text());
+    imports_tools
+        && texts.iter().flat_map(|text| lexemes(text)).any(|word| word.is_name && does_io(&word.text))
 }
 
 impl Unfinished {

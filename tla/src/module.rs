@@ -10,7 +10,7 @@ use crate::{
     Engine, NoVerdict, Partial, Report, Status, TlaError, Verdict, Violation, cfg, checker,
     eval::Limit,
     pluscal, report,
-    translate::{Purpose, translate},
+    translate::{Purpose, imports, translate},
 };
 
 /// A TLA+ module and the cfg to check it with.
@@ -265,6 +265,22 @@ pub(crate) fn resolve_cfg_path(path: PathBuf) -> PathBuf {
     } else {
         path
     }
+}
+
+/// Returns the path and text of a module and of all that it imports, without parsing any. A module without a file has an empty text.
+pub(crate) fn texts_from(root: &Path) -> Vec<(PathBuf, String)> {
+    let mut files = vec![root.to_owned()];
+    let mut texts = Vec::new();
+    while let Some(file) = files.get(texts.len()).cloned() {
+        let text = fs::read(&file).map(|bytes| cfg::normalised_text(&bytes)).unwrap_or_default();
+        for other in imports(&text).iter().map(|name| root.with_file_name(format!("{name}.tla"))) {
+            if !files.contains(&other) {
+                files.push(other);
+            }
+        }
+        texts.push((file, text));
+    }
+    texts
 }
 
 fn cfgs_in(folder: &Path) -> Vec<String> {

@@ -6,24 +6,15 @@ mod tokens;
 mod parse;
 mod print;
 
-use std::{fs, path::Path};
+use std::path::Path;
 
-use crate::{TlaError, cfg, translate::imports};
+use crate::{TlaError, module::texts_from};
 
 /// Returns a warning for each algorithm in a module, or in one that it extends or instantiates. An algorithm gets none if both
 /// checksums prove its translation current.
 pub(crate) fn warnings(root: &Path) -> Result<Vec<String>, TlaError> {
-    let mut files = vec![root.to_owned()];
-    let mut read = 0;
     let mut warnings = Vec::new();
-    while let Some(file) = files.get(read).cloned() {
-        read += 1;
-        let text = fs::read(&file).map(|bytes| cfg::normalised_text(&bytes)).unwrap_or_default();
-        for other in imports(&text).iter().map(|name| root.with_file_name(format!("{name}.tla"))) {
-            if !files.contains(&other) {
-                files.push(other);
-            }
-        }
+    for (file, text) in texts_from(root) {
         let begins =
             |rest: &str| rest.strip_prefix("fair").map_or(rest, str::trim_start).starts_with("algorithm");
         if !text.split("--").skip(1).any(begins) {

@@ -24,6 +24,7 @@ mod recovery;
 mod proofs;
 mod files;
 mod library;
+pub(crate) use library::does_io;
 mod config;
 mod scope;
 mod imports;

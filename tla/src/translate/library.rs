@@ -17,8 +17,9 @@ const FILES: [&str; 6] = [
     include_str!("library/bags.tla"),
     include_str!("library/graphs.tla"),
     include_str!("library/proofs.tla"),
-    include_str!("library/tools.tla"),
+    TOOLS,
 ];
+const TOOLS: &str = include_str!("library/tools.tla");
 
 /// TLC's code for these operators has another result than their published definitions, or those cannot be evaluated. The same is true of
 /// all operators that do I/O.
@@ -44,6 +45,11 @@ pub(super) fn home_of(operator: &str) -> Option<&'static str> {
         let (home, _) = module_heads(&text[..offset]).last()?;
         names().find(|name| *name == home)
     })
+}
+
+/// Returns whether this is the name of an operator that runs a command, or uses a file or the environment.
+pub(crate) fn does_io(operator: &str) -> bool {
+    TOOLS.contains(&format!("DoesIO(\"{operator}\")"))
 }
 
 impl Location {

@@ -91,7 +91,7 @@ LOCAL Next(graph) == [source \in graph.node |-> Successors(graph, source)]
 Path(graph) ==
     {path \in Seq(graph.node) : Len(path) > 0 /\ \A index \in 2..Len(path) : SubSeq(path, index - 1, index) \in graph.edge}
 SimplePath(graph) == PathsWithoutRepeats(Next(graph))
-Descendants(graph, source) == Reached(Next(graph), Next(graph)[source])
+Descendants(graph, source) == IF graph.node = {} THEN {} ELSE Reached(Next(graph), Next(graph)[source])
 Ancestors(graph, target) == Descendants(Transpose(graph), target)
 AreConnectedIn(source, target, graph) == source \in graph.node /\ target \in Reached(Next(graph), {source})
 ConnectionsIn(graph) == [source, target \in graph.node |-> AreConnectedIn(source, target, graph)]
