@@ -4,7 +4,7 @@ use std::{cell::Cell, fs, path::Path, thread};
 use crate::translate::{SpecError, first_line_of};
 
 const MAX_STACK_BYTES: usize = 256 << 20;
-const MIN_STACK_BYTES: usize = 8 << 20;
+const MIN_STACK_BYTES: usize = 2 << 20;
 
 /// A stack counts in full against `ulimit -v`, although little of it is ever touched. So it takes at most one in this many bytes.
 const SHARE_OF_ADDRESS_SPACE: usize = 16;

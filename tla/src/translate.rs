@@ -155,6 +155,8 @@ pub(crate) struct TranslatedModel {
     pub(crate) places: BTreeMap<Arc<str>, Location>,
     /// TLC's order of strings and model values, which decides a `CHOOSE`.
     pub(crate) ranks: Ranks,
+    /// The indices of the variables in the order in which TLC compares states.
+    pub(crate) variables_in_tlc_order: Vec<usize>,
     /// Whether values of different types may meet, so that the search must check each comparison.
     pub(crate) mixes_types: bool,
     /// The place of the SPECIFICATION or INIT.
@@ -194,6 +196,7 @@ impl TranslatedModel {
             properties_using_actions: Vec::new(),
             places: BTreeMap::new(),
             ranks: Ranks::default(),
+            variables_in_tlc_order: Vec::new(),
             mixes_types: false,
             at: at.clone(),
         }

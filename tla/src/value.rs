@@ -8,6 +8,7 @@
 use std::{
     cell::{Cell, OnceCell},
     cmp::Ordering,
+    collections::HashSet,
     fmt,
     hash::{Hash, Hasher},
     iter,
@@ -320,6 +321,22 @@ impl Value {
             }
             _ => 0,
         }
+    }
+
+    /// Returns the bytes of all nodes in this value, each counted once.
+    pub(crate) fn all_bytes(&self) -> usize {
+        let mut seen = HashSet::new();
+        let mut bytes = 0;
+        let mut stack = vec![self];
+        while let Some(value) = stack.pop() {
+            if value.node.as_ref().is_some_and(|node| seen.insert(Rc::as_ptr(node))) {
+                bytes += value.node_bytes();
+                if value.depth() > 1 {
+                    stack.extend(value.items());
+                }
+            }
+        }
+        bytes
     }
 
     /// Returns whether two values are equal without a look into their nodes.

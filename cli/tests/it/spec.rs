@@ -115,6 +115,7 @@ fn a_module_is_checked_with_its_cfg() {
             hour = 1
         3 Tick
             hour = 2
+          Tick leads back to state 1
       repeats forever from state 1
       violated     Rings
       holds        deadlock freedom

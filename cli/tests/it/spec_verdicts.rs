@@ -175,3 +175,50 @@ Next == x' = (x % 2) + 1
         }
     }
 }
+
+#[test]
+fn a_simulation_is_violated_or_inconclusive() {
+    let dir = model("spec-simulate", &[("M", COUNTER)], "INIT Init NEXT Next INVARIANT Known");
+    write_file(&dir, "M.wrong.cfg", "INIT Init NEXT Next INVARIANT Inv");
+    for format in ["", " --json"] {
+        let text = stdout(&exits(&dir, &format!("spec M.tla --simulate --max-steps 50{format}"), 3));
+        assert!(text.contains("no random walk violated it") && !text.contains("holds"), "{text}");
+    }
+    let text = stdout(&exits(&dir, "spec M.tla --cfg wrong --simulate --seed 7", 1));
+    assert!(text.contains("x = 3") && text.contains("random walk 1 of --seed 7"), "{text}");
+}
+
+#[test]
+fn an_error_shows_the_output_the_expression_and_the_path() {
+    let body = "EXTENDS Sequences, TLC\nVARIABLE q\nInit == q = <<7>>\nNext == /\\ PrintT(Len(q))\n        /\\ q' = Tail(q)";
+    let output = exits(
+        &model("spec-error-path", &[("M", body)], "INIT Init NEXT Next"),
+        "spec M.tla --engine tla-checker",
+        2,
+    );
+    assert_snapshot!(stdout(&output) + &stderr(&output), @"
+    1
+    0
+    error: M.tla:6: in Next, Tail is applied to <<>>; guard it with `… # <<>>`
+      in the expression Tail(q)
+            q = <<>>
+      at the end of this path:
+        1 initial state
+            q = <<7>>
+        2 Next
+            q = <<>>
+    ");
+}
+
+/// The allocator reserves a gibibyte if it can, which leaves the least room just above that.
+#[cfg(target_os = "linux")]
+#[test]
+fn a_small_spec_works_in_a_small_address_space() {
+    let dir = model("spec-ulimit", &[("M", COUNTER)], "INIT Init NEXT Next INVARIANT Known");
+    for kilobytes in [600_000, 1_500_000] {
+        let script = format!("ulimit -v {kilobytes}; exec \"$0\" spec M.tla --engine tla-checker");
+        let mut shell = synod_tests_child::Program::new("sh");
+        let output = shell.args(["-c", &script, env!("CARGO_BIN_EXE_synod")]).current_dir(&dir).output();
+        assert!(stdout(&output).contains("holds: 4 distinct states"), "{kilobytes}: {output:?}");
+    }
+}

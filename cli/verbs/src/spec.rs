@@ -119,7 +119,7 @@ pub(crate) struct SpecArgs {
     pub traces: Option<PathBuf>,
 
     /// Check the safety properties along random walks, and not in all states. Exit code 3: they found no violation
-    #[arg(long, group = "walks", conflicts_with_all = ["mutate", "engine", "specs", "action"])]
+    #[arg(long, group = "walks", conflicts_with_all = ["mutate", "engine", "specs", "action", "timeout", "only"])]
     pub simulate: bool,
 
     /// With --traces or --simulate: limit on the steps of all paths together. A model that needs more is sampled

@@ -284,6 +284,9 @@ impl RecursiveCall {
             }
             Body::Action(_) => fail(operator.at.unsupported("a recursive action in the place of a value")),
         })?;
+        if m.is_at_memory_check() {
+            m.check_accumulated(&value)?;
+        }
         // Recursion can nest a value without bound, so one that is too deep is refused.
         check_depth(&value).map(|()| value)
     }
@@ -338,6 +341,12 @@ impl RecursiveCall {
                 }
             });
         }
+        if m.is_at_memory_check() {
+            for value in values.iter().flatten() {
+                m.check_accumulated(value)?;
+            }
+        }
+
         // `m.deferred` keeps an argument's error until its parameter is read. The caller may be the same operator, with errors in the
         // same slots, so those are restored afterwards.
         let caller_errors = (!argument_errors.is_empty()).then(|| m.deferred.clone());
@@ -355,6 +364,11 @@ impl RecursiveCall {
 }
 
 impl Machine {
+    /// The arguments and results of a recursion are measured at every sixteenth level, so that a shallow one pays nothing.
+    fn is_at_memory_check(&self) -> bool {
+        self.depth % 16 == 15
+    }
+
     /// Runs `body` with these slots empty. They have values only if a recursion or a `\A` enters the same scope again.
     #[inline]
     pub(super) fn with_empty_slots<T>(

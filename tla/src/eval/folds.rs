@@ -110,6 +110,7 @@ impl Operator {
         for item in items {
             result = self.apply(result, item, m)?;
             check_depth(&result)?;
+            m.check_accumulated(&result)?;
         }
         Ok(result)
     }

@@ -111,6 +111,8 @@ pub(crate) struct Machine {
     /// The number of random elements so far for the current state, or for the constant definition with this seed.
     pub(super) draws: u64,
     pub(super) seed: Option<u64>,
+    /// In a simulation, random elements also depend on this number and on the level, so that a state has others in each visit.
+    pub(crate) walk_seed: Option<u64>,
     /// The distinct outputs of `Print` and `PrintT`.
     pub(crate) printed: Vec<String>,
     /// Counts this thread's work against the limits of the search.
@@ -140,6 +142,7 @@ impl Machine {
             level: None,
             draws: 0,
             seed: None,
+            walk_seed: None,
             printed: Vec::new(),
             order: Order::new(model),
             cache_room: (budget.limits.memory / 8 / budget.limits.threads).min(64 << 20),
@@ -250,6 +253,14 @@ impl Machine {
     pub(super) fn check_allocation(&mut self, bytes: usize) -> EvalResult<()> {
         self.meter.budget.fits(self.temporary_bytes.saturating_add(bytes))?;
         self.meter.spend(bytes / BYTES_PER_WORK)
+    }
+
+    /// Fails if a value that a fold or a recursion has accumulated no longer fits into memory.
+    pub(super) fn check_accumulated(&self, value: &Value) -> EvalResult<()> {
+        // The quick estimate counts a shared part at each of its uses.
+        let fits = |bytes: usize| self.meter.budget.fits(self.temporary_bytes.saturating_add(bytes));
+        fits((value.nested_count() as usize).saturating_mul(4 * size_of::<Value>()))
+            .or_else(|_| fits(value.all_bytes()))
     }
 
     /// Accounts for a part of a value that `with_memory_scope` is putting together.

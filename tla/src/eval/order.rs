@@ -287,9 +287,9 @@ impl Order {
 }
 
 impl Machine {
-    /// Sorts values in TLC's order, as far as that is known.
-    pub(crate) fn sorted<'v>(&self, values: &'v [Value]) -> Vec<&'v Value> {
-        self.order.sorted_keys(values).into_iter().map(|(_, value)| value).collect()
+    /// Finds the first of some values in TLC's order, as far as that is known.
+    pub(crate) fn position_of_least(&self, values: &[Value]) -> usize {
+        (0..values.len()).min_by_key(|index| SortKey::of(&values[*index], &self.order.ranks)).unwrap_or(0)
     }
 
     /// Fails if TLC may be unable to compare two of these values.

@@ -89,12 +89,13 @@ impl Compiler {
     }
 }
 
-/// The draws depend only on the state, so every thread finds the same steps, and a counterexample can be generated again.
+/// In a search, the draws depend only on the state, so every thread finds the same steps, and a counterexample can be generated again.
 fn random_element(set: &Elements, m: &mut Machine) -> EvalResult<Value> {
     if set.len() == 0 {
         return invalid("RandomElement is applied to {}; guard it with `… # {}`".into());
     }
-    let of_state = || m.slots[..m.variables.len()].iter().flatten().map(Value::digest).fold(0, mix);
+    let of_visit = m.walk_seed.map_or(0, |seed| mix(seed, m.level.unwrap_or(0).into()));
+    let of_state = || m.slots[..m.variables.len()].iter().flatten().map(Value::digest).fold(of_visit, mix);
     let random = mix(mix(m.seed.unwrap_or_else(of_state), m.draws), 0);
     m.draws += 1;
     Ok(set.get((random % set.len() as u64) as usize))

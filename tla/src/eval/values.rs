@@ -106,7 +106,11 @@ fn outside_domain_error<T>(function: &Value, key: &Value) -> EvalResult<T> {
             }
         }
         _ if !function.is_function() => mismatch(ANY_FUNCTION, function),
-        pair => missing_key_error(key, &function.to_string(), matches!(pair, (View::Tuple(_), View::Int(0)))),
+        pair => missing_key_error(
+            key,
+            &function.to_string(),
+            matches!(pair, (View::Tuple([_, ..]), View::Int(0))),
+        ),
     }
 }
 

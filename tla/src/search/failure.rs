@@ -131,6 +131,7 @@ impl Failed<'_, '_> {
             ..Limits::of_memory(self.evaluator.machine.meter.budget.limits.memory)
         };
         let mut evaluator = Evaluator::new(&model, Budget::new(limits));
+        evaluator.machine.walk_seed = self.evaluator.machine.walk_seed;
         let found = |evaluator: &mut Evaluator<'_>| {
             evaluator.machine.failed_expression.take().filter(|failed| failed.stop == *stop)
         };

@@ -64,7 +64,11 @@ impl Worker<'_> {
         let machine = &mut self.evaluator.machine;
         if let Some(symmetry) = &mut self.symmetry {
             machine.meter.spend(symmetry.permutations() / 4)?;
-            let tlc_order = self.formulas.view.is_some().then_some(&*machine);
+            let tlc_order = self
+                .formulas
+                .view
+                .is_some()
+                .then_some((&*self.shared.model.variables_in_tlc_order, &*machine));
             symmetry.canonicalise(&mut row[key_start..], &mut self.codec, tlc_order)?;
         }
 
@@ -115,20 +119,22 @@ impl Worker<'_> {
             }
         }
 
-        let differs = self.canonical_successors(state)? != self.canonical_successors(&image)?;
-        Ok(differs.then(|| "the next-state relation".into()))
+        let differs = self.canonical_steps(state)? != self.canonical_steps(&image)?;
+        Ok(differs.then(|| "an action or an action property".into()))
     }
 
-    fn canonical_successors(&mut self, state: &[u32]) -> EvalResult<BTreeSet<Vec<u32>>> {
+    /// Returns each canonical successor of a state, with the value of each action constraint and action property on the step to it.
+    fn canonical_steps(&mut self, state: &[u32]) -> EvalResult<BTreeSet<(Vec<u32>, Vec<bool>)>> {
+        let Worker { evaluator, formulas, codec, symmetry, .. } = self;
         let mut all = BTreeSet::new();
-        for successor in self.evaluator.states(&self.formulas.next, Some(&self.codec.decode_row(state)))? {
-            let mut row = self.codec.encode_row(&successor)?;
-            self.symmetry.as_mut().expect("the caller has checked it").canonicalise(
-                &mut row,
-                &mut self.codec,
-                None,
-            )?;
-            all.insert(row);
+        for successor in evaluator.states(&formulas.next, Some(&codec.decode_row(state)))? {
+            evaluator.machine.load_next(Some(&successor));
+            let checks = formulas.action_constraints.iter().chain(&formulas.action_properties);
+            let values = checks.map(|(_, check)| check(&mut evaluator.machine)).collect::<EvalResult<_>>()?;
+
+            let mut row = codec.encode_row(&successor)?;
+            symmetry.as_mut().expect("the caller has checked it").canonicalise(&mut row, codec, None)?;
+            all.insert((row, values));
         }
         Ok(all)
     }

@@ -1,15 +1,11 @@
 //! Symmetry reduction: maps all states that differ only by a permutation of model values to the same one.
 //!
-//! Each value gets a score under each permutation, which depends only on its image. The permutation with the least scores, variable by
-//! variable, gives the canonical state. The scores are hashes that follow from those of a value's parts, so only one image is ever built.
-//! Two images with equal hashes could at worst make a state count twice.
+//! Each value gets the hash of its image under each permutation. The permutation with the least hashes, variable by variable, gives the
+//! canonical state. The hashes follow from those of a value's parts, so only one image is ever built. Two images with equal hashes could at
+//! worst make a state count twice.
 //!
-//! TLC applies a `VIEW` to the image that is least in its own order. With a view, the scores are therefore ranks in that order.
-use std::{
-    collections::{HashMap, HashSet},
-    iter,
-    rc::Rc,
-};
+//! TLC applies a `VIEW` to the image that is least in its own order. With a view, that order therefore decides among the hashes.
+use std::{collections::HashSet, iter, rc::Rc};
 
 use hashbrown::HashTable;
 
@@ -27,8 +23,8 @@ const IDENTITY: usize = 0;
 /// The index of each member's image.
 type Permutation = Vec<usize>;
 
-/// A value's score under each permutation, or `None` if all leave it as it is.
-type Scores = Option<Rc<[u64]>>;
+/// The hash of a value's image under each permutation, or `None` if all leave it as it is.
+type Hashes = Option<Rc<[u64]>>;
 
 /// The permutations of a search, which all its threads share.
 pub(super) struct Group {
@@ -42,8 +38,9 @@ pub(super) struct Symmetry<'a> {
     members: Vec<Value>,
     group: &'a [Permutation],
     /// The caches refer to values by their numbers in the store.
-    hashes: Cache<Scores>,
-    ranks: Cache<Scores>,
+    hashes: Cache<Hashes>,
+    /// The hash of the image that is least in TLC's order, for a value and a list of candidates.
+    least_hashes: Cache<u64>,
     images: Cache<u32>,
     /// The permutations that may still give the canonical state.
     candidates: Vec<usize>,
@@ -84,12 +81,12 @@ impl<'a> Symmetry<'a> {
         let members = members.map(|member| literals.get(&member).cloned().unwrap_or(member)).collect();
 
         let bytes = (memory / 32).min(32 << 20);
-        let score_entries = bytes / (64 + group.permutations.len() * size_of::<u64>());
+        let hash_entries = bytes / (64 + group.permutations.len() * size_of::<u64>());
         Symmetry {
             members,
             group: &group.permutations,
-            hashes: Cache::new(score_entries),
-            ranks: Cache::new(score_entries),
+            hashes: Cache::new(hash_entries),
+            least_hashes: Cache::new(bytes / 64),
             images: Cache::new(bytes / 64),
             candidates: Vec::new(),
         }
@@ -99,28 +96,26 @@ impl<'a> Symmetry<'a> {
         self.group.len()
     }
 
-    /// Replaces a state by its canonical image. With `tlc_order`, that is the one that TLC takes.
+    /// Replaces a state by its canonical image. With TLC's order of the variables and of values, that is the one that TLC takes.
     pub(super) fn canonicalise(
         &mut self,
         state: &mut [u32],
         codec: &mut Codec<'_>,
-        tlc_order: Option<&Machine>,
+        tlc_order: Option<(&[usize], &Machine)>,
     ) -> EvalResult<()> {
         self.candidates.clear();
         self.candidates.extend(0..self.group.len());
-        for &number in &*state {
+        for position in 0..state.len() {
             if self.candidates.len() == 1 {
                 break;
             }
-            let scores = match tlc_order {
-                Some(machine) => self.ranks_of(number, codec, machine)?,
-                None => self.hashes_of(number, codec)?,
+            let number = state[tlc_order.map_or(position, |(variables, _)| variables[position])];
+            let Some(hashes) = self.hashes_of(number, codec)? else { continue };
+            let least = match tlc_order {
+                Some((_, machine)) => self.least_in_tlc_order(number, &hashes, codec, machine)?,
+                None => self.candidates.iter().map(|candidate| hashes[*candidate]).fold(u64::MAX, u64::min),
             };
-            if let Some(scores) = scores {
-                let least =
-                    self.candidates.iter().map(|candidate| scores[*candidate]).fold(u64::MAX, u64::min);
-                self.candidates.retain(|candidate| scores[*candidate] == least);
-            }
+            self.candidates.retain(|candidate| hashes[*candidate] == least);
         }
         self.permute(state, self.candidates[0], codec)
     }
@@ -185,7 +180,7 @@ impl<'a> Symmetry<'a> {
             .map_or(value, |member| &self.members[self.group[permutation][member]])
     }
 
-    fn hashes_of(&mut self, number: u32, codec: &mut Codec<'_>) -> EvalResult<Scores> {
+    fn hashes_of(&mut self, number: u32, codec: &mut Codec<'_>) -> EvalResult<Hashes> {
         if let Some(hashes) = self.hashes.get(number.into()) {
             return Ok(hashes);
         }
@@ -202,7 +197,7 @@ impl<'a> Symmetry<'a> {
     }
 
     /// A permutation reorders the elements of a set and the pairs of a function, so their hashes are summed.
-    fn hashes_from_parts(&mut self, value: &Value, codec: &mut Codec<'_>) -> EvalResult<Scores> {
+    fn hashes_from_parts(&mut self, value: &Value, codec: &mut Codec<'_>) -> EvalResult<Hashes> {
         let mut sums = vec![0_u64; self.group.len()];
         let mut has_member = false;
         for (index, item) in value.items().iter().enumerate() {
@@ -227,19 +222,31 @@ impl<'a> Symmetry<'a> {
         Ok(has_member.then(|| sums.into()))
     }
 
-    fn ranks_of(&mut self, number: u32, codec: &mut Codec<'_>, machine: &Machine) -> EvalResult<Scores> {
-        if let Some(ranks) = self.ranks.get(number.into()) {
-            return Ok(ranks);
+    fn least_in_tlc_order(
+        &mut self,
+        number: u32,
+        hashes: &[u64],
+        codec: &mut Codec<'_>,
+        machine: &Machine,
+    ) -> EvalResult<u64> {
+        let first = hashes[self.candidates[0]];
+        if self.candidates.iter().all(|candidate| hashes[*candidate] == first) {
+            return Ok(first);
+        }
+        let key = self.candidates.iter().map(|candidate| hashes[*candidate]).fold(0, mix);
+        if let Some(least) = self.least_hashes.get(key) {
+            return Ok(least);
         }
 
+        let mut distinct = self.candidates.clone();
+        distinct.sort_by_key(|candidate| hashes[*candidate]);
+        distinct.dedup_by_key(|candidate| hashes[*candidate]);
         let mut images = Vec::new();
-        for permutation in 0..self.group.len() {
-            let image = self.image(number, permutation, codec)?;
+        for &candidate in &distinct {
+            let image = self.image(number, candidate, codec)?;
             images.push(codec.decode(image));
         }
-        let distinct = Value::set(images.clone());
-        let rank_of: HashMap<_, _> = iter::zip(machine.sorted(distinct.items()), 0..).collect();
-        Ok(self.ranks.insert(number.into(), Some(images.iter().map(|image| rank_of[image]).collect())))
+        Ok(self.least_hashes.insert(key, hashes[distinct[machine.position_of_least(&images)]]))
     }
 }
 

@@ -309,8 +309,8 @@ impl<'a> Worker<'a> {
             first_false(checks, machine)
         };
         let before = from.map(|(_, state)| state);
-        // A state with a known view may still be outside a constraint.
-        let is_unchecked = is_new || formulas.view.is_some();
+        // A state with a known view, or at another level, may still be outside a constraint.
+        let is_unchecked = is_new || formulas.view.is_some() || shared.model.reads_level;
         let mut failed_constraint =
             if is_unchecked { first_failing(&formulas.constraints, None)? } else { None };
         // TLC evaluates the action constraints only if the new state satisfies the state constraints.

@@ -44,7 +44,7 @@ pub(super) struct Graph<'a> {
     pub(super) edges: Vec<Edge>,
     /// The edges of each state that has been expanded.
     edge_ranges: Vec<Option<Range<usize>>>,
-    /// If the spec reads `TLCGet("level")`, a state's row ends with its level.
+    /// If the spec reads `TLCGet("level")` or draws random elements, a state's row ends with its level.
     states: Rows,
     /// A label has the index of its name, and then the tuple of its arguments if they are known.
     labels: Rows,
@@ -215,7 +215,7 @@ impl<'a> Graph<'a> {
         }
         let label = intern(&mut self.labels, &label, &self.budget);
         let mut row = self.codec.encode_row(to)?;
-        row.extend(self.model.reads_level.then_some(level + 1));
+        row.extend((self.model.reads_level || self.model.draws_at.is_some()).then_some(level + 1));
         let target = intern(&mut self.states, &row, &self.budget);
         Ok(Edge { label, target, is_within_constraints, is_taken: false })
     }

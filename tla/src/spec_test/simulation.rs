@@ -2,12 +2,15 @@
 //!
 //! The walks are those of a sampled test, and the `Checker` takes the place of the user's code. The graph starts afresh whenever it has
 //! grown large, so the number of steps is not limited by memory.
-use std::time::{Duration, Instant};
+use std::{
+    ops::Range,
+    time::{Duration, Instant},
+};
 
 use super::{
     Coverage, SpecTest, TestError,
     graph::{Graph, START},
-    walk::{AllowedEdges, Halt, MatchingEdges, ROOT, SystemUnderTest, Walk},
+    walk::{AllowedEdges, Deviation, Halt, MatchingEdges, ROOT, SystemUnderTest, Walk},
 };
 use crate::{
     Module, NoVerdict, PropertyVerdict, Report, Status, TlaError, Violation, cfg, checker,
@@ -16,6 +19,7 @@ use crate::{
     search::{Cause, Failed, Formulas, check_assumptions},
     store::Store,
     translate::{Location, Purpose, SpecError, TranslatedModel, translate, with_a_deep_stack},
+    value::mix,
 };
 
 /// The size at which the graph starts afresh. Walks prefer edges that it has not seen taken, so a fixed size keeps them the same for any
@@ -73,6 +77,7 @@ impl SpecTest {
                     ..simulation
                 });
             };
+            evaluator.machine.walk_seed = Some(self.walk_seed(simulation.walks));
             let failed = Failed {
                 evaluator: &mut evaluator,
                 formulas: &formulas,
@@ -87,6 +92,10 @@ impl SpecTest {
             report.assign_verdicts(&cfg);
             Ok(Simulation { verdicts: report.verdicts.clone(), violation: Some(report), ..simulation })
         })
+    }
+
+    fn walk_seed(&self, walk: usize) -> u64 {
+        mix(mix(0, self.seed), walk as u64)
     }
 
     /// Walks up to the limit of steps, or to the first violation or error.
@@ -105,6 +114,7 @@ impl SpecTest {
         while simulation.steps < self.max_steps {
             let store = Store::new();
             let mut graph = Graph::new(model, &store, module, &quiet).map_err(spec_error)?;
+            graph.evaluator.machine.walk_seed = Some(self.walk_seed(simulation.walks + 1));
             let formulas = Formulas::new(&mut graph.evaluator);
             let mut checker =
                 Checker { formulas, checks_deadlock, path: Vec::new(), last_step: (START, START) };
@@ -157,6 +167,10 @@ impl Walk<'_, '_> {
         while self.coverage.steps < self.test.max_steps && self.graph.used_bytes() - initial_bytes <= room {
             self.run_path(|walk| walk.walk_randomly(&initial_edges))?;
             self.report_progress(*began, due);
+            // The graph would repeat this walk's random elements.
+            if self.graph.model.draws_at.is_some() {
+                break;
+            }
         }
         Ok(())
     }
@@ -174,22 +188,24 @@ struct Checker {
 
 impl SystemUnderTest for Checker {
     fn take(&mut self, graph: &mut Graph<'_>, edge: usize, _: &AllowedEdges) -> Result<MatchingEdges, Halt> {
-        if graph.edges_of(START)?.contains(&edge) {
+        let initial_edges = graph.edges_of(START)?;
+        if initial_edges.contains(&edge) {
+            let is_first_walk = self.path.is_empty();
             self.path.clear();
             self.last_step = (START, START);
+            if is_first_walk {
+                self.check_excluded(graph, initial_edges)?;
+            }
         }
-        let target = graph.edges[edge].target;
-        self.last_step = (self.last_step.1, target);
-        self.path.push(graph.state(target));
 
+        self.advance(graph, edge);
         if !graph.edges[edge].is_taken {
-            graph.failure = self.formulas.check_end_of(&self.path, &mut graph.evaluator.machine).err();
-        }
-        if graph.failure.is_none() && graph.edges_of(target)?.is_empty() && self.checks_deadlock {
-            graph.failure = Some(Cause::Violated(Violation::DEADLOCK.into()));
-        }
-        if graph.failure.is_some() {
-            return Err(Halt::Deviation(Default::default()));
+            self.check_last_step(graph)?;
+            let next_edges = graph.edges_of(graph.edges[edge].target)?;
+            if next_edges.is_empty() && self.checks_deadlock {
+                return Err(halt(graph, Cause::Violated(Violation::DEADLOCK.into())));
+            }
+            self.check_excluded(graph, next_edges)?;
         }
         Ok(MatchingEdges { edges: vec![edge], has_read_target: true })
     }
@@ -197,6 +213,39 @@ impl SystemUnderTest for Checker {
     fn end_path(&mut self) -> Result<(), Halt> {
         Ok(())
     }
+}
+
+impl Checker {
+    fn advance(&mut self, graph: &mut Graph<'_>, edge: usize) {
+        let target = graph.edges[edge].target;
+        self.last_step = (self.last_step.1, target);
+        self.path.push(graph.state(target));
+    }
+
+    fn check_last_step(&self, graph: &mut Graph<'_>) -> Result<(), Halt> {
+        self.formulas
+            .check_end_of(&self.path, &mut graph.evaluator.machine)
+            .map_err(|cause| halt(graph, cause))
+    }
+
+    /// No walk takes a step that leaves the constraints, but as in a search, it must satisfy the properties.
+    fn check_excluded(&mut self, graph: &mut Graph<'_>, edges: Range<usize>) -> Result<(), Halt> {
+        let last_step = self.last_step;
+        for edge in edges {
+            if !graph.edges[edge].is_within_constraints {
+                self.advance(graph, edge);
+                self.check_last_step(graph)?;
+                self.path.pop();
+                self.last_step = last_step;
+            }
+        }
+        Ok(())
+    }
+}
+
+fn halt(graph: &mut Graph<'_>, cause: Cause) -> Halt {
+    graph.failure = Some(cause);
+    Halt::Deviation(Deviation::default())
 }
 
 fn unchecked_verdicts(model: &TranslatedModel, cfg: &str, checks_deadlock: bool) -> Vec<PropertyVerdict> {

@@ -73,6 +73,9 @@ impl Config {
                 let name = parser.name()?;
                 // The lexer has already turned `CONSTANTS` into `CONSTANT`.
                 if section != "CONSTANT" {
+                    if parser.is("(") {
+                        return Err(at.invalid(format!("{section} takes only names; define `Name == {name}(…)` in the module, and write `{section} Name`")));
+                    }
                     names.push(Node::new(at, Form::Call(vec![name], Vec::new())));
                 } else {
                     config.read_setting(&mut parser, at, name)?;
@@ -91,8 +94,8 @@ impl Config {
                 "PROPERTY" | "PROPERTIES" => config.properties.append(&mut names),
                 "CONSTRAINT" | "CONSTRAINTS" => config.constraints.append(&mut names),
                 "ACTION_CONSTRAINT" | "ACTION_CONSTRAINTS" => config.action_constraints.append(&mut names),
-                "SYMMETRY" if is_one => config.symmetry = names.pop(),
-                "VIEW" if is_one => config.view = names.pop(),
+                "SYMMETRY" if is_one && config.symmetry.is_none() => config.symmetry = names.pop(),
+                "VIEW" if is_one && config.view.is_none() => config.view = names.pop(),
                 "ALIAS" if is_one => config.alias = names.pop(),
                 "POSTCONDITION" | "POSTCONDITIONS" => return Err(at.unsupported("a POSTCONDITION")),
                 _ => {

@@ -159,8 +159,12 @@ impl<'a> SymbolTable<'a> {
             return Ok(false);
         }
 
-        // The names that the community modules export differ by version, so they give way to any name of the user's.
-        let gives_way = self.is_from_library(old) && !self.is_from_library(new);
+        // The names that the community modules export differ by version, so they give way to a name of the user's that TLC would reject,
+        // and to a file with the name of their module.
+        let is_accepted_by_sany = self.home_of(old).is_some_and(|home| !self.modules.contains_key(home))
+            && self.home_of(new).is_some()
+            && self.symbols[old].arities.len() == self.symbols[new].arities.len();
+        let gives_way = self.is_from_library(old) && !self.is_from_library(new) && !is_accepted_by_sany;
         let (kept, dropped) = if gives_way { (new, old) } else { (old, new) };
 
         // SANY only warns if a second definition comes from another module, and keeps the first.

@@ -52,6 +52,13 @@ pub(crate) fn does_io(operator: &str) -> bool {
     TOOLS.contains(&format!("DoesIO(\"{operator}\")"))
 }
 
+/// Returns whether this is a built-in module whose operators call each other in another way than the published ones do.
+pub(super) fn has_own_structure(module: &Module) -> bool {
+    module.at.is_in_library()
+        && module.name != "Bags"
+        && module_heads(TOOLS).all(|(name, _)| name != module.name)
+}
+
 impl Location {
     pub(super) fn is_in_library(&self) -> bool {
         self.file.starts_with('<')

@@ -15,6 +15,7 @@ use super::{
     scope::{Meaning, SymbolTable},
     syntax::{Form, Module, Node, UnitKind},
     temporal::{Remainder, add_property, is_temporal, split_specification, variables_in},
+    types::Type,
 };
 use crate::expr::{Expr, Name};
 
@@ -104,6 +105,9 @@ fn translate_once(
                 "{name} is a temporal formula, not an invariant; write `PROPERTY {name}`"
             )));
         }
+        if invariant.is_err() && level == Some(Level::Action) {
+            return Err(node.at.invalid(format!("{name} has primes, so it is no invariant; define `[][{name}]_vars`, and check that as a PROPERTY")));
+        }
         model.spec.invariants.push((name.into(), invariant?));
     }
     for node in &config.constraints {
@@ -115,6 +119,7 @@ fn translate_once(
             .push((name_of(node).into(), lowering.formula_up_to(Level::Action, node, context)?));
     }
 
+    model.variables_in_tlc_order = lowering.names.variables_in_tlc_order(scope);
     model.symmetry = lowering.reduction(config.symmetry.as_ref(), Level::Constant, context)?;
     model.view = lowering.reduction(config.view.as_ref(), Level::State, context)?;
     if let Some(node) = &config.alias {
@@ -209,9 +214,20 @@ impl<'a> Lowering<'a> {
         self.names.check_expression(node, context.scope)?;
 
         let expr = match self.tentatively(|lowering| lowering.lower(node, context)) {
+            // Such a view would make all states count as one or two.
+            Ok(term)
+                if level == Level::State
+                    && (term.level == Level::Constant || self.types.is(term.ty, Type::BOOLEAN)) =>
+            {
+                self.warnings.insert(format!("VIEW {name} is ignored: it is a constant or a Boolean, and not a part of the state such as <<x, y>>"));
+                return Ok(None);
+            }
             Ok(term) if term.level <= level => term.expr,
+            Ok(term) if term.level == Level::State => {
+                Expr::Fail(node.at.invalid(format!("{name} has variables")).into())
+            }
             Ok(_) => Expr::Fail(
-                node.at.invalid(format!("{name} has variables or primes where TLC allows none")).into(),
+                node.at.invalid(format!("{name} has primes or temporal operators; remove them")).into(),
             ),
             Err(error) => Expr::Fail(error.into()),
         };

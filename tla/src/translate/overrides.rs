@@ -7,7 +7,7 @@ use std::ptr;
 use super::{
     Purpose, SpecError,
     config::{Config, Replacement, Setting},
-    did_you_mean,
+    did_you_mean, library,
     lower::{Level, Lowering},
     scope::{Meaning, Scope, SymbolTable},
 };
@@ -89,6 +89,13 @@ impl<'a> SymbolTable<'a> {
         let arities = replacement.map_or(&[][..], |(_, other)| &self.symbols[other].arities);
         if !is_replaceable || replaced.arities != arities {
             return Err(at.unsupported(format!("this replacement of {name}")));
+        }
+        if matches!(replaced.meaning, Meaning::Defined { .. })
+            && replaced.module.is_some_and(library::has_own_structure)
+        {
+            return Err(at.unsupported(format!(
+                "a replacement of {name}, on which other operators of the community modules may rest"
+            )));
         }
         if ["TRUE", "FALSE", "BOOLEAN", "STRING"].contains(&&**name) {
             return Err(at.unsupported(format!("a replacement of {name}, which is part of the language")));

@@ -71,7 +71,7 @@ impl Lowering<'_> {
         let construct = match name {
             "DoesIO" => format!("the operator {}, which does I/O", self.literal_text(arguments[0], cx)?),
             "NotBuiltIn" => format!("the operator {}", self.literal_text(arguments[0], cx)?),
-            "TLCGet" => r#"the operator TLCGet, except for TLCGet("level")"#.into(),
+            "TLCGet" => r#"the operator TLCGet, except for an unprimed TLCGet("level")"#.into(),
             _ => format!("the operator {name}"),
         };
         Ok(Expr::Fail(self.at.unsupported(construct).into()))

@@ -66,7 +66,12 @@ impl Parser<'_> {
     /// Skips the list after `BY`, `USE` or `HIDE`, whose items may name earlier steps.
     pub(super) fn skip_facts(&mut self) {
         self.skip_formula();
-        while self.is_at_step() && is_one_of("BY USE HIDE ONLY , (", &self.tokens[self.next - 1]) {
+        while self.is_at_step()
+            && is_one_of(
+                r"BY USE HIDE ONLY , ( /\ \/ => <=> ~ = # [] <> ~> : IF THEN ELSE IN",
+                &self.tokens[self.next - 1],
+            )
+        {
             self.next += 1;
             self.skip_formula();
         }
@@ -88,7 +93,7 @@ impl Parser<'_> {
             // The next QED may end only an inner proof. Further steps then follow it.
             while !self.take("QED") {
                 if is_one_of("THEOREM ====", self.ahead(0)) {
-                    return Err(at.invalid("this proof has no last step; end it with one such as `<1> QED`"));
+                    return Err(at.unsupported("a proof in which it finds no last step, such as `<1> QED`"));
                 }
                 self.next += 1;
             }

@@ -6,6 +6,7 @@ use std::{collections::HashMap, sync::Arc};
 
 use super::{
     Modules,
+    scope::{Meaning, Scope, SymbolTable},
     syntax::{Form, Module, Node, UnitKind},
     tokens::{RESERVED, TokenKind},
 };
@@ -250,4 +251,34 @@ fn analysis_order<'a>(
         analysis_order(by_module, other, begun, done);
     }
     done.push(module);
+}
+
+/// SANY's table of a module's names also has this many operators of the language, which are no names here.
+const OPERATORS_OF_THE_LANGUAGE: usize = 68;
+
+impl SymbolTable<'_> {
+    /// Returns the indices of the variables in TLC's order, which is that of their buckets in a Java `Hashtable` of all names.
+    pub(super) fn variables_in_tlc_order(&self, root: Scope) -> Vec<usize> {
+        let names = OPERATORS_OF_THE_LANGUAGE + self.count_names(root);
+        let mut buckets = 11;
+        while names > buckets * 3 / 4 {
+            buckets = 2 * buckets + 1;
+        }
+
+        let java_hash = |name: &str| {
+            name.bytes().fold(0_u32, |hash, byte| hash.wrapping_mul(31).wrapping_add(byte.into()))
+        };
+        let mut indices: Vec<_> = (0..self.variables.len()).collect();
+        indices.sort_by_key(|index| (java_hash(self.variables[*index]) & 0x7fff_ffff) as usize % buckets);
+        indices
+    }
+
+    /// Counts the names in a scope, with those of the form `I!Op`.
+    fn count_names(&self, scope: Scope) -> usize {
+        let count = |(_, symbol): (_, usize)| match self.symbols[symbol].meaning {
+            Meaning::Instance { definitions, .. } => 1 + self.count_names(definitions),
+            _ => 1,
+        };
+        self.visible(scope).map(count).sum()
+    }
 }

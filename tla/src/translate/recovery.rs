@@ -35,6 +35,9 @@ impl Parser<'_> {
         let is_operator = *kind == TokenKind::Sign && !is_one_of(", ) ( ] } >>", token);
         if *kind == TokenKind::Unsupported {
             return at.unsupported(text);
+        } else if *kind == TokenKind::Foreign {
+            let code = text.chars().next().map_or(0, u32::from);
+            return at.invalid(format!("the character `{text}` (U+{code:04X}) in column {column} is not valid in TLA+; type it in ASCII"));
         } else if is_one_of(PROOF_KEYWORDS, token) || *kind == TokenKind::Step {
             return at.unsupported("a proof");
         } else if is_not_equal {

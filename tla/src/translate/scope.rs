@@ -309,9 +309,13 @@ impl<'a> SymbolTable<'a> {
                 let symbol = self.resolve(&node.at, scope, path)?;
                 self.level_of_call(&node.at, symbol, &[])
             }
-            _ => Err(node
-                .at
-                .unsupported(format!("an argument that is not an operator with {arity} parameters"))),
+            Form::Call(path, _) if path.len() > 1 => {
+                Err(node.at.unsupported("such an operator of an INSTANCE as an argument"))
+            }
+            _ => {
+                let parameters = ('a'..='z').take(arity).map(String::from).collect::<Vec<_>>().join(", ");
+                Err(node.at.invalid(format!("this argument must be an operator of the form `LAMBDA {parameters} : …`, or the name of one")))
+            }
         }
     }
 

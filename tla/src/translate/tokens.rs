@@ -17,6 +17,8 @@ pub(super) enum TokenKind {
     Sign,
     /// The number and label of a step of a proof, such as `<1>a`.
     Step,
+    /// A character that TLA+ does not have, such as a pasted no-break space.
+    Foreign,
     /// A construct that the parser does not support. The text names it.
     Unsupported,
 }
@@ -270,7 +272,7 @@ impl<'a> Lexer<'a> {
                     (TokenKind::Name, first.len_utf8(), name)
                 }
                 Some(sign) => (TokenKind::Sign, first.len_utf8(), sign),
-                None => (TokenKind::Unsupported, first.len_utf8(), "a character that is no symbol of TLA+"),
+                None => (TokenKind::Foreign, first.len_utf8(), &rest[..first.len_utf8()]),
             }
         } else {
             let sign =

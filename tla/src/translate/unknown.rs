@@ -12,7 +12,8 @@ use crate::{cfg::SECTIONS, module::folder_of};
 const FOREIGN_OPERATORS: &[(&str, &str)] = &[("&&", r"/\"), ("||", r"\/"), ("/", r"\div"), (":=", "=")];
 
 /// These modules come with the TLA+ tools or the community modules, and are not built in.
-const EXTERNAL_MODULES: &str = "Reals RealTime Toolbox Combinatorics HTML DyadicRationals DifferentialEquations Quorum ShiViz Apalache Variants";
+const EXTERNAL_MODULES: &str =
+    "Reals RealTime Combinatorics HTML DyadicRationals DifferentialEquations Quorum ShiViz Apalache Variants";
 
 impl SymbolTable<'_> {
     pub(super) fn unknown_name_error(&self, at: &Location, scope: Scope, name: &str) -> SpecError {
@@ -34,8 +35,10 @@ impl SymbolTable<'_> {
             format!("; did you mean `{in_tla}`?")
         } else {
             // In a cfg, a misspelled keyword is read as one more name of the section before it.
-            let keywords = SECTIONS.iter().copied().filter(|_| !at.file.ends_with(".tla"));
-            let hint = did_you_mean(name, self.visible(scope).map(|(name, _)| name).chain(keywords));
+            let mut hint = did_you_mean(name, self.visible(scope).map(|(name, _)| name));
+            if hint.is_empty() && !at.file.ends_with(".tla") {
+                hint = did_you_mean(name, SECTIONS.iter().copied());
+            }
             match library::home_of(name) {
                 Some(module) if hint.is_empty() => format!("; define it, or add {module} to EXTENDS"),
                 _ => hint,

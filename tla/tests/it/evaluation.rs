@@ -66,7 +66,7 @@ fn valid_forms_that_the_engine_lacks_are_not_called_mistakes() {
     let primed_argument =
         "RECURSIVE A(_, _)  A(v, n) == IF n = 0 THEN v = 1 ELSE A(v, n - 1)  Step == A(x', 2)";
     assert_snapshot!(refused_construct(primed_argument, "INIT Init NEXT Step", INSERTED_LINE), @"a formula that it cannot evaluate: in A, x' has no value yet");
-    assert_snapshot!(refused_construct("D == 1", "INIT Init NEXT Next CONSTANT D = [M]d", ("M.cfg", 1)), @"a value within one module, `= [Module]`");
+    assert_snapshot!(refused_construct("D == 1", "INIT Init NEXT Next CONSTANT D(1) = d", ("M.cfg", 1)), @"a value for an operator with these arguments");
 }
 
 #[test]

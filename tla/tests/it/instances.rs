@@ -67,14 +67,22 @@ fn a_refinement_with_fairness_can_hold() {
 }
 
 #[test]
-fn action_arguments_and_parameterised_or_let_instances_are_unsupported() {
+fn action_arguments_are_unsupported() {
     for lines in [
         "J == INSTANCE Job WITH done <- FALSE  Refines == J!Passed",
         "J == INSTANCE Job WITH done <- FALSE  Refines == J!Fair(J!Finish)",
         "J == INSTANCE Job WITH done <- FALSE  Refines == J!Fair(Retry /\\ FALSE)",
+    ] {
+        assert_eq!(verdict(lines), None, "{lines}");
+    }
+}
+
+#[test]
+fn an_instance_with_parameters_or_in_a_let_keeps_its_fairness() {
+    for lines in [
         "J(k) == INSTANCE Job WITH done <- k > 1\nRefines == J(0)!Weak",
         "Refines == LET J == INSTANCE Job WITH done <- FALSE IN J!Weak",
     ] {
-        assert_eq!(verdict(lines), None, "{lines}");
+        assert_eq!(verdict(lines).as_deref(), Some("Refines"), "{lines}");
     }
 }

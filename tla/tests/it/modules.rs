@@ -9,11 +9,13 @@ use std::path::PathBuf;
 use insta::assert_snapshot;
 use serde_json::json;
 use synod_tests_child::redacted;
-use synod_tla::{Engine, Followed, Module, Report, SpecDir, TlaError, Verdict, Violation, follow};
+use synod_tla::{
+    Engine, Followed, Module, NoVerdict, Options, Report, SpecDir, TlaError, Verdict, Violation, follow,
+};
 
 use crate::typos::spec_error;
 
-fn specs() -> PathBuf {
+pub(crate) fn specs() -> PathBuf {
     crate::tla_folder().join("tests/specs")
 }
 
@@ -34,6 +36,23 @@ pub(crate) fn model_check(tla: &str, cfg: &str) -> Result<Report, TlaError> {
     let specs = empty_spec_dir();
     Module { tla: specs.write("M.tla", tla)?, cfg: specs.write("M.cfg", cfg)? }
         .check(Some(Engine::TlaChecker))
+}
+
+/// Writes modules, each a name and a body, and a cfg for the first. The folder lasts as long as the first result.
+pub(crate) fn written(modules: &[(&str, &str)], cfg: &str) -> (SpecDir, Module) {
+    let specs = empty_spec_dir();
+    for (name, body) in modules {
+        specs
+            .write(&format!("{name}.tla"), &format!("---- MODULE {name} ----\n{body}\n====\n"))
+            .expect("it can be written");
+    }
+    let cfg = specs.write(&format!("{}.cfg", modules[0].0), cfg).expect("it can be written");
+    (specs, Module { tla: cfg.with_extension("tla"), cfg })
+}
+
+pub(crate) fn check_modules(modules: &[(&str, &str)], cfg: &str) -> Result<Report, Box<NoVerdict>> {
+    let (_folder, module) = written(modules, cfg);
+    module.check_or_explain(&Options::default().engine(Some(Engine::TlaChecker)).memory(8 << 20))
 }
 
 /// The file and line at which `module_with_line` puts its text.
@@ -69,8 +88,14 @@ fn verdicts_are_those_of_tlc() {
         ("Lazy", None, "0 states"),
         ("Mixed", None, "41 states"),
         ("Multisets", None, "0 states"),
-        ("Tokens", Some("symmetry"), "9 states"),
-        ("Tokens", Some("view"), "9 states"),
+        ("Community", None, "0 states"),
+        ("Language", None, "9 states"),
+        ("Gifts", Some("symmetry"), "92 states"),
+        ("Gifts", Some("view"), "99 states"),
+        ("Gifts", Some("both"), "20 states"),
+        ("Gifts", Some("level"), "183 states"),
+        ("Tokens", Some("symmetry"), "6 states"),
+        ("Tokens", Some("view"), "6 states"),
         ("Tokens", Some("assert"), "the Assert \"two holders\""),
     ] {
         let found = Module::find(&specs().join(format!("{module}.tla")), cfg)
@@ -88,29 +113,27 @@ fn what_tlc_rejects_or_may_judge_otherwise_is_refused_with_its_line() {
     let mut constructs = Vec::new();
     for line in [
         "Inv == 2147483647 + x > 0",
-        r#"Inv == x # "none""#,
         "Inv == x \\notin {1, {2}}",
         "Inv == [a |-> x] # [a |-> TRUE]",
-        "Inv == (CHOOSE s \\in {\"p\", \"q\"} : TRUE) = \"p\"\nU == LET I == INSTANCE Bags IN 1",
+        "Inv == (CHOOSE s \\in {\"p\", \"q\"} : TRUE) = \"p\"\nU == LET I == INSTANCE Reals IN 1",
         "Inv == x^x = 1",
         r#"Inv == (CHOOSE s \in {"b" \o "c", "a"} : TRUE) = "a""#,
         "Inv == \\A k \\in Nat : k < 200",
         "Inv == \\E f \\in [1..20 -> 1..3] : TRUE",
         "Inv == [<<1>> EXCEPT ![2] = 0] = <<1>>",
         "RECURSIVE R(_)  R(F(_)) == R(LAMBDA k : F(k))  Inv == R(LAMBDA k : k)",
-        "Inv == RandomElement({1}) = 1",
+        "Inv == TLCSet(1, 1)",
         r#"Inv == \E s \in {"a", "b"} : s = "b" \/ Assert(FALSE, s)"#,
         r#"Inv == ToString({x}) # "a""#,
         "Inv == LET f[k \\in Nat] == f[k + 1] IN f[0]",
-        "Inv == TRUE  INSTANCE SequencesExt",
+        "Inv == TRUE  INSTANCE Reals",
     ] {
         constructs.push(refused_construct(line, "INIT Init NEXT Next INVARIANT Inv", INSERTED_LINE));
     }
-    assert_snapshot!(constructs.join("\n"), @r#"
+    assert_snapshot!(constructs.join("\n"), @"
     a formula that it cannot evaluate: in Inv, a 32-bit overflow: 2147483648
-    a formula that it cannot evaluate: in Inv, TLC may refuse to compare 0 with "none", because their kinds differ; only a model value compares with every kind
-    a formula that it cannot evaluate: in Inv, TLC may refuse to compare 1 with {2}, because their kinds differ; only a model value compares with every kind
-    a formula that it cannot evaluate: in Inv, TLC may refuse to compare [a |-> TRUE] with [a |-> 0], because their kinds differ; only a model value compares with every kind
+    a formula that it cannot evaluate: in Inv, TLC may refuse to compare 1 with {2}, which is probably a type mistake; only a model value compares with every type
+    a formula that it cannot evaluate: in Inv, TLC may refuse to compare [a |-> TRUE] with [a |-> 0], which is probably a type mistake; only a model value compares with every type
     a CHOOSE among values whose order in TLC is uncertain, such as computed strings
     0^0
     a CHOOSE among values whose order in TLC is uncertain, such as computed strings
@@ -118,12 +141,12 @@ fn what_tlc_rejects_or_may_judge_otherwise_is_refused_with_its_line() {
     enumerating a set of more than 1000000 elements
     a formula that it cannot evaluate: in Inv, an EXCEPT of the key 2, which is not in the domain
     a recursive operator that passes a new operator to each call
-    the operator RandomElement
+    the operator TLCSet
     an Assert that fails where TLC may not evaluate it
-    a formula that it cannot evaluate: in Inv, {0} is not a number or a model value, as ToString needs here
+    a formula that it cannot evaluate: in Inv, ToString is applied to {0}, which TLC may write in another way
     a recursion more than 1000 deep
-    the module SequencesExt, which is not in this folder
-    "#);
+    the module Reals, which is not in this folder
+    ");
     // The first two are not assignments, and TLC evaluates the second disjunct of the third.
     for step in ["Step == 1 = x'", "Step == x'[1] = 1", "Step == (x = 0 \\/ <<1>>[x] = 1) /\\ x' = x"] {
         let checked = model_check(&module_with_line(step), "INIT Init NEXT Step");
@@ -141,20 +164,12 @@ fn what_tlc_rejects_or_may_judge_otherwise_is_refused_with_its_line() {
 fn each_operator_refuses_the_kinds_that_tlc_cannot_compare() {
     let mut constructs = Vec::new();
     for formula in [
-        r#"x \notin {"a"}"#,
-        r#""a" \notin Nat"#,
-        r#""a" \notin 1..2"#,
-        r#""a" \notin DOMAIN <<x>>"#,
-        r"x \notin [{1} -> {1}]",
-        r"x \notin {1} \X {1}",
-        r#"~({x} \subseteq {"a"})"#,
         r#"x \in {x} \cup {"a"}"#,
         r#"{x} \cap {"a"} = {}"#,
         r#"{x} \ {"a"} # {}"#,
         r#"{<<1, "a">>[k] : k \in 1..2} # {}"#,
         r#"(1 :> 1 @@ "a" :> 2)["a"] = 2"#,
         r#"[to |-> 1, tag |-> "a"] # [to |-> TRUE, tag |-> "b"]"#,
-        r#"[to |-> 1, tag |-> "a"] \notin [tag : {"b"}, to : BOOLEAN]"#,
     ] {
         constructs.push(refused_construct(
             &format!("Inv == {formula}"),
@@ -164,23 +179,16 @@ fn each_operator_refuses_the_kinds_that_tlc_cannot_compare() {
     }
     constructs.dedup();
     assert_snapshot!(constructs.join("\n"), @r#"
-    a formula that it cannot evaluate: in Inv, TLC may refuse to compare 0 with "a", because their kinds differ; only a model value compares with every kind
-    a formula that it cannot evaluate: in Inv, TLC may refuse to compare "a" with the elements of a set of numbers or strings, because their kinds differ; only a model value compares with every kind
-    a formula that it cannot evaluate: in Inv, TLC may refuse to compare 1 with "a", because their kinds differ; only a model value compares with every kind
-    a formula that it cannot evaluate: in Inv, TLC may refuse to compare 0 with a function, because their kinds differ; only a model value compares with every kind
-    a formula that it cannot evaluate: in Inv, TLC may refuse to compare 0 with a tuple, because their kinds differ; only a model value compares with every kind
-    a formula that it cannot evaluate: in Inv, TLC may refuse to compare 0 with "a", because their kinds differ; only a model value compares with every kind
-    a formula that it cannot evaluate: in Inv, TLC may refuse to compare 1 with "a", because their kinds differ; only a model value compares with every kind
-    a formula that it cannot evaluate: in Inv, TLC may refuse to compare [tag |-> "b", to |-> TRUE] with [tag |-> "a", to |-> 1], because their kinds differ; only a model value compares with every kind
-    a formula that it cannot evaluate: in Inv, TLC may refuse to compare FALSE with 1, because their kinds differ; only a model value compares with every kind
+    a formula that it cannot evaluate: in Inv, TLC may refuse to compare 0 with "a", which is probably a type mistake; only a model value compares with every type
+    a formula that it cannot evaluate: in Inv, TLC may refuse to compare 1 with "a", which is probably a type mistake; only a model value compares with every type
+    a formula that it cannot evaluate: in Inv, TLC may refuse to compare [tag |-> "b", to |-> TRUE] with [tag |-> "a", to |-> 1], which is probably a type mistake; only a model value compares with every type
     "#);
-    assert_snapshot!(refused_construct(r#"Step == x' = "a" /\ UNCHANGED x"#, "INIT Init NEXT Step", INSERTED_LINE), @r#"a formula that it cannot evaluate: in Step, TLC may refuse to compare 0 with "a", because their kinds differ; only a model value compares with every kind"#);
 }
 
 #[test]
 fn liveness_compares_a_state_with_its_successors() {
     let line = r#"Spec == Init /\ [][x' = "a"]_x  P == <>(<<x>> # <<>>)"#;
-    assert_snapshot!(refused_construct(line, "SPECIFICATION Spec PROPERTY P", INSERTED_LINE), @r#"a formula that it cannot evaluate: TLC may refuse to compare 0 with "a", because their kinds differ; only a model value compares with every kind"#);
+    assert_snapshot!(refused_construct(line, "SPECIFICATION Spec PROPERTY P", INSERTED_LINE), @r#"a formula that it cannot evaluate: TLC may refuse to compare 0 with "a", which is probably a type mistake; only a model value compares with every type"#);
 }
 
 #[test]
@@ -289,12 +297,8 @@ fn an_action_constraint_sees_only_steps_within_the_constraint() {
 fn a_level_error_is_reported_also_in_an_unused_definition() {
     for line in [
         "U == x''",
-        "U == [](x' = x)",
-        "U == <>[Next]_x",
         "U == [][Next]_(x')",
-        r"U == Next /\ []Init",
         "U == ENABLED []Init",
-        r"U == \A k \in {x'} : []Init",
         "U == {[]Init} = {}",
         "Set(v) == v' = 1  Pass(v) == Set(v)  U == Pass(x')",
     ] {

@@ -138,12 +138,11 @@ fn a_failed_assert_has_its_trace_and_prints_are_kept() {
 }
 
 #[test]
-fn symmetry_and_view_are_ignored_with_a_note() {
-    for section in ["SYMMETRY", "VIEW", "ALIAS"] {
-        let report = report("Same == 0", &format!("INIT Init NEXT Next {section} Same"));
-        assert_eq!(verdict_text(&report), "2 states");
-        assert!(report.notes[0].starts_with(&format!("{section} is ignored")), "{:?}", report.notes);
-    }
+fn an_alias_is_ignored_with_a_note() {
+    assert_eq!(
+        report("Same == 0", "INIT Init NEXT Next ALIAS Same").notes,
+        ["ALIAS is ignored: a counterexample shows the variables"]
+    );
 }
 
 #[test]
@@ -158,6 +157,8 @@ fn each_way_to_fill_the_memory_ends_at_the_limit() {
         r"Step == Next /\ [k \in 1..60 |-> SUBSET (k..k + 8)] # <<>>",
         r"Step == Next /\ {(1..20) \X (k..k + 20) : k \in 1..60} # {}",
         r"Step == Next /\ {k..k + 9999 : k \in 1..60} # {}",
+        r"INSTANCE SequencesExt  Step == x' = Len(FoldSet(LAMBDA k, all : Append(all, k..k + 999), <<>>, 1..200))",
+        r"RECURSIVE A(_, _)  A(s, n) == IF n = 0 THEN 0 ELSE A(Append(s, n..n + 999), n - 1)  Step == x' = A(<<>>, 200)",
         r"RECURSIVE D(_, _)  D(s, n) == IF n = 0 THEN s ELSE D(s \o s, n - 1)  Step == x' = Len(D(<<1>>, 20))",
     ] {
         let specs = empty_spec_dir();

@@ -37,7 +37,7 @@ StrictSubsetOrdering(a) == NotBuiltIn("StrictSubsetOrdering")
 ====
 
 ---- MODULE SequenceTheorems ----
-EXTENDS SequencesExt
+EXTENDS Sequences, Functions
 ====
 
 ---- MODULE BagsTheorems ----

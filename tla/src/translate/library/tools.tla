@@ -97,3 +97,9 @@ RandomSubset(size, set) ==
 RandomSetOfSubsets(a, b, c) == NotBuiltIn("RandomSetOfSubsets")
 TestRandomSetOfSubsets(a, b, c) == NotBuiltIn("TestRandomSetOfSubsets")
 ====
+
+---- MODULE Toolbox ----
+LOCAL INSTANCE Primitives
+_TETrace == NotBuiltIn("_TETrace")
+_TEPosition == NotBuiltIn("_TEPosition")
+====

@@ -1,0 +1,87 @@
+//! `SYMMETRY` and `VIEW` reduce only the search for a violation of safety. `modules::verdicts_are_those_of_tlc` has TLC's counts.
+use synod_tla::{Report, SpecTest, Status};
+
+use crate::modules::{check_modules, verdict_text, written};
+
+/// All states of this spec count as one under either reduction, and each step would then look like stuttering.
+const BALL: &str = r#"EXTENDS Naturals, TLC
+CONSTANT Player
+VARIABLE holder
+Pass(to) == to # holder /\ holder' = to
+Next == \E to \in Player : Pass(to)
+Spec == holder \in Player /\ [][Next]_holder /\ WF_holder(Next)
+Alike == Permutations(Player)
+Blind == {holder} \cup Player
+Moves == \A player \in Player : []<>(holder # player)
+AllPlay == \A player \in Player : []<>(holder = player)
+Stays == [][FALSE]_holder
+Favours == holder = CHOOSE player \in Player : TRUE
+Avoids == [][~Favours']_holder
+Words == Permutations({"a", "b"})"#;
+
+const CFG: &str = "SPECIFICATION Spec CONSTANT Player = {a, b, c}";
+const REDUCTIONS: [&str; 3] = ["SYMMETRY Alike", "VIEW Blind", "SYMMETRY Alike VIEW Blind"];
+
+fn report(sections: &str) -> Report {
+    check_modules(&[("M", BALL)], &format!("{CFG} {sections}")).expect(sections)
+}
+
+#[test]
+fn liveness_and_action_properties_see_the_steps_within_a_class() {
+    for reduction in REDUCTIONS {
+        let holds = report(&format!("{reduction} PROPERTY Moves"));
+        assert_eq!((&*verdict_text(&holds), holds.warnings.len()), ("1 states", 0), "{reduction}");
+        assert!(holds.notes[0].contains("liveness went through 3 states"), "{:?}", holds.notes);
+        assert_eq!(verdict_text(&report(&format!("{reduction} PROPERTY Stays"))), "Stays");
+
+        let starves = report(&format!("{reduction} PROPERTY AllPlay"));
+        let closing = starves.closing_step.as_ref().expect("the counterexample has a loop").to_json();
+        let states = starves.counterexample_json().expect("it is violated");
+        assert_eq!(closing["action"], "Pass");
+        assert_eq!(closing["args"][0], states[starves.repeats_from.unwrap() - 1]["values"]["holder"]);
+    }
+}
+
+#[test]
+fn traces_take_every_transition() {
+    for reduction in REDUCTIONS {
+        let (folder, module) = written(&[("M", BALL)], &format!("{CFG} {reduction}"));
+        let coverage =
+            SpecTest::new(module.tla).write_traces(folder.folder().join("traces")).expect(reduction);
+        assert_eq!((coverage.transitions, coverage.taken), (6, 6), "{reduction}");
+    }
+}
+
+#[test]
+fn liveness_is_not_checked_if_only_the_view_is_finite() {
+    let body = r"EXTENDS Naturals  VARIABLE n  Init == n = 0  Next == n' = n + 1  Bit == n % 2  Small == Bit < 2  Odd == <>(Bit = 1)";
+    let failed = check_modules(&[("M", body)], "INIT Init NEXT Next VIEW Bit INVARIANT Small PROPERTY Odd")
+        .expect_err("it has no end");
+    let verdicts = &failed.known.verdicts;
+    assert!(
+        verdicts[0].status == Status::Holds && matches!(verdicts[1].status, Status::NotChecked(_)),
+        "{verdicts:?}"
+    );
+}
+
+#[test]
+fn a_symmetry_that_is_none_gets_a_warning() {
+    let favoured = report("SYMMETRY Alike INVARIANT Favours");
+    assert!(favoured.warnings[0].starts_with("Favours is not symmetric under Alike"), "{favoured:?}");
+    assert!(
+        report("SYMMETRY Alike PROPERTY Avoids").warnings[0].contains("action property is not symmetric")
+    );
+
+    let of_strings = report("SYMMETRY Words");
+    assert_eq!(verdict_text(&of_strings), "3 states");
+    assert!(of_strings.warnings[0].starts_with("SYMMETRY Words is ignored"), "{of_strings:?}");
+}
+
+#[test]
+fn a_view_that_is_a_constant_or_a_predicate_is_ignored() {
+    for view in ["VIEW Words", "VIEW Favours"] {
+        let report = report(view);
+        assert_eq!(verdict_text(&report), "3 states");
+        assert!(report.warnings[0].starts_with(&format!("{view} is ignored")), "{report:?}");
+    }
+}
