@@ -34,7 +34,7 @@ pub(crate) use located::FailedExpression;
 mod relation;
 pub(crate) use relation::{Position, Relation};
 mod actions;
-pub(crate) use actions::{Call, never_fired};
+pub(crate) use actions::{Call, calls, never_fired};
 mod host;
 pub(crate) use host::Host;
 

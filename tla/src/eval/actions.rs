@@ -41,7 +41,7 @@ pub(crate) struct Call {
 }
 
 /// Returns the calls of the step that the machine has just generated. Its bound names still have their values then.
-pub(super) fn calls(sites: &[ActionSite], machine: &mut Machine) -> Vec<Call> {
+pub(crate) fn calls(sites: &[ActionSite], machine: &mut Machine) -> Vec<Call> {
     let named = machine.entered.clone().into_iter().map(|it| &sites[it]).filter(|it| it.is_named);
     let call = |site: &ActionSite| {
         let arguments = site.arguments.as_ref().and_then(|all| run_all(all, machine).ok());

@@ -2,7 +2,12 @@
 //!
 //! `Next == Send \/ (x' = 0)` has the named action `Send` and an unnamed one. The search uses the labels to name the steps of a
 //! counterexample, and to list the actions that never fire.
-use super::{Location, lower::Lowering, scope::Scope, syntax::Node};
+use super::{
+    Location,
+    lower::Lowering,
+    scope::Scope,
+    syntax::{Definition, Node},
+};
 use crate::expr::{Expr, Label};
 
 /// A definition or an unnamed disjunct, within one instance of its module.
@@ -10,6 +15,8 @@ use crate::expr::{Expr, Label};
 pub(crate) struct Action {
     pub(crate) name: Option<String>,
     pub(crate) at: Location,
+    /// The names by which a log may give the arguments.
+    pub(crate) parameters: Vec<String>,
     /// The path of its instance, such as `R!`.
     prefix: String,
     /// The memory address of its syntax node, which identifies the action together with the prefix.
@@ -30,7 +37,7 @@ impl Lowering<'_> {
     /// `scope` has the names that are visible at `node`. `arguments` are those of the action's call, if they can all be translated.
     pub(super) fn label(
         &mut self,
-        name: Option<&str>,
+        definition: Option<&Definition>,
         arguments: Option<Vec<Expr>>,
         node: &Node,
         scope: Scope,
@@ -38,15 +45,16 @@ impl Lowering<'_> {
     ) -> Expr {
         let prefix = self.names.prefix(self.names.instance_at(scope));
         let address = std::ptr::from_ref(node).addr();
-        let number =
-            self.actions.iter().position(|it| it.address == address && it.prefix == prefix).unwrap_or_else(
-                || {
-                    let at = if node.at.is_in_library() { self.at } else { &node.at };
-                    self.actions.push(Action { name: name.map(Into::into), at: at.clone(), prefix, address });
-                    self.actions.len() - 1
-                },
-            );
-        Expr::Action(Label { action: number, is_named: name.is_some(), arguments }, action.into())
+        let known = self.actions.iter().position(|it| it.address == address && it.prefix == prefix);
+        let number = known.unwrap_or_else(|| {
+            let name = definition.map(|definition| definition.name.clone());
+            let at = if node.at.is_in_library() { self.at } else { &node.at };
+            let parameters = definition.iter().flat_map(|definition| &definition.parameters);
+            let parameters = parameters.map(|parameter| parameter.name.clone()).collect();
+            self.actions.push(Action { name, at: at.clone(), parameters, prefix, address });
+            self.actions.len() - 1
+        });
+        Expr::Action(Label { action: number, is_named: definition.is_some(), arguments }, action.into())
     }
 }
 

@@ -331,7 +331,7 @@ impl<'a> Lowering<'a> {
                     // Only actions get a label, by which counterexamples and errors name them. A log may also name a read without primes.
                     Role::Next if self.level == Level::Action || validates_log => {
                         let arguments = self.lower_label_arguments(definition, arguments, cx);
-                        Ok((self.label(Some(&definition.name), arguments, &definition.body, scope, expr), ty))
+                        Ok((self.label(Some(definition), arguments, &definition.body, scope, expr), ty))
                     }
                     _ => Ok((expr, ty)),
                 }
