@@ -156,3 +156,28 @@ fn a_wrong_declaration_is_refused() {
     error: weaker models need to know the clients; leave out --consistency, or leave out --no-clients
     ");
 }
+
+#[test]
+fn a_value_is_asked_about_only_if_its_readings_have_different_verdicts() {
+    let dir = folder("lin-readings");
+    for (rows, code) in [
+        ("1,enq,5,1,2\n1,deq,empty,3,4", 1),
+        ("1,deq,empty,1,2\n1,enq,5,3,4", 2),
+        ("1,deq,N/A,1,2\n1,enq,5,3,4\n1,deq,empty,5,6", 1),
+        ("1,write,5,1,2\n1,read,Some(5),3,4", 2),
+        ("1,write,5,1,2\n1,write,6,3,4\n1,read,Some(5),5,6", 1),
+    ] {
+        write_file(&dir, "h.csv", format!("client,op,value,start,end\n{rows}\n"));
+        exits(&dir, "lin h.csv", code);
+    }
+}
+
+#[test]
+fn a_flag_that_was_passed_is_not_advised() {
+    let dir = folder("lin-passed");
+    for text in ["{\n\"seed\": 4,\n\"operations\": [{\"op\": \"get\"}]\n}", "{\n\"seed\": 4\n}"] {
+        write_file(&dir, "h.json", text);
+        let error = stderr(&exits(&dir, "lin h.json --column seed=ignore", 2));
+        assert!(!error.contains("seed=ignore"), "{error}");
+    }
+}

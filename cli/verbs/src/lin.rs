@@ -14,6 +14,7 @@ mod reading;
 mod refusal;
 mod responses;
 pub(crate) mod transactions;
+mod values;
 
 use std::{
     collections::HashSet,
@@ -149,7 +150,8 @@ fn check_files(args: &LinArgs) -> Vec<FileResult> {
         bar.set_message(path.display().to_string());
         let options = bounds(args);
         let mut notes = Notes::default();
-        let judgement = check_file(path, args, &options, &mut notes);
+        let judgement = check_file(path, args, &options, &mut notes)
+            .map_err(|refusal| refusal.without_passed_flags(args));
         let mut result = FileResult { path: path.clone(), judgement, notes };
         if args.json {
             // The text is not needed, but the call stores the verdicts on weaker models for the JSON.
@@ -202,7 +204,7 @@ fn check_file(
         notes.unread_columns = reading.unread_columns(&text);
         let declared = keys::declared(args);
         notes.unread_columns.retain(|name| !declared.declares(name));
-        operations::Judgement::of(path, &text, args, options).map(CheckedHistory::Operations)
+        values::check_each_reading(path, &text, args, options).map(CheckedHistory::Operations)
     }
 }
 

@@ -270,6 +270,17 @@ pub enum HistoryError {
     /// The file holds transactions, and something is wrong with them.
     #[error(transparent)]
     Transactions(Box<TransactionError>),
+    /// A value has two readings. Only a legend with `lists_readings` gets this error.
+    #[doc(hidden)]
+    #[error("line {line}: {reason}")]
+    DoubtfulValue {
+        /// The line number.
+        line: usize,
+        /// The question for the user.
+        reason: String,
+        /// The two answers, as declarations for `Legend::value`. The likelier one is first.
+        readings: [String; 2],
+    },
 }
 
 impl HistoryError {

@@ -25,6 +25,7 @@ mod clock;
 mod set;
 mod stretched;
 mod describe;
+mod wrappers;
 mod writes;
 
 pub(crate) use answers::Failed;

@@ -28,7 +28,7 @@ It may also be a CSV table with the header client,op,key,value,start,end.
 For a transaction, `ok` is true if it committed, false if it aborted, and null if the outcome is unknown:
   {\"client\":1,\"call\":0,\"return\":5,\"txn\":[[\"append\",\"x\",1],[\"r\",\"y\",[2,3]]],\"ok\":true}";
 
-#[derive(Debug, Args)]
+#[derive(Clone, Debug, Args)]
 #[command(after_help = format!("{LIN_EXAMPLES}\n\n{}", exit::HELP))]
 pub(crate) struct LinArgs {
     /// History files, not directories; `-` is standard input
@@ -77,7 +77,8 @@ pub(crate) struct LinArgs {
     #[arg(long, value_name = "NAME=OPERATION")]
     pub operation: Vec<String>,
 
-    /// Whether a text stands for no value (TEXT=absent) or for itself (TEXT=literal)
+    /// Whether a text stands for no value (TEXT=absent) or for itself (TEXT=literal). With "Some(*)=unwrap", the
+    /// result Some(5) stands for 5
     #[arg(long, value_name = "TEXT=MEANING", allow_hyphen_values = true)]
     pub value: Vec<String>,
 

@@ -14,3 +14,32 @@ pub(super) fn skippable_line(error: &HistoryError) -> Option<usize> {
     let is_unknown_key = reason.starts_with("no operation has");
     (!names_a_flag && !is_unknown_key).then_some(*line)
 }
+
+/// Removes each clause of an error whose flags were all passed. The first clause describes the error, and stays.
+pub(super) fn without_advice(text: &str, passed: &[String]) -> String {
+    let mut starts: Vec<usize> = ["; ", "\n", ", or "]
+        .iter()
+        .flat_map(|mark| text.match_indices(mark))
+        .map(|(start, _)| start)
+        .collect();
+    starts.push(text.len());
+    starts.sort_unstable();
+
+    let mut kept = text[..starts[0]].to_owned();
+    for bounds in starts.windows(2) {
+        let clause = &text[bounds[0]..bounds[1]];
+        let is_passed = |(start, _): (usize, &str)| {
+            let mut rests = passed.iter().filter_map(|flag| clause[start..].strip_prefix(flag.as_str()));
+            rests.any(|rest: &str| rest.is_empty() || rest.starts_with([' ', ',']))
+        };
+        let is_advice = clause.contains("--") && !clause.contains("leave");
+        if !is_advice || !clause.match_indices("--").all(is_passed) {
+            kept += clause;
+        }
+    }
+
+    if kept.len() < text.len() {
+        kept += "\n  the flags that were passed do not cure this; docs/formats.md lists the forms that a history may have";
+    }
+    kept
+}

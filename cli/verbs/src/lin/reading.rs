@@ -11,6 +11,7 @@ use crate::{args::LinArgs, exit::Exit};
 
 pub(super) fn legend(args: &LinArgs) -> Result<Legend, LegendError> {
     let mut legend = Legend::default();
+    legend.lists_readings = true;
     legend.loose_types = args.loose_types;
     legend.ignore_write_results = args.ignore_write_results;
     legend.delete_counts = args.delete_counts;

@@ -1,14 +1,15 @@
 //! Why a file was not checked, and which flag would help.
 use std::{io, path::PathBuf};
 
+use serde_json::{Map, Value as Json};
 use synod_linearizability::{
     HistoryError, ReadOptions,
     outcomes::{argument, flag},
     transactions::TransactionError,
 };
 
-use super::compat::skippable_line;
-use crate::exit::Exit;
+use super::compat::{skippable_line, without_advice};
+use crate::{args::LinArgs, exit::Exit};
 
 /// Why a file was not checked.
 #[derive(Debug, thiserror::Error)]
@@ -33,6 +34,9 @@ pub(crate) enum Refusal {
     /// The verdict depends on something that only the user knows.
     #[error("{0}")]
     Ambiguous(String),
+    /// A value has two readings, each of which is an argument for `--value`.
+    #[error("{question}")]
+    DoubtfulValue { question: String, readings: [String; 2] },
     #[error("--html {page}: the page cannot be written: {1}; name another path", page = .0.display())]
     NoPage(PathBuf, io::Error),
 }
@@ -88,8 +92,62 @@ fn skip_hint(text: &str, line: usize) -> String {
     )
 }
 
+fn readings(error: &HistoryError) -> Option<&[String; 2]> {
+    match error {
+        HistoryError::Named { error, .. } | HistoryError::Dated { error, .. } => readings(error),
+        HistoryError::DoubtfulValue { readings, .. } => Some(readings),
+        _ => None,
+    }
+}
+
+/// Returns the name of the longest array of objects, if the whole file is one JSON object.
+fn member_with_operations(text: &str) -> Option<String> {
+    let members: Map<String, Json> = serde_json::from_str(text).ok()?;
+    let arrays = members.into_iter().filter(|(_, member)| member[0].is_object());
+    arrays.max_by_key(|(_, member)| member.as_array().map(Vec::len)).map(|(name, _)| name)
+}
+
 impl Refusal {
+    /// Removes any advice to pass a flag that the user has passed.
+    pub(super) fn without_passed_flags(mut self, args: &LinArgs) -> Self {
+        let mut passed = Vec::new();
+        for (option, values) in [
+            ("column", &args.column),
+            ("operation", &args.operation),
+            ("value", &args.value),
+            ("key", &args.key),
+            ("not-key", &args.not_key),
+            ("skip", &args.skip),
+        ] {
+            passed.extend(values.iter().map(|value| format!("--{option} {}", argument(value))));
+        }
+        for (switch, is_set) in [
+            ("--no-clients", args.no_clients),
+            ("--ignore-write-results", args.ignore_write_results),
+            ("--delete-counts", args.delete_counts),
+            ("--decimal-comma", args.decimal_comma),
+        ] {
+            if is_set {
+                passed.push(switch.to_owned());
+            }
+        }
+
+        if let Refusal::Malformed(text) | Refusal::MayBeKey(text) | Refusal::Ambiguous(text) = &mut self {
+            *text = without_advice(text, &passed);
+        }
+        self
+    }
+
     pub(super) fn malformed(error: &HistoryError, text: &str, options: &ReadOptions) -> Self {
+        if let Some(readings) = readings(error) {
+            return Refusal::DoubtfulValue { question: error.to_string(), readings: readings.clone() };
+        }
+        if let Some(member) = member_with_operations(text) {
+            let filter = argument(&format!(".[{}][]", Json::from(&*member)));
+            return Refusal::Malformed(format!(
+                "the file is one object; if its member `{member}` has the operations, extract them: jq -c {filter} FILE | synod lin -"
+            ));
+        }
         Refusal::Malformed(format!("{error}{}", remedy(error, text, options)))
     }
 

@@ -24,6 +24,11 @@ pub struct Legend {
     pub(super) operations: Vec<(String, String)>,
     /// Each text comes with whether it stands for no value.
     pub(crate) values: Vec<(String, bool)>,
+    /// Each pattern, such as `Some(*)`, comes with whether a result of that form stands for the text at its `*`.
+    pub(crate) wrappers: Vec<(String, bool)>,
+    /// This flag says that the caller can try each reading of a doubtful value.
+    #[doc(hidden)]
+    pub lists_readings: bool,
     /// This flag says whether `5`, `5.0` and `"5"` are one value. If this is unset, a file that mixes them is refused.
     pub loose_types: Option<bool>,
     /// This flag says whether writes and deletes return something that is not to be checked, such as a revision.
@@ -60,7 +65,23 @@ impl Legend {
     }
 
     /// Declares that a text stands for no value, as in `N/A=absent`, or for itself, as in `N/A=literal`.
+    /// With `Some(*)=unwrap`, the result `Some(5)` stands for 5.
     pub fn value(mut self, declaration: &str) -> Result<Self, LegendError> {
+        if let Some((pattern, meaning @ ("unwrap" | "literal"))) = declaration.rsplit_once('=') {
+            let unwraps = meaning == "unwrap";
+            let parse = |_: &str| (!unwraps || pattern.contains('*')).then_some(unwraps);
+            declare(
+                &mut self.wrappers,
+                "value",
+                declaration,
+                "a `*` for the value, as in Some(*)=unwrap",
+                parse,
+            )?;
+            if unwraps {
+                return Ok(self);
+            }
+        }
+
         let parse = |meaning: &str| ["absent", "literal"].contains(&meaning).then_some(meaning == "absent");
         declare(&mut self.values, "value", declaration, "TEXT=absent or TEXT=literal", parse)?;
         Ok(self)

@@ -4,7 +4,7 @@
 //! the log has changed the value, and only the user knows which. A `Symbol` is an interned value, and `Symbol::NONE` is null.
 use std::sync::Arc;
 
-use super::{Answer, HistoryBuilder, Packed, put};
+use super::{Answer, HistoryBuilder, Packed, put, wrappers::layers};
 use crate::{
     DataType, History, HistoryError, Op, Value,
     format::{
@@ -78,10 +78,16 @@ impl HistoryBuilder {
 
     /// Applies the legend to the keys and values of a file, and refuses those that it leaves in doubt.
     pub(super) fn interpret_answers(&mut self) -> Result<(), HistoryError> {
+        if self.is_from_file {
+            self.unwrap_results();
+            self.refuse_wrapped_results()?;
+        }
+
         let is_doubtful =
             |text: &str| answers::number(text).is_some() || is_nothing(text) || text == NO_VALUE;
         let has_work = self.history.interner.texts().any(is_doubtful)
             || !self.legend.values.is_empty()
+            || !self.legend.wrappers.is_empty()
             || self.absent.is_some();
         if self.is_from_file && has_work {
             self.respell();
@@ -190,7 +196,13 @@ impl HistoryBuilder {
             {
                 refuse_twin(&value, &|twin| written.contains(&(key, twin)))?;
                 let text = value.characters();
-                if may_be_absent && is_nothing(&text) && self.legend.is_absent(&text).is_none() {
+                // A log with `Ok(Some(5))` also has `Ok(None)`.
+                let is_wrapped_nothing =
+                    !self.legend.wrappers.is_empty() && layers(&text).any(|inner| is_nothing(&text[inner]));
+                if may_be_absent
+                    && (is_nothing(&text) || is_wrapped_nothing)
+                    && self.legend.is_absent(&text).is_none()
+                {
                     let [absent, literal] =
                         ["absent", "literal"].map(|meaning| flag("value", &text, meaning));
                     let reason = format!(
@@ -199,6 +211,10 @@ impl HistoryBuilder {
                         class.function.name(),
                         brief(value)
                     );
+                    if self.legend.lists_readings {
+                        let readings = ["absent", "literal"].map(|meaning| format!("{text}={meaning}"));
+                        return Err(HistoryError::DoubtfulValue { line, reason, readings });
+                    }
                     return Err(HistoryError::NoOperation { line, reason });
                 }
             }

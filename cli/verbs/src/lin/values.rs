@@ -1,0 +1,67 @@
+//! Checks a history under each reading of its doubtful values, so that the user is asked only if the verdicts differ.
+use std::path::Path;
+
+use synod_linearizability::{Options, outcomes::argument};
+
+use super::{operations::Judgement, refusal::Refusal};
+use crate::{args::LinArgs, exit::Exit};
+
+/// Each doubtful value doubles the number of checks. With more of them, the user is asked.
+const MAX_VALUES: usize = 4;
+
+pub(super) fn check_each_reading(
+    path: &Path,
+    text: &str,
+    args: &LinArgs,
+    options: &Options,
+) -> Result<Judgement, Refusal> {
+    let (question, readings) = match Judgement::of(path, text, args, options) {
+        Err(Refusal::DoubtfulValue { question, readings }) => (question, readings),
+        other => return other,
+    };
+
+    let check = |values: &[String], html| {
+        Judgement::of(
+            path,
+            text,
+            &LinArgs { value: [&args.value, values].concat(), html, ..args.clone() },
+            options,
+        )
+    };
+    let Some((values, mut judgement)) = common_verdict(&[], readings, &|values| check(values, None)) else {
+        return Err(Refusal::Ambiguous(question));
+    };
+    if args.html.is_some() {
+        judgement = check(&values, args.html.clone())?;
+    }
+
+    for value in values {
+        judgement.remarks.push(format!(
+            "read as with --value {}; the other reading has the same verdict",
+            argument(&value)
+        ));
+    }
+    Ok(judgement)
+}
+
+/// Returns the likeliest declarations and their result, if all readings have one verdict.
+fn common_verdict(
+    declared: &[String],
+    [likelier, other]: [String; 2],
+    check: &impl Fn(&[String]) -> Result<Judgement, Refusal>,
+) -> Option<(Vec<String>, Judgement)> {
+    let verdict_with = |reading: String| {
+        let values = [declared, &[reading]].concat();
+        match check(&values) {
+            Ok(judgement) if judgement.exit() != Exit::Inconclusive => Some((values, judgement)),
+            Err(Refusal::DoubtfulValue { readings, .. }) if values.len() < MAX_VALUES => {
+                common_verdict(&values, readings, check)
+            }
+            _ => None,
+        }
+    };
+
+    let (values, judgement) = verdict_with(likelier)?;
+    let (_, other) = verdict_with(other)?;
+    (judgement.exit() == other.exit()).then_some((values, judgement))
+}
