@@ -163,6 +163,7 @@ impl Walk<'_, '_> {
                 *coverage.not_taken.entry(self.graph.action(number).to_string()).or_default() += 1;
             }
         }
+        coverage.never_taken = self.graph.never_taken();
         Ok(coverage)
     }
 }

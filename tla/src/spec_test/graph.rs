@@ -24,6 +24,8 @@ use crate::{
     value::Value,
 };
 
+mod never_taken;
+
 /// The pseudo-state whose edges lead to the initial states.
 pub(super) const START: u32 = 0;
 

@@ -20,6 +20,8 @@ pub struct Coverage {
     pub taken: usize,
     /// The number of the other transitions, by action. Initial states that no object was in are listed as `Init`.
     pub not_taken: BTreeMap<String, usize>,
+    /// The actions and disjuncts of the spec that no step certainly took, also those that the model never enables. A replay lists none.
+    pub never_taken: Vec<String>,
     /// The number of paths, each of which began with a new object.
     pub paths: usize,
     /// The steps of all paths, with their initial states.
@@ -35,7 +37,8 @@ pub struct Coverage {
 }
 
 impl Coverage {
-    /// Returns whether every initial state and every transition was taken.
+    /// Returns whether every initial state and every transition was taken. An action that the model never enables has no
+    /// transition, and shows only in `never_taken`.
     pub fn is_complete(&self) -> bool {
         self.is_counted && self.not_taken.is_empty()
     }
@@ -56,6 +59,9 @@ impl fmt::Display for Coverage {
             )?;
         }
         write!(f, ", in {} with {}", count(self.paths, "path"), count(self.steps, "step"))?;
+        if !self.never_taken.is_empty() {
+            write!(f, "; never taken: {}", self.never_taken.join(", "))?;
+        }
         if let Some(seed) = self.sampled_by {
             write!(f, "\nsampled with seed {seed}, up to the limit of steps or memory")?;
         }

@@ -2,10 +2,10 @@
 //!
 //! `TraceWriter` stands in for the code under test, the `SystemUnderTest`, and records each planned edge of the model's state graph.
 use std::{
-    collections::BTreeSet,
+    collections::{BTreeMap, BTreeSet},
     fs::{self, File},
     io::{self, Read},
-    iter,
+    iter, mem,
     path::{Path, PathBuf},
 };
 
@@ -13,11 +13,11 @@ use serde_json::{Value as Json, json};
 use tempfile::TempDir;
 
 use super::{
-    SpecTest, TestError,
+    SpecTest, Step, TestError,
     graph::Graph,
     walk::{AllowedEdges, Halt, MatchingEdges, SystemUnderTest},
 };
-use crate::{TlaError, json::to_itf};
+use crate::{TlaError, Verdict, json::itf::Layout};
 
 /// The action and its arguments are variables, as in Quint's traces, since readers of ITF decode only variables.
 const ACTION: &str = "mbt::actionTaken";
@@ -35,9 +35,13 @@ pub(super) struct TraceWriter<'a> {
     /// The start of each file's name, before its number.
     prefix: String,
     json_header: String,
-    /// The states of the current path, as JSON.
-    states: Vec<String>,
-    files_written: usize,
+    /// The step of each edge that was taken. The files are written at the end, when the form of each variable is known.
+    steps: BTreeMap<usize, Step>,
+    /// The edges of the finished paths, and of the current one.
+    paths: Vec<Vec<usize>>,
+    path: Vec<usize>,
+    /// The number of steps in the loop of a liveness counterexample.
+    loop_length: Option<usize>,
 }
 
 impl<'a> TraceWriter<'a> {
@@ -57,14 +61,17 @@ impl<'a> TraceWriter<'a> {
             old_files,
             prefix,
             json_header,
-            states: Vec::new(),
-            files_written: 0,
+            steps: BTreeMap::new(),
+            paths: Vec::new(),
+            path: Vec::new(),
+            loop_length: loop_length(test),
         })
     }
 
     /// Replaces the old traces with the new ones. The new ones come first, so that an old one that cannot be deleted costs none of them.
     pub(super) fn publish(mut self) -> Result<(), TestError> {
-        for number in 1..=self.files_written {
+        self.write_files()?;
+        for number in 1..=self.paths.len() {
             let name = self.file_name(number);
             let path = self.folder.join(&name);
             fs::rename(self.staging.path().join(name), &path).map_err(file_error(&path))?;
@@ -76,6 +83,57 @@ impl<'a> TraceWriter<'a> {
             fs::remove_file(path).map_err(file_error(path))?;
         }
         Ok(())
+    }
+
+    fn write_files(&self) -> Result<(), TestError> {
+        let mut variables = BTreeMap::<_, Vec<_>>::new();
+        let mut arguments = BTreeMap::<_, Vec<_>>::new();
+        for step in self.steps.values() {
+            for (name, value) in iter::zip(&step.vars, &step.state) {
+                variables.entry(name).or_default().push(value);
+            }
+            for (index, value) in step.arguments.iter().flatten().enumerate() {
+                arguments.entry((step.action(), index)).or_default().push(value);
+            }
+        }
+        let variables: BTreeMap<_, _> =
+            variables.into_iter().map(|(name, values)| (name, Layout::of(values))).collect();
+        let arguments: BTreeMap<_, _> =
+            arguments.into_iter().map(|(place, values)| (place, Layout::of(values))).collect();
+
+        let state_text = |(index, edge): (usize, &usize)| {
+            let step = &self.steps[edge];
+            let mut state = json!({"#meta": {"index": index}, ACTION: step.action()});
+            state[ARGUMENTS] = match &step.arguments {
+                Some(all) => all
+                    .iter()
+                    .enumerate()
+                    .map(|(index, value)| arguments[&(step.action(), index)].write(value))
+                    .collect(),
+                None => json!({"#unserializable": "an operator or an infinite set"}),
+            };
+            for (name, value) in iter::zip(&step.vars, &step.state) {
+                state[&**name] = variables[name].write(value);
+            }
+            state.to_string()
+        };
+
+        for (number, path) in iter::zip(1.., &self.paths) {
+            let states: Vec<_> = path.iter().enumerate().map(state_text).collect();
+            let lasso = self.loop_start(path).map(|index| format!(r#","loop":{index}"#)).unwrap_or_default();
+            let text = format!("{}\n{}\n]{lasso}}}\n", self.json_header, states.join(",\n"));
+            fs::write(self.staging.path().join(self.file_name(number)), text)
+                .map_err(file_error(self.folder))?;
+        }
+        Ok(())
+    }
+
+    /// Returns the index of the state at which a lasso's loop starts. The last state of the path repeats that one.
+    fn loop_start(&self, path: &[usize]) -> Option<usize> {
+        let state = |index: usize| &self.steps[&path[index]].state;
+        let last = path.len() - 1;
+        let changes = (0..last).rev().filter(|index| state(*index) != state(index + 1));
+        iter::once(last).chain(changes).nth(self.loop_length?)
     }
 
     fn file_name(&self, number: usize) -> String {
@@ -91,26 +149,24 @@ impl SystemUnderTest for TraceWriter<'_> {
         planned_edge: usize,
         _: &AllowedEdges,
     ) -> Result<MatchingEdges, Halt> {
-        let step = graph.step(planned_edge);
-        let arguments = match &step.arguments {
-            Some(all) => all.iter().map(to_itf).collect(),
-            None => json!({"#unserializable": "an operator or an infinite set"}),
-        };
-        let mut state = json!({"#meta": {"index": self.states.len()}, ACTION: step.action()});
-        state[ARGUMENTS] = arguments;
-        iter::zip(&step.vars, &step.state).for_each(|(name, value)| state[&**name] = to_itf(value));
-        self.states.push(state.to_string());
+        self.steps.entry(planned_edge).or_insert_with(|| graph.step(planned_edge));
+        self.path.push(planned_edge);
         // The result lists the edges that the system may have taken, and says whether it has looked at the planned edge's target state.
         Ok(MatchingEdges { edges: vec![planned_edge], has_read_target: true })
     }
 
     fn end_path(&mut self) -> Result<(), Halt> {
-        self.files_written += 1;
-        let text = format!("{}\n{}\n]}}\n", self.json_header, self.states.join(",\n"));
-        self.states.clear();
-        Ok(fs::write(self.staging.path().join(self.file_name(self.files_written)), text)
-            .map_err(file_error(self.folder))?)
+        self.paths.push(mem::take(&mut self.path));
+        Ok(())
     }
+}
+
+/// Counts the steps that change the state in the loop of the replayed counterexample, if it has a loop.
+fn loop_length(test: &SpecTest) -> Option<usize> {
+    let report = test.replay.as_ref()?;
+    let Verdict::Violated(violation) = &report.outcome.verdict else { return None };
+    let states = violation.story.get(report.repeats_from?.checked_sub(1)?..)?;
+    Some(iter::zip(states, states.iter().cycle().skip(1)).filter(|(from, to)| from.state != to.state).count())
 }
 
 /// Lists the traces that an earlier export of this model left in the folder. Fails if another file has the name of such a trace.

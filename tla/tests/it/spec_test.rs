@@ -363,3 +363,49 @@ fn an_argument_reads_into_the_types_that_a_state_may_have() {
     };
     run(&test, code).unwrap();
 }
+
+#[test]
+fn coverage_names_each_action_that_was_never_taken() {
+    let text = r"VARIABLE x Init == x = 0
+        Up == x < 9 /\ x' = x + 1 Reset == x = 9 /\ x' = 0 Dead == x = 10 /\ x' = 0
+        Next == Up \/ Reset \/ Dead";
+    let (dir, test) = spec(text, "");
+    let coverage = test.write_traces(dir.path()).unwrap();
+    insta::assert_snapshot!(coverage, @"10 of 10 transitions (100 %), in 1 path with 11 steps; never taken: Dead");
+    assert_eq!(test.max_steps(5).write_traces(dir.path()).unwrap().never_taken, ["Reset", "Dead"]);
+}
+
+#[test]
+fn a_variable_keeps_one_form_in_a_trace() {
+    let text = r#"VARIABLE x Init == x = [map |-> <<>>, list |-> <<>>, up |-> [n \in {"n-1"} |-> TRUE]]
+        Next == x' = [x EXCEPT !.map = [a |-> TRUE], !.list = <<TRUE>>]"#;
+    let (dir, test) = spec(text, "");
+    test.write_traces(dir.path()).unwrap();
+
+    let trace = read_trace(&dir, "M-000001");
+    let up = json!({"#map": [["n-1", true]]});
+    assert_eq!(trace["states"][0]["x"], json!({"map": {"#map": []}, "list": [], "up": up}));
+    assert_eq!(trace["states"][1]["x"], json!({"map": {"#map": [["a", true]]}, "list": [true], "up": up}));
+    assert_eq!(trace.get("loop"), None);
+}
+
+#[test]
+fn the_trace_of_a_lasso_says_where_its_loop_starts() {
+    for (back_to, states) in [(0, 4), (1, 4), (2, 3)] {
+        let text = format!(
+            r"VARIABLE x Next == x' = IF x = 2 THEN {back_to} ELSE x + 1
+            Spec == x = 0 /\ [][Next]_x /\ WF_x(Next) Done == <>(x = 3)"
+        );
+        let (dir, test) = spec(&text, "");
+        fs::write(dir.path().join("M.cfg"), "SPECIFICATION Spec PROPERTY Done").unwrap();
+        test.replay(&model_check(&dir)).write_traces(dir.path()).unwrap();
+
+        let trace = read_trace(&dir, "M.counterexample-000001");
+        assert_eq!(trace["loop"], back_to);
+        assert_eq!(trace["states"].as_array().unwrap().len(), states);
+    }
+}
+
+fn read_trace(dir: &TempDir, name: &str) -> Json {
+    serde_json::from_slice(&fs::read(dir.path().join(format!("{name}.itf.json"))).unwrap()).unwrap()
+}

@@ -43,6 +43,7 @@ pub(super) fn write(args: &SpecArgs, file: Option<&Path>, folder: &Path) -> Resu
             "all_counted": coverage.is_counted,
             "taken": coverage.taken,
             "not_taken": coverage.not_taken,
+            "never_taken": coverage.never_taken,
             "complete": coverage.is_complete(),
             "sampled_by": coverage.sampled_by,
         });
