@@ -6,6 +6,7 @@ use crate::value::{Value, View};
 mod deserialize;
 pub(crate) use deserialize::from_value;
 pub(crate) mod itf;
+pub(crate) mod partial;
 pub(crate) mod read;
 pub(crate) use read::json_matches;
 

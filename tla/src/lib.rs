@@ -92,7 +92,7 @@ mod follow;
 pub use follow::{Followed, Original, Rejected, export_for_tlc, follow, follow_telling, follow_with_details};
 mod explain;
 mod log;
-pub use log::{LogError, LogOptions, LogReport, RejectedLine, validate_log};
+pub use log::{LogError, LogOptions, LogProgress, LogReport, RejectedLine, validate_log, validate_logs};
 mod tlc;
 
 #[cfg(test)]

@@ -1,13 +1,18 @@
 //! Validates any program's log against an ordinary TLA+ spec, so that the user need not write a spec for traces.
 //!
-//! 1. `input` streams the log as JSON objects, and `line` checks their names and values against the spec.
-//! 2. `narrow` specialises the next-state relation to the logged action. The result reads the current line through `queries`.
-//! 3. `stepper` keeps the set of spec states that fit the lines so far. When that set becomes empty, `blame` finds the reason.
-//! 4. `verdict` drives these steps, and decides whether the program is certainly at fault.
+//! 1. `input` streams a log as JSON objects. `source` and `members` make a `line` of each, as the `legend` of options says.
+//! 2. `narrow` specialises the next-state relation to the logged action. The result reads the current line through `queries`, and
+//!    `stepper` runs it.
+//! 3. For one log, `ordered` keeps all states that fit the lines so far. For several, `interleaved` makes `attempts` to `search` for one
+//!    behaviour, and the `reduction` skips orders that cannot matter.
+//! 4. If a line fits nowhere, `shape` rules out a mistake in the options, and `blame` finds the reason. `verdict` builds the report.
 //!
-//! A rejection is inconclusive after a `CHOOSE` with several candidates, because the program may have picked another one. `folds`
-//! recognises the cases in which the pick cannot matter, such as a recursive sum over a set.
-use std::io::{self, Read};
+//! A rejection is inconclusive if it may depend on a `CHOOSE` with several candidates, because the program may have picked another one.
+//! `relax` finds out whether it does, and `folds` recognises the cases in which the pick cannot matter, such as a recursive sum over a set.
+use std::{
+    io::{self, Read},
+    time::Duration,
+};
 
 use thiserror::Error;
 
@@ -18,12 +23,26 @@ use crate::{
 
 mod input;
 mod line;
+mod legend;
+mod time;
+mod members;
+mod source;
 mod narrow;
 mod queries;
 pub(crate) use queries::LogQueries;
 mod folds;
 mod member_type;
 mod stepper;
+mod relax;
+mod ordered;
+mod pattern;
+mod footprint;
+mod accesses;
+mod reduction;
+mod search;
+mod attempts;
+mod interleaved;
+mod shape;
 mod blame;
 mod verdict;
 
@@ -46,26 +65,50 @@ mod verdict;
 /// The spec or a line is invalid, or the log leaves too many states possible.
 ///
 /// # Lines that cannot be judged
-/// A line that does not fit is "not checked" after a `CHOOSE` with several candidates, or after an evaluation error in some of the possible
+/// A line that does not fit is "not checked" if that may depend on a `CHOOSE` with several candidates, or after an evaluation error in some of the possible
 /// states. A `CHOOSE x \in S : TRUE` that only orders a recursive sum, product, union, intersection, minimum or maximum causes no such doubt.
 pub fn validate_log(
     module: &Module,
     log: impl Read + Send,
     options: &LogOptions,
 ) -> Result<LogReport, LogError> {
-    validate(module, Box::new(log), options)
+    validate_logs(module, [("", log)], options)
 }
 
-fn validate(
+/// Checks that some interleaving of several logs is a behaviour of a spec. Each log comes with its name, and keeps its own order.
+///
+/// ```no_run
+/// use std::fs::File;
+/// use synod_tla::{LogOptions, Module, Status, validate_logs};
+///
+/// let module = Module::find("Election.tla".as_ref(), None)?;
+/// let logs = [("n1.log", File::open("n1.log")?), ("n2.log", File::open("n2.log")?)];
+/// let options = LogOptions::default().members(["msg=action"]).own(["term"]);
+/// let report = validate_logs(&module, logs, &options)?;
+/// assert_eq!(report.status, Status::Holds, "{:#?}", report.logs);
+/// # Ok::<(), synod_tla::LogError>(())
+/// ```
+///
+/// The interleaving satisfies the invariants and action properties. But the verdict on a property is `Holds` only if all interleavings
+/// were few enough to check. A search that reaches its limit gives a report with the status `NotChecked`.
+///
+/// # Errors
+/// As for [`validate_log`]. An error in a line of one of several logs is a [`LogError::InLog`].
+pub fn validate_logs(
     module: &Module,
-    log: Box<dyn Read + Send + '_>,
+    logs: impl IntoIterator<Item = (impl Into<String>, impl Read + Send)>,
     options: &LogOptions,
 ) -> Result<LogReport, LogError> {
+    validate(module, logs.into_iter().map(|(name, log)| (name.into(), Box::new(log) as _)).collect(), options)
+}
+
+type NamedLog<'a> = (String, Box<dyn Read + Send + 'a>);
+
+fn validate(module: &Module, logs: Vec<NamedLog<'_>>, options: &LogOptions) -> Result<LogReport, LogError> {
     with_a_deep_stack(&module.tla, || {
         let warnings = pluscal::warnings(&module.tla)?;
-        // Only the explanation of a rejection needs the source text of conditions.
         let model = translate(&module.tla, &module.cfg, Purpose::Log { keeps_source_text: false })?;
-        let mut report = verdict::validate_lines(module, &model, input::Objects::new(log)?, options)?;
+        let mut report = verdict::validate_lines(module, &model, logs, options)?;
         report.warnings.extend(warnings);
         Ok(report)
     })
@@ -77,13 +120,40 @@ fn validate(
 pub struct LogOptions {
     /// These actions may happen any number of times before each line, without a line of their own.
     pub unlogged: Vec<String>,
-    /// Validation gives up when more states than this are possible at one line. The default is 10,000.
+    /// Validation gives up when more states than this are possible at one line. The default is 10,000. The work that a search
+    /// through several logs may do grows with it.
     pub max_states: usize,
+    /// Whether a line is a partial observation: its members may be named like parameters and variables, an object may leave out fields,
+    /// and plain text is skipped. `own`, `nodes`, and `members` other than a time imply this.
+    pub partial: bool,
+    /// The roles of members, each as `[ACTION:]PATH=ROLE`. A role is `action`, `node`, `time`, `args`, `state`, `arg:NAME`, `var:NAME`,
+    /// `json` or `ignore`.
+    pub members: Vec<String>,
+    /// The actions that texts stand for, each as `TEXT=ACTION` or `TEXT=ignore`.
+    pub actions: Vec<String>,
+    /// The values that strings and keys stand for, each as `TEXT=VALUE`.
+    pub values: Vec<String>,
+    /// The variables of which a line has only the entry of its node.
+    pub own: Vec<String>,
+    /// The member `node` for the lines of each log.
+    pub nodes: Vec<String>,
+    /// If this is set, a line comes after each line of another log whose time is earlier by more than this.
+    pub clock_skew: Option<Duration>,
 }
 
 impl Default for LogOptions {
     fn default() -> Self {
-        LogOptions { unlogged: Vec::new(), max_states: 10_000 }
+        LogOptions {
+            unlogged: Vec::new(),
+            max_states: 10_000,
+            partial: false,
+            members: Vec::new(),
+            actions: Vec::new(),
+            values: Vec::new(),
+            own: Vec::new(),
+            nodes: Vec::new(),
+            clock_skew: None,
+        }
     }
 }
 
@@ -99,6 +169,48 @@ impl LogOptions {
     pub fn max_states(self, max_states: usize) -> Self {
         LogOptions { max_states, ..self }
     }
+
+    /// Sets whether a line is a partial observation.
+    #[must_use]
+    pub fn partial(self, partial: bool) -> Self {
+        LogOptions { partial, ..self }
+    }
+
+    /// Replaces the roles of members, such as `msg=action` or `from=arg:m.from`.
+    #[must_use]
+    pub fn members(self, members: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        LogOptions { members: members.into_iter().map(Into::into).collect(), ..self }
+    }
+
+    /// Replaces the actions that texts stand for, such as `became leader=Lead`.
+    #[must_use]
+    pub fn actions(self, actions: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        LogOptions { actions: actions.into_iter().map(Into::into).collect(), ..self }
+    }
+
+    /// Replaces the values that strings stand for, such as `StateLeader=leader`.
+    #[must_use]
+    pub fn values(self, values: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        LogOptions { values: values.into_iter().map(Into::into).collect(), ..self }
+    }
+
+    /// Replaces the variables of which a line has only its node's entry.
+    #[must_use]
+    pub fn own(self, own: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        LogOptions { own: own.into_iter().map(Into::into).collect(), ..self }
+    }
+
+    /// Names the node of each log.
+    #[must_use]
+    pub fn nodes(self, nodes: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        LogOptions { nodes: nodes.into_iter().map(Into::into).collect(), ..self }
+    }
+
+    /// Trusts that no two clocks differ by more than this.
+    #[must_use]
+    pub fn clock_skew(self, skew: Duration) -> Self {
+        LogOptions { clock_skew: Some(skew), ..self }
+    }
 }
 
 /// The verdict on a log.
@@ -110,24 +222,44 @@ pub struct LogReport {
     pub status: Status,
     /// The line at which validation has stopped. Only `status` says whether the program is certainly at fault.
     pub misfit: Option<RejectedLine>,
+    /// How far each log got in the longest interleaving that was found. This is empty for a single log.
+    pub logs: Vec<LogProgress>,
     /// The number of logged steps that fit.
     pub steps: u64,
-    /// The largest number of states that were possible at one line.
+    /// The largest number of states that were possible at one line. A search counts only the initial states.
     pub most_states: usize,
     /// A verdict for each invariant and property of the cfg.
     pub verdicts: Vec<PropertyVerdict>,
     /// The actions and disjuncts of the spec that none of those steps can have taken.
     pub never_taken: Vec<String>,
+    /// The members of steps that were not compared, as `PATH`, or as `ACTION:PATH` if that is so only for some actions.
+    pub not_compared: Vec<String>,
     /// Notes on the parts of the cfg that were ignored.
     pub notes: Vec<String>,
     /// Reasons to doubt the setup, such as skipped lines or an outdated translation of PlusCal.
     pub warnings: Vec<String>,
 }
 
+/// The part of one of several logs that fits.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct LogProgress {
+    /// The name that the log was given.
+    pub name: String,
+    /// The number of steps that fit.
+    pub steps: u64,
+    /// The number of steps in the log.
+    pub all_steps: u64,
+    /// The next line, and why it does not fit.
+    pub next: Option<RejectedLine>,
+}
+
 /// The first line that the spec or one of its properties does not allow.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct RejectedLine {
+    /// The name of the log, if there are several.
+    pub log: Option<String>,
     /// The first line of the log has the number 1.
     pub line: u64,
     /// A summary, which `details` backs with values.
@@ -172,16 +304,36 @@ pub enum LogError {
         /// Says which of the two limits was reached.
         why: String,
     },
+    /// An option is malformed, or names something that the spec does not have.
+    #[error("{0}")]
+    BadOption(String),
+    /// The error is in one of several logs.
+    #[error("{log}: {error}")]
+    #[non_exhaustive]
+    InLog {
+        /// The name of that log.
+        log: String,
+        /// The error in it.
+        error: Box<LogError>,
+    },
 }
 
 impl LogError {
+    fn in_log(self, name: Option<&str>) -> Self {
+        match name {
+            Some(name) => LogError::InLog { log: name.into(), error: self.into() },
+            None => self,
+        }
+    }
+
     /// Returns the line of the log at which validation stopped.
     pub fn line(&self) -> Option<u64> {
         match self {
             Self::BadLine { line, .. } | Self::Evaluation { line, .. } | Self::Limit { line, .. } => {
                 Some(*line)
             }
-            Self::Spec(_) | Self::Unreadable(_) => None,
+            Self::InLog { error, .. } => error.line(),
+            Self::Spec(_) | Self::Unreadable(_) | Self::BadOption(_) => None,
         }
     }
 }

@@ -65,9 +65,19 @@ fn a_log_of_any_program_has_the_exit_code_of_its_verdict() {
       in state     x = 1
     ");
     assert_eq!(report(&dir, "conform --spec M.tla 2.jsonl")["misfit"]["line"], 2);
+    assert_snapshot!(prints(&dir, "conform --spec M.tla 1.jsonl 2.jsonl", 1), @"
+    REJECTED at line 1 of 2.jsonl, after 1 step: On is not enabled
+      false in On: x = 0, which is 1 = 0 (M.tla:4)
+      in state     x = 1
+      1.jsonl      1 of 1 steps fit
+      2.jsonl      0 of 2 steps fit; line 1: see above
+    ");
     for (rest, code) in [
         ("2.jsonl --unlogged Off", 0),
         ("2.jsonl --unlogged Off --max-states 1", 3),
+        ("1.jsonl 2.jsonl --unlogged Off", 0),
+        ("1.jsonl 1.jsonl", 2),
+        ("1.jsonl missing.jsonl", 10),
         ("0.jsonl", 3),
         ("M.cfg", 2),
         ("1.jsonl --steps 1", 2),
@@ -75,7 +85,7 @@ fn a_log_of_any_program_has_the_exit_code_of_its_verdict() {
     ] {
         exits(&dir, &format!("conform --spec M.tla {rest}"), code);
     }
-    for mistake in ["1.jsonl", "M.tla 1.jsonl", "--spec 1.jsonl M.tla", "--spec M.tla 1.jsonl 2.jsonl"] {
+    for mistake in ["1.jsonl", "M.tla 1.jsonl", "--spec 1.jsonl M.tla", "1.jsonl 2.jsonl"] {
         fails(&dir, &format!("conform {mistake}"), 2, "synod conform --spec My.tla run.jsonl");
     }
 }

@@ -1,14 +1,12 @@
 //! `synod conform`: is a recorded run a behaviour of its TLA+ spec?
-use std::{num::NonZeroUsize, path::PathBuf};
+use std::{num::NonZeroUsize, path::PathBuf, time::Duration};
 
 use clap::Args;
-use synod_lab_core::Entry;
 
 use crate::{args, exit};
 
 #[cfg(feature = "spec")]
 mod check;
-mod hints;
 #[cfg(feature = "spec")]
 mod log;
 #[cfg(feature = "spec")]
@@ -19,6 +17,9 @@ Examples:
   synod run raft --seed 7 --ops 100 --faults none     records synod-out/raft-seed-7/trace.jsonl
   synod conform synod-out/raft-seed-7/trace.jsonl
   synod conform --spec Lock.tla run.jsonl             any program's log, and your own spec
+  synod conform --spec My.tla n1.log n2.log n3.log    one log for each process, in any interleaving
+  synod conform --spec My.tla n1.log n2.log --member msg=action --own term
+                                                      a logger's JSON, in which a node has only its own term
 
 Trace validation replays each recorded action in the spec. The action must be enabled, handle a message that the spec has
 sent, and lead to the node's recorded state. Messages, disk records and replies to clients are checked too (docs/conform.md).
@@ -28,18 +29,15 @@ With --spec, each line names an action, and optionally its arguments and variabl
 The cfg's invariants and action properties are checked too (docs/conform.md).";
 
 /// These arguments apply only to Synod's own traces.
-const OF_TRACES: [&str; 4] = ["algorithm", "steps", "specs", "export"];
+const OF_TRACES: [&str; 3] = ["steps", "specs", "export"];
 
 #[derive(Debug, Args)]
-#[command(after_help = format!("{EXAMPLES}\n\n{}", exit::HELP), allow_missing_positional = true)]
+#[command(after_help = format!("{EXAMPLES}\n\n{}", exit::HELP), override_usage = "synod conform [OPTIONS] [ALGORITHM] <TRACE>\n       synod conform [OPTIONS] --spec <FILE> <LOG>...")]
 pub(crate) struct ConformArgs {
-    /// The algorithm whose spec to use [default: the one that the trace names]
-    #[arg(value_parser = hints::NotAFile(args::algorithm_if(|entry| entry.spec.is_some())))]
-    pub algorithm: Option<&'static Entry>,
-
-    /// The recorded run: a trace.jsonl from `synod run` or `synod merge`. With --spec, a log in JSON Lines, or - for stdin
-    #[arg(value_name = "TRACE")]
-    pub trace: PathBuf,
+    /// The recorded run: a trace.jsonl from `synod run` or `synod merge`, after its algorithm if the trace names none. With
+    /// --spec, one log in JSON Lines for each process, or - for stdin
+    #[arg(value_name = "TRACE", required = true)]
+    pub operands: Vec<PathBuf>,
 
     /// Validate only the first N steps [default: all]
     #[arg(long, value_name = "N")]
@@ -65,9 +63,40 @@ pub(crate) struct ConformArgs {
     #[arg(long, value_name = "ACTIONS", value_delimiter = ',', requires = "spec", conflicts_with_all = OF_TRACES)]
     pub unlogged: Vec<String>,
 
-    /// With --spec: give up when more than N states of the spec fit the log at one line [default: 10000]
+    /// With --spec: give up when more than N states of the spec fit the log at one line. The limit of a search
+    /// through several logs grows with N [default: 10000]
     #[arg(long, value_name = "N", requires = "spec", conflicts_with_all = OF_TRACES)]
     pub max_states: Option<NonZeroUsize>,
+
+    /// With --spec: compare the members that are named like parameters and variables, let objects leave out fields, and
+    /// skip plain text. --member, --own and --nodes imply it
+    #[arg(long, requires = "spec", conflicts_with_all = OF_TRACES)]
+    pub partial: bool,
+
+    /// With --spec: the role of a member: action, node, time, args, state, arg:NAME, var:NAME, json or ignore. Both sides
+    /// may be nested, as in fields.from=arg:m.from. Vote:term=ignore applies to one action
+    #[arg(long, value_name = "PATH=ROLE", requires = "spec", conflicts_with_all = OF_TRACES)]
+    pub member: Vec<String>,
+
+    /// With --spec: the action that a message stands for, such as "became leader=Lead", or TEXT=ignore
+    #[arg(long, value_name = "TEXT=ACTION", requires = "spec", conflicts_with_all = OF_TRACES)]
+    pub action: Vec<String>,
+
+    /// With --spec: the value that a string or a key stands for, such as StateLeader=leader
+    #[arg(long, value_name = "TEXT=VALUE", requires = "spec", conflicts_with_all = OF_TRACES)]
+    pub value: Vec<String>,
+
+    /// With --spec: variables of which a line has only its node's entry, such as term,role
+    #[arg(long, value_name = "VARIABLES", value_delimiter = ',', requires = "spec", conflicts_with_all = OF_TRACES)]
+    pub own: Vec<String>,
+
+    /// With --spec: the member `node` for the lines of each log, such as n1,n2,n3
+    #[arg(long, value_name = "NAMES", value_delimiter = ',', requires = "spec", conflicts_with_all = OF_TRACES)]
+    pub nodes: Vec<String>,
+
+    /// With --spec: trust that the logs' clocks differ by at most this, such as 50ms [default: no clock is trusted]
+    #[arg(long, value_name = "D", value_parser = args::time_limit, requires = "spec", conflicts_with_all = OF_TRACES)]
+    pub clock_skew: Option<Duration>,
 
     /// With --spec: print the result as JSON
     #[arg(long, requires = "spec", conflicts_with_all = OF_TRACES)]

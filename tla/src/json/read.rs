@@ -126,12 +126,7 @@ pub(crate) fn entries<'a>(json: &'a Json, keys: &[Value]) -> Option<Vec<&'a Json
             Some(order.into_iter().map(|index| &json_items[index][1]).collect())
         }
         Form::Object(members) if members.len() == keys.len() => {
-            let member = |key: &Value| match key.view() {
-                View::Str(name) | View::Model(name) => members.get(name),
-                View::Bool(truth) => members.get(&truth.to_string()).or(members.get(&key_text(key))),
-                _ => members.get(&key_text(key)),
-            };
-            let json_items: Vec<_> = keys.iter().map(member).collect::<Option<_>>()?;
+            let json_items: Vec<_> = keys.iter().map(|key| member(members, key)).collect::<Option<_>>()?;
             // The keys `1` and `"1"` have one name, and must not share its member.
             let mut used = HashSet::new();
             let is_record = keys.iter().all(|it| it.as_str().is_some());
@@ -139,6 +134,15 @@ pub(crate) fn entries<'a>(json: &'a Json, keys: &[Value]) -> Option<Vec<&'a Json
                 .then_some(json_items)
         }
         _ => None,
+    }
+}
+
+/// Returns the member that stands for a key of a function.
+pub(crate) fn member<'a>(members: &'a Map<String, Json>, key: &Value) -> Option<&'a Json> {
+    match key.view() {
+        View::Str(name) | View::Model(name) => members.get(name),
+        View::Bool(truth) => members.get(&truth.to_string()).or(members.get(&key_text(key))),
+        _ => members.get(&key_text(key)),
     }
 }
 
@@ -169,7 +173,8 @@ pub(crate) fn match_elements<'a>(
     for (index, value) in values.iter().enumerate() {
         values_by_hash.entry(hash_of_value(value, unkeyed_mask)).or_default().push(index);
     }
-    let mut matching = Matching { json_items, values, partners: vec![None; values.len()] };
+    let mut matching =
+        Matching { json_items, values, fits: &json_matches, partners: vec![None; values.len()] };
     for (index, json) in json_items.iter().enumerate() {
         if !matching.augment(
             index,
@@ -182,10 +187,26 @@ pub(crate) fn match_elements<'a>(
     Ok(matching.partners)
 }
 
+/// Returns whether JSON and values can be paired one to one by any comparison. No hash helps here, so the time is quadratic.
+pub(crate) fn can_pair(json_items: &[Json], values: &[Value], fits: &dyn Fn(&Json, &Value) -> bool) -> bool {
+    if json_items.len() != values.len() {
+        return false;
+    }
+    let all = Vec::from_iter(0..values.len());
+    let mut matching = Matching {
+        json_items: &Vec::from_iter(json_items),
+        values,
+        fits,
+        partners: vec![None; values.len()],
+    };
+    all.iter().all(|index| matching.augment(*index, &all, &mut HashSet::new()))
+}
+
 /// A bipartite matching. A greedy one would not do, because `[1, 2]` stands for both `{1, 2}` and `<<1, 2>>`.
 struct Matching<'a> {
     json_items: &'a [&'a Json],
     values: &'a [Value],
+    fits: &'a dyn Fn(&Json, &Value) -> bool,
     /// For each value, the index of the JSON in `json_items` that it is matched with.
     partners: Vec<Option<usize>>,
 }
@@ -193,8 +214,8 @@ struct Matching<'a> {
 impl Matching<'_> {
     /// Gives the JSON at this index a free candidate, or one whose partner can move to another.
     fn augment(&mut self, index: usize, candidates: &[usize], tried: &mut HashSet<usize>) -> bool {
-        let Matching { json_items, values, .. } = *self;
-        let fits = |it: usize| json_matches(json_items[index], &values[it]);
+        let Matching { json_items, values, fits, .. } = *self;
+        let fits = |it: usize| fits(json_items[index], &values[it]);
         let free = candidates.iter().copied().find(|it| self.partners[*it].is_none() && fits(*it));
         let found = free.or_else(|| {
             candidates.iter().copied().find(|&it| {
@@ -262,7 +283,7 @@ fn hash_of_json(json: &Json, unkeyed_mask: u64) -> u64 {
 }
 
 /// The name of a member may stand for a number, so digits have the hash of that number.
-fn hash_of_text(text: &str) -> u64 {
+pub(crate) fn hash_of_text(text: &str) -> u64 {
     match text.parse::<i64>() {
         Ok(number) => number as u64,
         _ if is_null(text) => u64::MAX,

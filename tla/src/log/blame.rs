@@ -21,6 +21,7 @@ use super::{
     line::LogLine,
     narrow::{FALSE, assigned_variable, narrowed_formula, subactions},
     queries::LogQueries,
+    relax::is_unknown,
     stepper::{PossibleState, Stepper, properties},
 };
 use crate::{
@@ -28,8 +29,8 @@ use crate::{
     explain::comparison_parts,
     expr::{Expr, Name, Quote, Shape},
     json::{
-        json_matches,
-        read::{Form, entries, match_elements},
+        partial::parts,
+        read::{Form, match_elements},
     },
     translate::TranslatedModel,
     value::{Value, View},
@@ -45,10 +46,12 @@ pub(super) fn explain_line(
     model: &TranslatedModel,
     line: &LogLine,
     before: &[PossibleState],
-) -> RejectedLine {
+) -> (PathScore, RejectedLine) {
+    stepper.queries.line.replace(line.clone().into());
     let formula = stepper
         .evaluator
         .compile(|compiler| narrowed_formula(line.action.as_deref(), model, &stepper.queries, compiler));
+    let (formula, _) = stepper.relaxation.apply(formula, &model.spec.vars, line.action.is_none());
     let mut search = Search::new(stepper, model, line);
     // `line.action` is `None` for the initial state. No state precedes it, so the search starts from an empty one.
     for state in before.iter().map(|it| &it.state[..]).chain(line.action.is_none().then_some(&[][..])) {
@@ -72,7 +75,7 @@ pub(super) fn explain_line(
             before.len()
         ));
     }
-    RejectedLine { line: line.number, why, details, state: state_text(model, &state) }
+    (score, RejectedLine { log: None, line: line.number, why, details, state: state_text(model, &state) })
 }
 
 /// Explains a line after which every possible state has violated some property. A property that all of them violate is preferred.
@@ -107,13 +110,13 @@ pub(super) fn explain_violation(
             violation.line
         )
     };
-    RejectedLine { line: line.number, why, details, state: state_text(model, &violation.state) }
+    RejectedLine { log: None, line: line.number, why, details, state: state_text(model, &violation.state) }
 }
 
 /// A path is better if it reached the end with fewer wrong variables, or else reached the action with the logged arguments, or
 /// else had more true conjuncts.
-#[derive(Clone, Copy, Default, PartialEq, PartialOrd)]
-struct PathScore {
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct PathScore {
     differences: Option<Reverse<usize>>,
     has_matched_arguments: bool,
     true_conjuncts: usize,
@@ -273,7 +276,7 @@ impl<'a, 'm> Search<'a, 'm> {
         }
         let differing = |(index, json): (&usize, _)| {
             let value = self.evaluator.machine.slots[self.state.len() + index].as_ref()?;
-            difference(&self.model.spec.vars[*index], json, value)
+            difference(self.line, &self.model.spec.vars[*index], json, value)
         };
         let all: Vec<_> = self.line.state.iter().filter_map(differing).collect();
         if !all.is_empty() {
@@ -416,22 +419,23 @@ impl<'a, 'm> Search<'a, 'm> {
 }
 
 /// Describes the first part in which a logged value differs from the spec's.
-fn difference(path: &str, json: &Json, value: &Value) -> Option<String> {
-    if json_matches(json, value) {
+fn difference(line: &LogLine, path: &str, json: &Json, value: &Value) -> Option<String> {
+    if line.fits(json, value, None) {
         return None;
     }
-    let keys: Vec<_> = value.pairs().map(|(key, _)| key).collect();
-    // If the JSON is a function with the same keys, the two are compared key by key.
-    let mut parts = iter::zip(entries(json, &keys).unwrap_or_default(), value.pairs());
-    let inner =
-        parts.find_map(|(json, (key, it))| difference(&format!("{path}[{}]", abbreviated(&key)), json, it));
+    let mut parts = parts(json, value).unwrap_or_default().into_iter();
+    let inner = parts.find_map(|(key, json, part)| {
+        difference(line, &format!("{path}[{}]", abbreviated(&key)), json, part)
+    });
     inner.or_else(|| {
         let (logged_shape, spec_shape) = (Form::of(json), value.view());
         let hint = match (logged_shape, spec_shape) {
-            (Form::Null, _) => {
+            (Form::Null, _) if line.is_strict() => {
                 "; null stands only for Nil, None or Null, so leave an unknown variable out".into()
             }
-            (Form::Array(all) | Form::Set(all), View::Set(elements)) => {
+            (Form::Array(all) | Form::Set(all), View::Set(elements))
+                if line.is_strict() || !all.iter().any(Json::is_object) =>
+            {
                 // The result has the logged partner, if any, of each of the spec's elements. The error is a logged element without one.
                 match match_elements(&all.iter().collect::<Vec<_>>(), elements) {
                     Err(extra) => format!("; the log has an extra {}", abbreviated(extra)),
@@ -441,8 +445,10 @@ fn difference(path: &str, json: &Json, value: &Value) -> Option<String> {
                     ),
                 }
             }
-            (Form::Object(all), View::Function(..)) if all.len() < keys.len() => {
-                "; a variable must be logged whole".into()
+            (Form::Object(all), View::Function(_, values))
+                if line.is_strict() && all.len() < values.len() =>
+            {
+                "; without --partial, a variable must be logged whole".into()
             }
             _ => String::new(),
         };
@@ -455,7 +461,10 @@ fn difference(path: &str, json: &Json, value: &Value) -> Option<String> {
 }
 
 fn state_text(model: &TranslatedModel, state: &State) -> Vec<(String, String)> {
-    iter::zip(&model.spec.vars, state).map(|(name, it)| (name.to_string(), it.to_string())).collect()
+    iter::zip(&model.spec.vars, state)
+        .filter(|(_, value)| !is_unknown(value))
+        .map(|(name, it)| (name.to_string(), it.to_string()))
+        .collect()
 }
 
 /// Removes the number that makes a bound name unique.

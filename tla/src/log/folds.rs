@@ -161,7 +161,7 @@ impl Operation {
 }
 
 /// Strips the wrappers that only control how an expression is evaluated, and do not change its value.
-fn unwrapped(expr: &Expr) -> &Expr {
+pub(super) fn unwrapped(expr: &Expr) -> &Expr {
     match expr.unshared() {
         Expr::ValueOnly(inner) => unwrapped(inner),
         other => other,
@@ -177,7 +177,7 @@ fn is_choice(expr: &Expr, name: &Name) -> bool {
 }
 
 /// Lists an expression and all its parts, except the `CHOOSE` that binds `skipped`. A shared part is listed once.
-fn descendants<'a>(root: &'a Expr, skipped: Option<&Name>) -> Vec<&'a Expr> {
+pub(super) fn descendants<'a>(root: &'a Expr, skipped: Option<&Name>) -> Vec<&'a Expr> {
     let (mut all, mut to_visit, mut shared) = (Vec::new(), vec![root], BTreeSet::new());
     while let Some(expr) = to_visit.pop() {
         let is_repeated = matches!(expr, Expr::Shared(_, it) if !shared.insert(Arc::as_ptr(it)));
@@ -190,7 +190,7 @@ fn descendants<'a>(root: &'a Expr, skipped: Option<&Name>) -> Vec<&'a Expr> {
 }
 
 #[rustfmt::skip]
-fn children(expr: &Expr) -> Vec<&Expr> {
+pub(super) fn children(expr: &Expr) -> Vec<&Expr> {
     use Expr::*;
     match expr {
         Lit(_) | Var(_) | Prime(_) | Fail(_) => Vec::new(),

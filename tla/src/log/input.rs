@@ -1,7 +1,11 @@
 //! Streams the JSON objects of a program's log for validation against a spec, each with the number of the line in which it begins.
 //!
-//! An object may span lines, and the log may be one array. The text is UTF-8 or UTF-16, with any line endings.
-use std::io::{self, BufReader, Cursor, Read};
+//! An object may span lines, and the log may be one array. The text is UTF-8 or UTF-16, with any line endings. A logger's output may
+//! also have plain text between and before the objects.
+use std::{
+    io::{self, BufReader, Cursor, Read},
+    iter::Peekable,
+};
 
 use serde::Deserialize;
 use serde_json::{Deserializer, Map, Value as Json};
@@ -13,17 +17,38 @@ pub(super) const EXAMPLE: &str = r#"{"action": "Acquire", "args": ["ann"], "stat
 type Bytes<'a> = Box<dyn Iterator<Item = io::Result<u8>> + 'a>;
 pub(super) type Object = Map<String, Json>;
 
+/// The number of lines of some kind, and the first of them.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Occurrences {
+    pub(super) first: u64,
+    pub(super) count: u64,
+}
+
+impl Occurrences {
+    pub(super) fn add(&mut self, line: u64) {
+        if self.count == 0 {
+            self.first = line;
+        }
+        self.count += 1;
+    }
+}
+
 pub(super) struct Objects<'a> {
     /// The log in UTF-8.
-    bytes: Bytes<'a>,
+    bytes: Peekable<Bytes<'a>>,
     /// The reader remembers this byte so that CR LF counts as one line break.
     previous_byte: u8,
     line: u64,
     is_in_array: bool,
+    allows_text: bool,
+    /// The lines of plain text that were skipped.
+    pub(super) text_lines: Occurrences,
+    /// The last line, if it was skipped because it is cut off.
+    pub(super) cut_line: Option<u64>,
 }
 
 impl<'a> Objects<'a> {
-    pub(super) fn new(mut log: Box<dyn Read + 'a>) -> Result<Self, LogError> {
+    pub(super) fn new(mut log: Box<dyn Read + 'a>, allows_text: bool) -> Result<Self, LogError> {
         let mut head = Vec::new();
         log.by_ref().take(2).read_to_end(&mut head)?;
         let bytes: Bytes<'a> = Box::new(BufReader::new(Cursor::new(head.clone()).chain(log)).bytes());
@@ -36,38 +61,80 @@ impl<'a> Objects<'a> {
             }
             _ => bytes,
         };
-        Ok(Objects { bytes, previous_byte: 0, line: 1, is_in_array: false })
+        Ok(Objects {
+            bytes: bytes.peekable(),
+            previous_byte: 0,
+            line: 1,
+            is_in_array: false,
+            allows_text,
+            text_lines: Occurrences::default(),
+            cut_line: None,
+        })
     }
 
     pub(super) fn next(&mut self) -> Result<Option<(u64, Object)>, LogError> {
         loop {
-            match self.next_byte()? {
-                None if self.is_in_array => {
+            let byte = self.next_byte()?;
+            // Plain text may begin with a bracket too, as `[INFO]` does.
+            let is_json = !self.allows_text
+                || matches!(self.bytes.peek(), None | Some(Ok(b'"' | b'{' | b' ' | b'\r' | b'\n')));
+            match byte {
+                None if self.is_in_array && !self.allows_text => {
                     return Err(bad_line(self.line, "the array is cut off; end it with `]`"));
                 }
                 None => return Ok(None),
-                Some(b'{') => return self.object().map(Some),
+                Some(b'{') if is_json => return self.object(),
                 Some(b' ' | b'\t' | b'\r' | b'\n' | b',') => {}
                 // Logs that were joined have a byte order mark at the head of each part.
                 Some(0xef) if [self.next_byte()?, self.next_byte()?] == [Some(0xbb), Some(0xbf)] => {}
-                Some(b'[') if !self.is_in_array => self.is_in_array = true,
+                Some(b'[') if is_json && !self.is_in_array => self.is_in_array = true,
                 Some(b']') if self.is_in_array => self.is_in_array = false,
+                Some(_) if self.allows_text => {
+                    if let Some(object) = self.object_after_text()? {
+                        return Ok(Some(object));
+                    }
+                }
                 Some(_) => {
                     return Err(bad_line(
                         self.line,
-                        format!("this is not a JSON object; a line looks like {EXAMPLE}"),
+                        format!(
+                            "this is not a JSON object; a line looks like {EXAMPLE}. To skip plain text, pass --partial"
+                        ),
                     ));
                 }
             }
         }
     }
 
-    /// Reads the rest of an object after its `{`.
-    fn object(&mut self) -> Result<(u64, Object), LogError> {
+    /// Reads the rest of a line of text, and returns the object at its end, as in `INFO:root:{"action": "Send"}`.
+    fn object_after_text(&mut self) -> Result<Option<(u64, Object)>, LogError> {
         let line = self.line;
-        match Object::deserialize(&mut Deserializer::from_reader(b"{".chain(self))) {
-            Ok(object) => Ok((line, object)),
+        let mut text = Vec::new();
+        while let Some(byte) = self.next_byte()?
+            && self.line == line
+        {
+            text.push(byte);
+        }
+
+        let start = text.windows(2).position(|pair| pair == b"{\"");
+        let object = start.and_then(|start| serde_json::from_slice(&text[start..]).ok());
+        if object.is_none() {
+            self.text_lines.add(line);
+        }
+        Ok(object.map(|object| (line, object)))
+    }
+
+    /// Reads the rest of an object after its `{`.
+    fn object(&mut self) -> Result<Option<(u64, Object)>, LogError> {
+        let line = self.line;
+        let object = Object::deserialize(&mut Deserializer::from_reader(b"{".chain(&mut *self)));
+        match object {
+            Ok(object) => Ok(Some((line, object))),
             Err(error) if error.is_io() => Err(io::Error::from(error).into()),
+            Err(error) if error.is_eof() && self.allows_text => {
+                self.cut_line = Some(line);
+                Ok(None)
+            }
             Err(error) if error.is_eof() => Err(bad_line(
                 line,
                 "the last line is cut off; remove it, or flush the log before the program ends",

@@ -12,13 +12,11 @@ use std::iter;
 
 use serde_json::Value as Json;
 
+use super::line::{Comparison, LogLine};
 use crate::{
     eval::{Code, EvalResult, Machine, undefined},
     expr::{Expr, ImplicitSet, Shape},
-    json::{
-        json_matches,
-        read::{Form, entries},
-    },
+    json::read::{Form, entries, member},
     value::{Value, View},
 };
 
@@ -86,99 +84,151 @@ impl MemberType {
             fields.into_iter().map(|(key, it)| (key, MemberType::of(it, explicit_sets))).unzip();
         MemberType::Fields(Value::sorted_set(keys), member_types)
     }
+}
 
-    /// Returns the members that the JSON may stand for. `explicit_sets` has the compiled code of the expressions that `of` collected, and
-    /// `machine` evaluates it.
-    pub(super) fn decode(
-        &self,
+pub(super) struct Decoder<'a> {
+    line: &'a LogLine,
+    /// The compiled expressions that [`MemberType::of`] collected.
+    explicit_sets: &'a [Code],
+    machine: &'a mut Machine,
+    /// Whether an object has left out keys.
+    is_incomplete: bool,
+}
+
+impl<'a> Decoder<'a> {
+    /// Returns the members that JSON of a line may stand for. `sets` has the explicit sets of the type, and last the whole set.
+    pub(super) fn members(
+        member_type: &MemberType,
         json: &Json,
-        explicit_sets: &[Code],
-        machine: &mut Machine,
+        line: &'a LogLine,
+        sets: &'a [Code],
+        machine: &'a mut Machine,
     ) -> EvalResult<Vec<Value>> {
-        let decode_functions =
-            |keys: &Value, ranges: &mut dyn Iterator<Item = &MemberType>, machine: &mut Machine| {
-                // There is no decoding unless the JSON is a function with exactly these keys.
-                let Some(json_by_key) = entries(json, keys.items()) else { return Ok(Vec::new()) };
-                Ok(combinations(ranges.zip(json_by_key), explicit_sets, machine)?
-                    .into_iter()
-                    .map(|row| Value::function(keys, row))
-                    .collect())
-            };
+        let mut decoder = Decoder { line, explicit_sets: sets, machine, is_incomplete: false };
+        let members = decoder.decode(member_type, json)?;
+        if decoder.is_incomplete { decoder.matching_elements(json, sets.len() - 1) } else { Ok(members) }
+    }
+
+    fn decode(&mut self, member_type: &MemberType, json: &Json) -> EvalResult<Vec<Value>> {
         let sequence_domain = |count: usize| Value::sorted_set((1..=count as i64).map(Value::int).collect());
         // Besides plain JSON, `Form` recognises the tagged objects `#set`, `#tup` and `#map` of the Informal Trace Format.
-        match (self, Form::of(json)) {
-            (MemberType::Explicit(index), _) => {
-                Ok(matching_elements(json, finite_set(&explicit_sets[*index], machine)?.items()))
-            }
+        match (member_type, Form::of(json)) {
+            (MemberType::Explicit(index), _) => self.matching_elements(json, *index),
             (MemberType::Numbers, Form::Int(number)) => Ok(vec![Value::int(number)]),
             (MemberType::Strings, Form::Text(text)) => Ok(vec![Value::string(text)]),
             (MemberType::Union(both), _) => {
-                let decodings = [
-                    both[0].decode(json, explicit_sets, machine)?,
-                    both[1].decode(json, explicit_sets, machine)?,
-                ];
+                let decodings = [self.decode(&both[0], json)?, self.decode(&both[1], json)?];
                 Ok(Value::set(decodings.concat()).items().to_vec())
             }
+            (_, Form::Text(text))
+                if self.is_diagnostic()
+                    && let Ok(inner) = serde_json::from_str(text) =>
+            {
+                self.decode(member_type, &inner)
+            }
+            (_, Form::Null) if !self.line.is_strict() => self.decode(member_type, &Json::Array(Vec::new())),
             (MemberType::Subsets(base), Form::Array(items) | Form::Set(items)) => {
-                Ok(combinations(iter::repeat(&**base).zip(items), explicit_sets, machine)?
-                    .into_iter()
-                    .map(Value::set)
-                    .collect())
+                Ok(self.combinations(iter::repeat(&**base).zip(items))?.into_iter().map(Value::set).collect())
             }
             (MemberType::Sequences(base), Form::Array(items) | Form::Tuple(items) | Form::Map(items)) => {
-                decode_functions(&sequence_domain(items.len()), &mut iter::repeat(&**base), machine)
+                self.functions(json, &sequence_domain(items.len()), &mut iter::repeat(&**base))
             }
             (MemberType::Sequences(base), Form::Object(items)) => {
-                decode_functions(&sequence_domain(items.len()), &mut iter::repeat(&**base), machine)
+                self.functions(json, &sequence_domain(items.len()), &mut iter::repeat(&**base))
             }
-            (MemberType::Functions(keys, range), _) => decode_functions(
-                &finite_set(&explicit_sets[*keys], machine)?,
-                &mut iter::repeat(&**range),
-                machine,
-            ),
-            (MemberType::Fields(keys, ranges), _) => decode_functions(keys, &mut ranges.iter(), machine),
+            (MemberType::Functions(keys, range), _) => {
+                let keys = self.finite_set(*keys)?;
+                self.functions(json, &keys, &mut iter::repeat(&**range))
+            }
+            (MemberType::Fields(keys, ranges), _) => self.functions(json, keys, &mut ranges.iter()),
             _ => Ok(Vec::new()),
         }
     }
-}
 
-/// Evaluates the code, and returns an evaluation error unless the result is a set.
-fn finite_set(code: &Code, machine: &mut Machine) -> EvalResult<Value> {
-    let set = code.run(machine)?;
-    if matches!(set.view(), View::Set(_)) { Ok(set) } else { undefined(format!("{set} is not a set")) }
-}
+    fn is_diagnostic(&self) -> bool {
+        matches!(self.line.comparison, Comparison::Diagnostic(_))
+    }
 
-fn matching_elements(json: &Json, elements: &[Value]) -> Vec<Value> {
-    let atoms = match Form::of(json) {
-        Form::Int(number) => vec![Value::int(number)],
-        Form::Text(text) => vec![Value::string(text), Value::model(text)],
-        _ => return elements.iter().filter(|it| json_matches(json, it)).cloned().collect(),
-    };
-    atoms.iter().filter_map(|it| Some(elements[it.position_in(elements)?].clone())).collect()
-}
-
-/// Returns each combination of one decoding for each part.
-fn combinations<'a, 'j>(
-    parts: impl Iterator<Item = (&'a MemberType, &'j Json)>,
-    explicit_sets: &[Code],
-    machine: &mut Machine,
-) -> EvalResult<Vec<Vec<Value>>> {
-    let mut rows = vec![Vec::new()];
-    for (member_type, json) in parts {
-        match &member_type.decode(json, explicit_sets, machine)?[..] {
-            [only] => rows.iter_mut().for_each(|row| row.push(only.clone())),
-            decodings if decodings.len() * rows.len() > MAX_DECODINGS => {
-                return undefined(
-                    "a logged value has too many readings; write it with `#set` and `#tup`".into(),
-                );
+    /// Decodes a function with these keys, each of which has a type in `ranges`.
+    fn functions(
+        &mut self,
+        json: &Json,
+        keys: &Value,
+        ranges: &mut dyn Iterator<Item = &MemberType>,
+    ) -> EvalResult<Vec<Value>> {
+        let parts: Vec<_> = match (entries(json, keys.items()), Form::of(json)) {
+            (Some(json_by_key), _) => ranges.zip(json_by_key).collect(),
+            (None, Form::Object(members)) if !self.line.is_strict() => {
+                let logged =
+                    ranges.zip(keys.items()).filter_map(|(range, key)| Some((range, member(members, key)?)));
+                let logged: Vec<_> = logged.collect();
+                if logged.len() < members.len() && !self.is_diagnostic() {
+                    return Ok(Vec::new());
+                }
+                logged
             }
-            decodings => {
-                rows = rows
+            // A diagnosis must see the members themselves, to recognise one entry of a function.
+            _ if self.is_diagnostic() => Vec::new(),
+            _ => return Ok(Vec::new()),
+        };
+
+        let rows = self.combinations(parts.iter().copied())?;
+        if parts.len() < keys.items().len() {
+            self.is_incomplete |= !rows.is_empty();
+            return Ok(Vec::new());
+        }
+        Ok(rows.into_iter().map(|row| Value::function(keys, row)).collect())
+    }
+
+    /// Evaluates an explicit set, and returns an evaluation error unless the result is a set.
+    fn finite_set(&mut self, index: usize) -> EvalResult<Value> {
+        let set = self.explicit_sets[index].run(self.machine)?;
+        if matches!(set.view(), View::Set(_)) { Ok(set) } else { undefined(format!("{set} is not a set")) }
+    }
+
+    fn matching_elements(&mut self, json: &Json, set: usize) -> EvalResult<Vec<Value>> {
+        let set = self.finite_set(set)?;
+        let elements = set.items();
+        let atoms = match Form::of(json) {
+            Form::Int(number) if !self.is_diagnostic() => vec![Value::int(number)],
+            Form::Text(text) if !self.is_diagnostic() => vec![Value::string(text), Value::model(text)],
+            _ => {
+                return Ok(elements
                     .iter()
-                    .flat_map(|row| decodings.chunks(1).map(|last| [&row[..], last].concat()))
-                    .collect()
+                    .filter(|element| self.line.fits(json, element, None))
+                    .cloned()
+                    .collect());
+            }
+        };
+        Ok(atoms.iter().filter_map(|atom| Some(elements[atom.position_in(elements)?].clone())).collect())
+    }
+
+    /// Returns each combination of one decoding for each part.
+    fn combinations<'t, 'j>(
+        &mut self,
+        parts: impl Iterator<Item = (&'t MemberType, &'j Json)>,
+    ) -> EvalResult<Vec<Vec<Value>>> {
+        let mut rows = vec![Vec::new()];
+        for (member_type, json) in parts {
+            match &self.decode(member_type, json)?[..] {
+                [only] => {
+                    for row in &mut rows {
+                        row.push(only.clone());
+                    }
+                }
+                decodings if decodings.len() * rows.len() > MAX_DECODINGS => {
+                    return undefined(
+                        "a logged value has too many readings; write it with `#set` and `#tup`".into(),
+                    );
+                }
+                decodings => {
+                    rows = rows
+                        .iter()
+                        .flat_map(|row| decodings.chunks(1).map(|last| [&row[..], last].concat()))
+                        .collect()
+                }
             }
         }
+        Ok(rows)
     }
-    Ok(rows)
 }

@@ -23,7 +23,7 @@ use crate::{
     value::Value,
 };
 
-const TRUE: Expr = Expr::Lit(Literal::Bool(true));
+pub(super) const TRUE: Expr = Expr::Lit(Literal::Bool(true));
 pub(super) const FALSE: Expr = Expr::Lit(Literal::Bool(false));
 
 /// Returns the next-state relation specialised to an action, or for `None` the specialised initial predicate.
@@ -57,7 +57,7 @@ pub(super) fn subactions(formula: &Expr) -> Vec<&Expr> {
 }
 
 /// Copies a formula with each of its [`subactions`] replaced.
-fn map_subactions(formula: &Expr, replace: &mut dyn FnMut(&Expr) -> Expr) -> Expr {
+pub(super) fn map_subactions(formula: &Expr, replace: &mut dyn FnMut(&Expr) -> Expr) -> Expr {
     let mut mapped = |part: &Expr| Box::new(replace(part));
     match formula {
         Expr::And(one, other) => Expr::And(mapped(one), mapped(other)),
@@ -191,6 +191,8 @@ impl Narrowing<'_> {
         // For `Seq(S)`, the member type is a sequence, and `S` is collected as an explicit set, which the query evaluates.
         let mut explicit_sets = Vec::new();
         let member_type = MemberType::of(set, &mut explicit_sets);
+        // A partial value leaves several members possible, which only the set itself can list.
+        explicit_sets.push(set.clone());
         let is_logged = self.queries.register(Query::IsLogged(log_fields.clone()), Vec::new());
         (is_logged, self.queries.register(Query::Decode(log_fields, member_type), explicit_sets))
     }
@@ -248,6 +250,6 @@ fn is_nonempty(name: &Name, set: &Expr) -> Expr {
     }
 }
 
-fn and(one: Expr, other: Expr) -> Expr {
+pub(super) fn and(one: Expr, other: Expr) -> Expr {
     Expr::And(one.into(), other.into())
 }

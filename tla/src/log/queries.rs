@@ -7,11 +7,15 @@ use std::{cell::RefCell, collections::BTreeSet, iter, rc::Rc};
 
 use serde_json::Value as Json;
 
-use super::{folds::order_only_choices, line::LogLine, member_type::MemberType};
+use super::{
+    folds::order_only_choices,
+    line::LogLine,
+    member_type::{Decoder, MemberType},
+};
 use crate::{
     eval::{Code, EvalResult, Host, Machine},
     expr::{Expr, Name},
-    json::{json_matches, read::entries},
+    json::read::{Form, entries, member},
     translate::{Location, Spec},
     value::Value,
 };
@@ -23,8 +27,10 @@ pub(super) enum Query {
     /// Does the line have all these fields?
     IsLogged(Vec<LogField>),
     /// Which members of a set may the JSON in these fields stand for? `MemberType` gives the set's structure, such as `Seq(S)`, and the
-    /// operands are the enumerable sets within it, such as `S`.
+    /// operands are the enumerable sets within it, such as `S`, and last the whole set.
     Decode(Vec<LogField>, MemberType),
+    /// The operand is a set that the step adds to a variable, or removes from it. It is recorded, and is the answer.
+    Change,
 }
 
 /// The place of a value in a line of the log. Arguments and variables are given by their indices.
@@ -41,11 +47,12 @@ pub(super) enum LogField {
 }
 
 impl LogField {
-    /// Returns the whole argument or variable, if the line has it.
+    /// Returns the whole argument or variable, if the line has it. A partial one must have this field.
     fn root<'a>(&self, line: &'a LogLine) -> Option<&'a Json> {
         match self {
-            LogField::Argument(index) => line.arguments.as_ref()?.get(*index),
+            LogField::Argument(index) => line.arguments.as_ref()?.get(*index)?.as_ref(),
             LogField::Variable(index) => line.state.get(index),
+            LogField::Part { .. } if !line.is_strict() && self.read(line).is_none() => None,
             LogField::Part { whole, .. } => whole.root(line),
         }
     }
@@ -53,7 +60,14 @@ impl LogField {
     /// Returns the JSON of this field. Returns `None` if the line lacks it, or has a record or tuple with other keys around it.
     fn read<'a>(&self, line: &'a LogLine) -> Option<&'a Json> {
         match self {
-            LogField::Part { whole, keys, index } => Some(entries(whole.read(line)?, keys)?[*index]),
+            LogField::Part { whole, keys, index } => match whole.read(line)? {
+                json if !line.is_strict()
+                    && let Form::Object(members) = Form::of(json) =>
+                {
+                    member(members, &keys[*index])
+                }
+                json => Some(entries(json, keys)?[*index]),
+            },
             _ => self.root(line),
         }
     }
@@ -66,6 +80,10 @@ pub(crate) struct LogQueries {
     pub(super) line: RefCell<Rc<LogLine>>,
     /// The place of the first `CHOOSE` that had several candidates, and may affect a result.
     pub(crate) open_choice: RefCell<Option<Location>>,
+    /// The name bound by each such `CHOOSE` so far.
+    pub(super) open_names: RefCell<BTreeSet<Name>>,
+    /// The number and the operand of each [`Query::Change`] in the latest step.
+    pub(super) changes: RefCell<Vec<(usize, Value)>>,
     /// The name bound by each `CHOOSE` that only orders the terms of a fold, and so cannot affect its result.
     order_only_choices: BTreeSet<Name>,
 }
@@ -98,19 +116,25 @@ impl Host for LogQueries {
             Query::HasArguments { is_after_action } => {
                 let Some(logged) = &line.arguments else { return Ok(Value::bool(true)) };
                 for (json, operand) in iter::zip(logged, operands) {
+                    let Some(json) = json else { continue };
                     match operand.run(machine) {
-                        Ok(value) if !json_matches(json, &value) => return Ok(Value::bool(false)),
+                        Ok(value) if !line.fits(json, &value, None) => return Ok(Value::bool(false)),
                         Err(stop) if *is_after_action => return Err(stop),
                         _ => {}
                     }
                 }
                 Ok(Value::bool(logged.len() == operands.len()))
             }
+            Query::Change => {
+                let elements = operands[0].run(machine)?;
+                self.changes.borrow_mut().push((query, elements.clone()));
+                Ok(elements)
+            }
             Query::IsLogged(_) => Ok(Value::bool(self.logged_json(query, &line).is_some())),
             Query::Decode(log_fields, member_type) => {
                 let mut candidates = Vec::new();
                 for json in log_fields.iter().filter_map(|it| it.read(&line)) {
-                    candidates.extend(member_type.decode(json, operands, machine)?);
+                    candidates.extend(Decoder::members(member_type, json, &line, operands, machine)?);
                 }
                 Ok(Value::set(candidates))
             }
@@ -119,6 +143,7 @@ impl Host for LogQueries {
 
     fn note_open_choice(&self, name: &Name, at: &Location) {
         if !self.order_only_choices.contains(name) {
+            self.open_names.borrow_mut().insert(name.clone());
             self.open_choice.borrow_mut().get_or_insert_with(|| at.clone());
         }
     }

@@ -9,13 +9,21 @@ use std::{
     rc::Rc,
 };
 
-use super::{LogError, line::LogLine, narrow::narrowed_formula, queries::LogQueries};
+use super::{
+    LogError,
+    folds::descendants,
+    footprint::with_recorded_changes,
+    line::LogLine,
+    narrow::narrowed_formula,
+    queries::LogQueries,
+    relax::{Relaxation, is_unknown},
+};
 use crate::{
     Options,
     eval::{Budget, Evaluator, Limit, Limits, Position, Predicate, Relation, State, Stop, never_fired},
     explain::shortened,
     expr::{Expr, Name},
-    json::json_matches,
+    json::partial::distance,
     translate::{Location, Spec, TranslatedModel},
     value::Value,
 };
@@ -26,6 +34,12 @@ pub(super) struct PossibleState {
     pub(super) state: State,
     /// The keys are indices into [`properties`].
     pub(super) violations: BTreeMap<usize, Rc<PropertyViolation>>,
+}
+
+impl From<State> for PossibleState {
+    fn from(state: State) -> Self {
+        PossibleState { state, violations: BTreeMap::new() }
+    }
 }
 
 pub(super) struct PropertyViolation {
@@ -73,23 +87,48 @@ impl StateSet {
     }
 }
 
+/// The next-state relation, narrowed to one action.
+pub(super) struct NarrowedAction {
+    pub(super) formula: Expr,
+    relation: Relation,
+    /// The variables that the relaxation leaves unknown after a step.
+    pub(super) unknown: BTreeSet<Name>,
+}
+
+struct Property<'a> {
+    name: &'a Name,
+    predicate: Predicate,
+    kind: PropertyKind,
+    /// The indices of the variables that it reads.
+    variables: BTreeSet<usize>,
+}
+
 pub(super) struct Stepper<'a> {
     pub(super) evaluator: Evaluator<'a>,
     /// The compiled relations read the current line through these queries.
     pub(super) queries: Rc<LogQueries>,
-    /// The next-state relation, narrowed to each action. The key `None` has the initial predicate.
-    relations: BTreeMap<Option<String>, Relation>,
-    properties: Vec<(&'a Name, Predicate, PropertyKind)>,
+    /// The action `None` is the initial predicate.
+    actions: BTreeMap<Relaxation, BTreeMap<Option<String>, Rc<NarrowedAction>>>,
+    pub(super) relaxation: Relaxation,
+    /// Whether the actions tell `queries` which elements they add to sets and remove from them.
+    pub(super) records_changes: bool,
+    /// While this is set, it falls to the least distance between a line and a successor that does not fit it.
+    pub(super) least_distance: Option<u64>,
+    /// The first initial state that was found.
+    pub(super) initial_state: Option<State>,
+    /// The number of evaluations of an action, and of their results.
+    pub(super) work: usize,
+    properties: Vec<Property<'a>>,
     /// The limit on the states that are possible at once.
-    max_states: usize,
+    pub(super) max_states: usize,
     /// The highest number of possible states so far.
     pub(super) peak_states: usize,
     /// For each action of the translation, whether a step that fits a line went through it.
     is_taken: Vec<bool>,
     /// The line and text of the latest evaluation error in an action. Possible states may be missing after one.
     pub(super) evaluation_error: Option<(u64, String)>,
-    /// The latest line whose action may have depended on a `CHOOSE`, and the place of that. Possible states may be missing after it too.
-    pub(super) open_choice: Option<(u64, Location)>,
+    /// The place of the latest `CHOOSE` that an action may have depended on. Possible states may be missing after it too.
+    pub(super) open_choice: Option<Location>,
     /// The first such place in each action. A cached `CHOOSE` is not reported again, so it counts for all later steps of its action.
     first_choose_by_action: BTreeMap<Option<String>, Location>,
     /// The properties that could not be evaluated, each with the reason.
@@ -118,14 +157,29 @@ impl<'a> Stepper<'a> {
             }
         }
         // A cached predicate is evaluated again only when a variable that it reads has changed.
-        let compile = |(name, formula, property_kind)| {
-            (name, evaluator.compile(|it| it.cached_predicate(formula)), property_kind)
+        let compile = |(name, formula, kind)| {
+            let variable = |part: &Expr| match part {
+                Expr::Var(name) | Expr::Prime(name) => model.spec.vars.iter().position(|known| known == name),
+                _ => None,
+            };
+            let variables = descendants(formula, None).into_iter().filter_map(variable).collect();
+            Property {
+                name,
+                predicate: evaluator.compile(|it| it.cached_predicate(formula)),
+                kind,
+                variables,
+            }
         };
         Ok(Stepper {
             properties: properties(&model.spec).into_iter().map(compile).collect(),
             evaluator,
             queries,
-            relations: BTreeMap::new(),
+            actions: BTreeMap::new(),
+            relaxation: Relaxation::default(),
+            records_changes: false,
+            least_distance: None,
+            initial_state: None,
+            work: 0,
             max_states,
             peak_states: 0,
             is_taken: vec![false; model.actions.len()],
@@ -134,6 +188,41 @@ impl<'a> Stepper<'a> {
             first_choose_by_action: BTreeMap::new(),
             unchecked: BTreeMap::new(),
         })
+    }
+
+    /// Returns a stepper with the same settings, whose errors and choices do not count for this one.
+    pub(super) fn fresh(&self) -> Result<Self, LogError> {
+        let stepper = Stepper::new(self.evaluator.model, self.max_states)?;
+        Ok(Stepper { relaxation: self.relaxation.clone(), records_changes: self.records_changes, ..stepper })
+    }
+
+    /// Returns an action under the current relaxation, and compiles it on its first use.
+    pub(super) fn action(&mut self, name: &Option<String>) -> Rc<NarrowedAction> {
+        if let Some(action) = self.actions.get(&self.relaxation).and_then(|actions| actions.get(name)) {
+            return action.clone();
+        }
+
+        let model = self.evaluator.model;
+        let formula = self
+            .evaluator
+            .compile(|compiler| narrowed_formula(name.as_deref(), model, &self.queries, compiler));
+        let (mut formula, unknown) = self.relaxation.apply(formula, &model.spec.vars, name.is_none());
+        if self.records_changes {
+            formula = with_recorded_changes(&formula, &self.queries);
+        }
+
+        let position = if name.is_some() { Position::Top } else { Position::Init };
+        let relation = self.evaluator.compile(|compiler| compiler.relation(&formula, position));
+        let action = Rc::new(NarrowedAction { formula, relation, unknown });
+        self.actions.entry(self.relaxation.clone()).or_default().insert(name.clone(), action.clone());
+        action
+    }
+
+    /// Adds each `CHOOSE` that has had several candidates to the relaxation. Returns whether one of them is new.
+    pub(super) fn relax_open_choices(&mut self) -> bool {
+        let count_before = self.relaxation.choices.len();
+        self.relaxation.choices.extend(self.queries.open_names.take());
+        self.relaxation.choices.len() > count_before
     }
 
     /// Returns the states that are possible after a line. A line without an action describes the initial state.
@@ -160,9 +249,8 @@ impl<'a> Stepper<'a> {
         if actions.is_empty() {
             return Ok(states);
         }
-        let line =
-            |action: &String| Rc::new(LogLine { number, action: Some(action.clone()), ..LogLine::default() });
-        let lines: Vec<_> = actions.iter().map(line).collect();
+        let lines: Vec<_> =
+            actions.iter().map(|action| LogLine::unconstrained(number, Some(action))).collect();
         let mut found = StateSet::default();
         states.into_iter().for_each(|it| found.add(it));
         let mut expanded = 0;
@@ -205,39 +293,44 @@ impl<'a> Stepper<'a> {
     }
 
     /// Returns the distinct states that fit a line, and stops at the first one beyond the limit.
-    fn successors(&mut self, line: &Rc<LogLine>, from: Option<&State>) -> Result<Vec<State>, LogError> {
+    pub(super) fn successors(
+        &mut self,
+        line: &Rc<LogLine>,
+        from: Option<&State>,
+    ) -> Result<Vec<State>, LogError> {
         let model = self.evaluator.model;
-        if !self.relations.contains_key(&line.action) {
-            let formula = self
-                .evaluator
-                .compile(|it| narrowed_formula(line.action.as_deref(), model, &self.queries, it));
-            // The formula is compiled as a whole next-state relation (`Top`), or as an initial predicate.
-            let position = if from.is_some() { Position::Top } else { Position::Init };
-            self.relations
-                .insert(line.action.clone(), self.evaluator.compile(|it| it.relation(&formula, position)));
-        }
+        let action = self.action(&line.action);
+        self.queries.changes.borrow_mut().clear();
         self.queries.line.replace(line.clone());
         // A `CHOOSE` in a property or an assumption has no bearing on the steps that the spec allows.
         self.queries.open_choice.take();
         let Evaluator { compiler, machine, .. } = &mut self.evaluator;
         let mut all = BTreeSet::new();
         // `generate` calls the closure for each state that satisfies the relation.
-        let result = machine.generate(&self.relations[&line.action], from.map(Vec::as_slice), &mut |m| {
+        let result = machine.generate(&action.relation, from.map(Vec::as_slice), &mut |m| {
             let state: State = m.generated().cloned().collect();
             // Each variable that the line logs must have the logged value.
-            if line.state.iter().all(|(index, json)| json_matches(json, &state[*index])) {
+            if line.fits_state(&state) {
                 // `entered` lists the uses of actions that this step went through.
                 m.entered.iter().for_each(|site| self.is_taken[compiler.sites[*site].action] = true);
                 all.insert(state);
+            } else if let Some(least) = &mut self.least_distance {
+                let distances = line.state.iter().map(|(index, json)| distance(json, &state[*index]));
+                *least = distances.fold(0, u64::saturating_add).min(*least);
             }
             if all.len() > self.max_states { Err(Stop::Limit(Limit::States).into()) } else { Ok(()) }
         });
+        self.work += 1 + all.len();
+        if self.initial_state.is_none() {
+            self.initial_state = from.or(all.first()).cloned();
+        }
+
         // The queries have recorded the place of a `CHOOSE` that several values may satisfy, if the step evaluated one.
         if let Some(at) = self.queries.open_choice.take() {
             self.first_choose_by_action.entry(line.action.clone()).or_insert(at);
         }
         if let Some(at) = self.first_choose_by_action.get(&line.action) {
-            self.open_choice = Some((line.number, at.clone()));
+            self.open_choice = Some(at.clone());
         }
         match result.map_err(|stop| *stop) {
             Ok(()) | Err(Stop::Limit(Limit::States)) => {}
@@ -268,15 +361,28 @@ impl<'a> Stepper<'a> {
     }
 
     /// Checks the properties in a new state, and on the step to it.
-    fn check_properties(&mut self, state: State, from: Option<&PossibleState>, line: u64) -> PossibleState {
+    pub(super) fn check_properties(
+        &mut self,
+        state: State,
+        from: Option<&PossibleState>,
+        line: u64,
+    ) -> PossibleState {
         let Evaluator { model, machine, .. } = &mut self.evaluator;
         let mut violations = from.map(|it| it.violations.clone()).unwrap_or_default();
-        for (index, (name, predicate, property_kind)) in self.properties.iter().enumerate() {
-            let before = match (property_kind, from) {
+        for (index, Property { name, predicate, kind, variables }) in self.properties.iter().enumerate() {
+            let before = match (kind, from) {
                 (PropertyKind::Steps, Some(from)) => Some(&from.state),
                 (PropertyKind::States, _) | (PropertyKind::InitialStates, None) => None,
                 _ => continue,
             };
+            if before
+                .into_iter()
+                .chain([&state])
+                .any(|state| variables.iter().any(|index| is_unknown(&state[*index])))
+            {
+                continue;
+            }
+
             // A property of steps reads the old state in its unprimed variables, and the new one in its primed variables.
             machine.load(before.unwrap_or(&state));
             machine.load_next(before.and(Some(&state)));

@@ -5,17 +5,17 @@
 use std::fs;
 
 use serde_json::json;
-use synod_tla::{LogOptions, Module, Status, validate_log};
+use synod_tla::{LogError, LogOptions, LogReport, Module, Status, validate_log, validate_logs};
 use tempfile::TempDir;
 
 /// A module `M` and its cfg, in a temporary folder.
-struct Spec {
+pub(crate) struct Spec {
     folder: TempDir,
-    options: LogOptions,
+    pub(crate) options: LogOptions,
 }
 
 /// Writes a module with the variables `x` and `y`, and a cfg with these further lines.
-fn spec(definitions: &str, cfg: &str) -> Spec {
+pub(crate) fn spec(definitions: &str, cfg: &str) -> Spec {
     let spec = Spec { folder: TempDir::new().expect("a folder"), options: LogOptions::default() };
     spec.write_module("M", definitions);
     fs::write(spec.folder.path().join("M.cfg"), format!("INIT Init NEXT Next {cfg}")).expect("a file");
@@ -23,6 +23,10 @@ fn spec(definitions: &str, cfg: &str) -> Spec {
 }
 
 impl Spec {
+    pub(crate) fn with(self, options: LogOptions) -> Spec {
+        Spec { options, ..self }
+    }
+
     fn write_module(&self, name: &str, definitions: &str) {
         let text = format!(
             "---- MODULE {name} ---- EXTENDS Integers, Sequences, TLC VARIABLES x, y\n{definitions}\n===="
@@ -32,27 +36,46 @@ impl Spec {
 
     /// Validates a log in short form: `;` separates lines, and each has an action, then optional `[args]`, then optional `@{state}`.
     #[track_caller]
-    fn assert_log(&self, log: &str, expected: &str) {
+    pub(crate) fn assert_log(&self, log: &str, expected: &str) {
+        self.assert_logs(&[log], expected);
+    }
+
+    #[track_caller]
+    pub(crate) fn assert_logs(&self, logs: &[impl AsRef<str>], expected: &str) {
         let line = |short: &str| {
             let (call, state) = short.split_once('@').unwrap_or((short, "null"));
             let (action, args) = call.find('[').map_or((call, "null"), |at| call.split_at(at));
             format!("{{\"action\": \"{}\", \"args\": {args}, \"state\": {state}}}\n", action.trim())
         };
-        self.assert_raw_log(log.split(';').map(line).collect::<String>(), expected);
+        let logs: Vec<String> = logs.iter().map(|log| log.as_ref().split(';').map(line).collect()).collect();
+        self.assert_raw_logs(&logs, expected);
+    }
+
+    #[track_caller]
+    pub(crate) fn assert_raw_log(&self, log: impl AsRef<[u8]>, expected: &str) {
+        self.assert_raw_logs(&[log], expected);
     }
 
     /// Asserts that the result begins with the first part of `expected`, and has the others. `…` separates the parts.
     #[track_caller]
-    fn assert_raw_log(&self, log: impl AsRef<[u8]>, expected: &str) {
-        let text = self.result_text(log.as_ref());
+    pub(crate) fn assert_raw_logs(&self, logs: &[impl AsRef<[u8]>], expected: &str) {
+        let text = self.result_text(logs);
         let mut parts = expected.split(" … ");
         let fits = parts.next().is_some_and(|it| text.starts_with(it)) && parts.all(|it| text.contains(it));
         assert!(fits, "expected {expected}\nfound {text}");
     }
 
-    fn result_text(&self, log: &[u8]) -> String {
+    pub(crate) fn validate(&self, logs: &[impl AsRef<[u8]>]) -> Result<LogReport, LogError> {
         let module = Module::find(&self.folder.path().join("M.tla"), None).expect("a module");
-        let report = match validate_log(&module, log, &self.options) {
+        if let [log] = logs {
+            return validate_log(&module, log.as_ref(), &self.options);
+        }
+        let named = logs.iter().enumerate().map(|(index, log)| (format!("log{index}"), log.as_ref()));
+        validate_logs(&module, named, &self.options)
+    }
+
+    fn result_text(&self, logs: &[impl AsRef<[u8]>]) -> String {
+        let report = match self.validate(logs) {
             Ok(report) => report,
             Err(error) => return format!("error {error}"),
         };
@@ -63,7 +86,17 @@ impl Spec {
         };
         text.extend(report.misfit.map(|it| format!(" {}: {} | {}", it.line, it.why, it.details.join(" | "))));
         text.extend(report.verdicts.iter().map(|it| format!(" | {} {:?}", it.property, it.status)));
-        format!("{text} | never {:?} {:?} {:?}", report.never_taken, report.notes, report.warnings)
+        for log in report.logs {
+            text += &format!(
+                " | {} {}/{} {}",
+                log.name,
+                log.steps,
+                log.all_steps,
+                log.next.unwrap_or_default().why
+            );
+        }
+        let LogReport { never_taken, notes, warnings, not_compared, .. } = report;
+        format!("{text} | never {never_taken:?} {notes:?} {warnings:?} not compared {not_compared:?}")
     }
 }
 
@@ -101,7 +134,7 @@ fn the_first_line_that_does_not_fit_is_explained() {
 #[test]
 fn a_log_that_constrains_nothing_is_not_checked() {
     let lock = lock_spec("INVARIANT Small");
-    for log in ["", "\n", "[]", r#"{"event": "Acquire"}"#, r#"{"action": "Init"}"#] {
+    for log in ["", "\n", "[]", r#"{"event": "started"}"#, r#"{"action": "Init"}"#] {
         lock.assert_raw_log(log, "undecided the log has no step … Small NotChecked");
     }
     lock.assert_log("Next; Next[]@{}", "undecided each step names only");
@@ -221,7 +254,8 @@ fn unlogged_actions_happen_between_lines() {
     lock.assert_log(r#"Acquire["a"]; Acquire["b"]; Release["b"]"#, "accepted 3");
     lock.assert_log(r#"Acquire["a"]; Release["b"]"#, "rejected 2");
     lock.options = LogOptions::default().unlogged(["Expire", "Acquire"]).max_states(20);
-    lock.assert_log("Release", "error line 1: more than 20 states … differ in x, y");
+    lock.assert_log("Release", "accepted 1");
+    lock.assert_log(r#"Release@{"y":-1}"#, "error line 1: more than 20 states … differ in x, y");
 }
 
 #[test]
@@ -246,7 +280,7 @@ fn json_stands_for_the_obvious_value() {
         right.iter().for_each(|it| spec.assert_log(&format!("Next@{}", json!({"x": it})), "accepted"));
         wrong.iter().for_each(|it| spec.assert_log(&format!("Next@{}", json!({"x": it})), "rejected"));
     };
-    check("4", &[json!(4.0), json!({"#bigint": "4"})], &[json!("4"), json!(null)]);
+    check("4", &[json!(4.0), json!({"#bigint": "4"})], &[json!(5), json!(null)]);
     check("{1, 2}", &[json!([2, 1]), json!({"$set": [1, 2]})], &[json!([1, 1]), json!({"#tup": [1, 2]})]);
     check(
         "{<<7, 8>>}",
@@ -254,9 +288,9 @@ fn json_stands_for_the_obvious_value() {
         &[json!([[8, 7]])],
     );
     check(r"{[i \in 0..1 |-> i]}", &[json!([[0, 1]]), json!([{"0": 0, "1": 1}])], &[json!([[1, 0]])]);
-    check(r#"{[a |-> "none"]}"#, &[json!([{"a": null}])], &[json!([{"a": null, "b": 1}])]);
+    check(r#"{[a |-> "none"]}"#, &[json!([{"a": null}])], &[json!([{"a": 1}])]);
     check(r#"1 :> 0 @@ "1" :> 0"#, &[json!({"#map": [["1", 0], [1, 0]]})], &[json!({"1": 0, "2": 0})]);
-    check("{{1, 2}, <<1, 2>>}", &[json!([[1, 2], [2, 1]])], &[json!([[2, 1], [2, 1]]), json!([[1, 2], 3])]);
+    check("{{1, 2}, <<1, 2>>}", &[json!([[1, 2], [2, 1]])], &[json!([[2, 1], [2, 1]]), json!([[1, 2], [3]])]);
     check(r"{<<i, {i}>> : i \in 1..5000}", &[(1..=5000).rev().map(|it| json!([it, [it]])).collect()], &[]);
 }
 

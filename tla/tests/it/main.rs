@@ -18,6 +18,8 @@ mod edits;
 mod evaluation;
 mod follow;
 mod logs;
+mod loggers;
+mod interleavings;
 
 // Runs of the real code are behaviours of their specs, and corrupted traces are not.
 mod conform;

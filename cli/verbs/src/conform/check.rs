@@ -11,44 +11,71 @@ use std::{
 
 use anstream::println;
 use anyhow::anyhow;
+use clap::{Arg, Command, builder::TypedValueParser};
 use serde_json::Value as Json;
 use synod_tla::{Followed, SpecDir, export_for_tlc, follow_with_details};
 
-use synod_lab_core::{Spec, conform::recorded::Recorded};
+use synod_lab_core::{Entry, Spec, conform::recorded::Recorded};
 
-use super::{ConformArgs, hints::WITH_SPEC};
+use super::ConformArgs;
 use crate::{
+    args::algorithm_if,
     commands::{algorithm_in, progress_bar, ticking},
     exit::Exit,
     failure::Failure,
     spec::complain,
 };
 
+const WITH_SPEC: &str = "to validate logs against your own spec: synod conform --spec My.tla run.jsonl";
+
+/// Reads the operands `[ALGORITHM] TRACE`.
+fn algorithm_and_trace(args: &ConformArgs) -> Result<(Option<&'static Entry>, &Path), Failure> {
+    let (name, trace) = match &args.operands[..] {
+        [trace] => return Ok((None, trace)),
+        [name, trace] if name.extension().is_none() => (name, trace),
+        _ => return Err(Failure::usage(anyhow!("without --spec, `conform` takes one trace\n  {WITH_SPEC}"))),
+    };
+
+    let operand = Arg::new("ALGORITHM").num_args(1);
+    match algorithm_if(|entry| entry.spec.is_some()).parse_ref(
+        &Command::new("conform"),
+        Some(&operand),
+        name.as_os_str(),
+    ) {
+        Ok(entry) => Ok((Some(entry), trace)),
+        Err(error) => {
+            Err(Failure::usage(anyhow!("{}", error.to_string().trim_start_matches("error: ").trim_end())))
+        }
+    }
+}
+
 pub(crate) fn conform(args: &ConformArgs) -> Result<Exit, Failure> {
-    if args.trace.extension().is_some_and(|it| it == "tla") {
-        return Err(Failure::usage(anyhow!("{} is a spec, not a log\n  {WITH_SPEC}", args.trace.display())));
+    if let Some(spec) = args.operands.iter().find(|path| path.extension().is_some_and(|it| it == "tla")) {
+        return Err(Failure::usage(anyhow!("{} is a spec, not a log\n  {WITH_SPEC}", spec.display())));
     }
     if let Some(spec) = &args.spec {
         return Ok(super::log::conform(args, spec));
     }
-    if args.algorithm.is_none() && is_foreign_json(&args.trace) {
-        let file = args.trace.display();
+
+    let (algorithm, trace) = algorithm_and_trace(args)?;
+    if algorithm.is_none() && is_foreign_json(trace) {
+        let file = trace.display();
         return Err(Failure::usage(anyhow!(
             "{file} is not a trace from `synod run` or `synod merge`\n  {WITH_SPEC}"
         )));
     }
-    let algorithm = args.algorithm.map_or_else(|| algorithm_in(&args.trace), Ok)?;
+    let algorithm = algorithm.map_or_else(|| algorithm_in(trace), Ok)?;
     let Some(Spec { name: spec, read }) = algorithm.spec else {
         return Err(Failure::usage(anyhow!(
             "{} has no TLA+ spec to validate traces against",
             algorithm.name()
         )));
     };
-    let recorded = File::open(&args.trace)
+    let recorded = File::open(trace)
         .map_err(|error| format!("cannot be opened ({error}); give the trace.jsonl that a run wrote"))
         .and_then(|file| read(&mut BufReader::new(file), args.steps).map_err(|error| error.to_string()));
     let Recorded { nodes, constants, actions, left_out_from } =
-        recorded.map_err(|error| Failure::environment(anyhow!("{}: {error}", args.trace.display())))?;
+        recorded.map_err(|error| Failure::environment(anyhow!("{}: {error}", trace.display())))?;
     let (numbers, events): (Vec<u64>, Vec<Json>) = actions.into_iter().unzip();
     let template = "{spinner} {elapsed_precise} {pos} of {len} actions validated";
     let bar = ticking(progress_bar(Some(events.len() as u64), template));

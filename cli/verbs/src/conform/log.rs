@@ -3,7 +3,7 @@ use std::{fs::File, io, path::Path};
 
 use anstream::{eprintln, println};
 use serde_json::{Map, Value as Json, json};
-use synod_tla::{LogError, LogOptions, LogReport, Module, RejectedLine, Status, validate_log};
+use synod_tla::{LogError, LogOptions, LogReport, Module, RejectedLine, Status, validate_logs};
 
 use super::ConformArgs;
 use crate::{
@@ -16,9 +16,25 @@ use crate::{
 const MAX_VALUE: usize = 300;
 
 pub(super) fn conform(args: &ConformArgs, spec: &Path) -> Exit {
-    let report = match validate(args, spec) {
+    let mut logs = Vec::new();
+    for (index, path) in args.operands.iter().enumerate() {
+        if args.operands[..index].contains(path) {
+            return without_verdict(
+                args,
+                &LogError::BadOption(format!("{} is given twice", name(path))),
+                None,
+            );
+        }
+        match open(path) {
+            Ok(log) => logs.push(log),
+            Err(error) => return without_verdict(args, &error.into(), Some(path)),
+        }
+    }
+
+    let only_log = (logs.len() == 1).then(|| args.operands[0].as_path());
+    let report = match validate(args, spec, logs) {
         Ok(report) => report,
-        Err(error) => return without_verdict(args, &error),
+        Err(error) => return without_verdict(args, &error, only_log),
     };
     let exit = match report.status {
         Status::Holds => Exit::Holds,
@@ -33,47 +49,69 @@ pub(super) fn conform(args: &ConformArgs, spec: &Path) -> Exit {
     exit
 }
 
-fn validate(args: &ConformArgs, spec: &Path) -> Result<LogReport, LogError> {
+fn validate(args: &ConformArgs, spec: &Path, logs: Vec<Log>) -> Result<LogReport, LogError> {
     let module = Module::find(spec, args.cfg.as_deref())?;
-    let mut options = LogOptions::default().unlogged(args.unlogged.iter().map(|it| it.trim()));
+    let mut options = LogOptions::default()
+        .unlogged(args.unlogged.iter().map(|it| it.trim()))
+        .partial(args.partial)
+        .members(&args.member)
+        .actions(&args.action)
+        .values(&args.value)
+        .own(args.own.iter().map(|name| name.trim()))
+        .nodes(args.nodes.iter().map(|name| name.trim()));
+    options.clock_skew = args.clock_skew;
     options.max_states = args.max_states.map_or(options.max_states, usize::from);
-    let (log, length): (Box<dyn io::Read + Send>, _) = if is_stdin(args) {
-        (Box::new(io::stdin()), None)
-    } else {
-        let file = File::open(&args.trace)?;
-        let length = file.metadata().ok().filter(|it| it.is_file()).map(|it| it.len());
-        (Box::new(file), length)
-    };
+
+    let length: Option<u64> = logs.iter().map(|log| log.length).sum();
     let template = match length {
-        Some(_) => "{spinner} {elapsed_precise} {bytes} of {total_bytes} validated",
-        None => "{spinner} {elapsed_precise} {bytes} validated",
+        Some(_) => "{spinner} {elapsed_precise} {bytes} of {total_bytes} read",
+        None => "{spinner} {elapsed_precise} {bytes} read",
     };
     let bar = ticking(progress_bar(length, template));
-    let report = validate_log(&module, bar.wrap_read(log), &options);
+    let report =
+        validate_logs(&module, logs.into_iter().map(|log| (log.name, bar.wrap_read(log.bytes))), &options);
     bar.finish_and_clear();
     report
 }
 
-fn is_stdin(args: &ConformArgs) -> bool {
-    args.trace == Path::new("-")
+struct Log {
+    name: String,
+    bytes: Box<dyn io::Read + Send>,
+    length: Option<u64>,
 }
 
-fn without_verdict(args: &ConformArgs, error: &LogError) -> Exit {
+fn open(path: &Path) -> io::Result<Log> {
+    if path == Path::new("-") {
+        return Ok(Log { name: name(path), bytes: Box::new(io::stdin()), length: None });
+    }
+    let file = File::open(path)?;
+    let length = file.metadata().ok().filter(|metadata| metadata.is_file()).map(|metadata| metadata.len());
+    Ok(Log { name: name(path), bytes: Box::new(file), length })
+}
+
+fn name(path: &Path) -> String {
+    if path == Path::new("-") { "stdin".into() } else { path.display().to_string() }
+}
+
+/// Reports an error. `path` is the log that it is about, unless the error names one itself.
+fn without_verdict(args: &ConformArgs, error: &LogError, path: Option<&Path>) -> Exit {
+    let (log, error) = match error {
+        LogError::InLog { log, error, .. } => (Some(log.clone()), &**error),
+        LogError::Spec(_) | LogError::BadOption(_) => (None, error),
+        _ => (path.map(name), error),
+    };
     let exit = match error {
         LogError::Spec(error) => exit_of(error),
         LogError::Unreadable(_) => Exit::Environment,
         LogError::Limit { .. } => Exit::Inconclusive,
         _ => Exit::Usage,
     };
-    let text = match error {
-        LogError::Spec(_) => error.to_string(),
-        _ if is_stdin(args) => format!("stdin: {error}"),
-        _ => format!("{}: {error}", args.trace.display()),
-    };
+
+    let text = log.as_ref().map_or_else(|| error.to_string(), |log| format!("{log}: {error}"));
     if args.json {
         println!(
             "{:#}",
-            json!({ "exit": exit as u8, "verdict": "not-checked", "error": text, "line": error.line() })
+            json!({ "exit": exit as u8, "verdict": "not-checked", "error": text, "log": log, "line": error.line() })
         );
     } else {
         eprintln!("error: {text}");
@@ -86,21 +124,31 @@ fn print(report: &LogReport, spec: &Path) {
     let steps = if report.steps == 1 { "1 step".into() } else { format!("{} steps", report.steps) };
     match (&report.status, &report.misfit) {
         (Status::NotChecked(reason), None) => println!("not checked: {reason}"),
-        (Status::NotChecked(reason), Some(RejectedLine { line, why, .. })) => {
-            println!("not checked: {reason}\n  stopped at line {line}, after {steps}: {why}");
+        (Status::NotChecked(reason), Some(misfit)) => {
+            println!("not checked: {reason}\n  stopped at {}, after {steps}: {}", place(misfit), misfit.why);
         }
-        (_, Some(RejectedLine { line, why, .. })) => {
-            println!("REJECTED at line {line}, after {steps}: {why}")
+        (_, Some(misfit)) => println!("REJECTED at {}, after {steps}: {}", place(misfit), misfit.why),
+        (_, None) if report.logs.is_empty() => {
+            println!("accepted: the log is a behaviour of {} with {steps}", spec.display())
         }
-        (_, None) => println!("accepted: the log is a behaviour of {} with {steps}", spec.display()),
+        (_, None) => println!(
+            "accepted: an interleaving of the {} logs is a behaviour of {} with {steps}",
+            report.logs.len(),
+            spec.display()
+        ),
     }
+
     if let Some(misfit) = &report.misfit {
-        misfit.details.iter().for_each(|line| println!("  {line}"));
+        for detail in &misfit.details {
+            println!("  {detail}");
+        }
         for (index, (name, value)) in misfit.state.iter().enumerate() {
             let cut = if value.chars().nth(MAX_VALUE).is_some() { "…" } else { "" };
             println!("  {:12} {name} = {value:.MAX_VALUE$}{cut}", if index == 0 { "in state" } else { "" });
         }
+        print_progress(report);
     }
+
     verdicts::print(&report.verdicts);
     if report.most_states > 1 {
         println!("  {:12} up to {} were possible at one line", "states", report.most_states);
@@ -108,23 +156,57 @@ fn print(report: &LogReport, spec: &Path) {
     if report.status == Status::Holds && !report.never_taken.is_empty() {
         println!("  {:12} {}", "never taken", report.never_taken.join(", "));
     }
+    if !report.not_compared.is_empty() {
+        println!("  {:12} {}", "not compared", report.not_compared.join(", "));
+    }
+}
+
+fn place(misfit: &RejectedLine) -> String {
+    match &misfit.log {
+        Some(log) => format!("line {} of {log}", misfit.line),
+        None => format!("line {}", misfit.line),
+    }
+}
+
+/// Prints how far each of several logs got.
+fn print_progress(report: &LogReport) {
+    let width = report.logs.iter().map(|log| log.name.chars().count()).fold(12, usize::max);
+    for log in &report.logs {
+        let progress = format!("  {:width$} {} of {} steps fit", log.name, log.steps, log.all_steps);
+        match &log.next {
+            None => println!("{progress}"),
+            Some(next) if log.next == report.misfit => println!("{progress}; line {}: see above", next.line),
+            Some(next) => {
+                println!("{progress}; line {}: {}", next.line, next.why);
+                for detail in &next.details {
+                    println!("  {:width$} {detail}", "");
+                }
+            }
+        }
+    }
+}
+
+fn misfit_json(misfit: &RejectedLine) -> Json {
+    let state: Map<_, _> = misfit.state.iter().map(|(name, value)| (name.clone(), json!(value))).collect();
+    json!({ "log": misfit.log, "line": misfit.line, "why": misfit.why, "details": misfit.details, "state": state })
 }
 
 fn document(report: &LogReport, exit: Exit) -> Json {
     let (verdict, reason) = verdicts::word_and_reason(&report.status);
-    let misfit = report.misfit.as_ref().map(|it| {
-        let state: Map<_, _> = it.state.iter().map(|(name, value)| (name.clone(), json!(value))).collect();
-        json!({ "line": it.line, "why": it.why, "details": it.details, "state": state })
+    let logs = report.logs.iter().map(|log| {
+        json!({ "name": log.name, "steps": log.steps, "all_steps": log.all_steps, "next": log.next.as_ref().map(misfit_json) })
     });
     json!({
         "exit": exit as u8,
         "verdict": verdict,
         "reason": reason,
-        "misfit": misfit,
+        "misfit": report.misfit.as_ref().map(misfit_json),
+        "logs": logs.collect::<Json>(),
         "steps": report.steps,
         "most_states": report.most_states,
         "properties": verdicts::json(&report.verdicts),
         "never_taken": report.never_taken,
+        "not_compared": report.not_compared,
         "notes": report.notes,
         "warnings": report.warnings,
     })

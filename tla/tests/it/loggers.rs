@@ -1,0 +1,92 @@
+//! Tests of the options that let log validation read the JSON of ordinary loggers, and of the errors that name those options.
+use synod_tla::LogOptions;
+
+use crate::logs::{Spec, spec};
+
+fn election(options: LogOptions) -> Spec {
+    let definitions = r#"Node == {"n1", "n2"}
+        Init == x = [n \in Node |-> 0] /\ y = {}
+        RequestVote(node) == x' = [x EXCEPT ![node] = @ + 1] /\ y' = y \cup {[from |-> node, term |-> x[node] + 1]}
+        Grant(node, m) == m.from # node /\ x' = [x EXCEPT ![node] = m.term] /\ y' = y \ {m}
+        Next == \E n \in Node : RequestVote(n) \/ \E m \in y : Grant(n, m)"#;
+    spec(definitions, "").with(options)
+}
+
+fn members<const N: usize>(members: [&str; N]) -> LogOptions {
+    LogOptions::default().members(members).own(["x"])
+}
+
+#[test]
+fn the_lines_of_common_loggers_need_only_options() {
+    let tracing = r#"[INFO] starting {
+        {"level":"INFO","fields":{"message":"request_vote","x":1},"span":{"id":"n1"}}
+        {"level":"INFO","fields":{"message":"listening"}}
+        {"level":"INFO","fields":{"message":"grant","m.from":"n1","x":TERM},"span":{"id":"n2"}}"#;
+    let slog = r#"{"level":"INFO","msg":"campaigning","node":"node-1","term":1}
+        {"level":"INFO","msg":"Grant","node":"n2","peer":"node-1","term":TERM,"y":null}"#;
+    let logging = r#"INFO:root:{"level":"INFO","message":"RequestVote","args":{"node":"n1"}}
+        {'a': 'dict'}
+        INFO:root:{"level":"INFO","message":"Grant","node":"n2","m":"{\"term\": TERM}"}"#;
+
+    for (log, options) in [
+        (tracing, members(["fields.message=action", "span.id=node"])),
+        (
+            slog,
+            members(["msg=action", "term=var:x", "Grant:peer=arg:m.from"])
+                .actions(["campaigning=RequestVote"])
+                .values(["node-1=n1"]),
+        ),
+        (logging, members(["message=action", "m=json"])),
+    ] {
+        let spec = election(options);
+        spec.assert_raw_log(log.replace("TERM", "1"), r#"accepted 2 … not compared ["level"]"#);
+        spec.assert_raw_log(log.replace("TERM", "2"), "rejected");
+    }
+}
+
+#[test]
+fn a_log_of_another_shape_is_an_error_with_the_option_to_pass() {
+    let spec = election(LogOptions::default());
+    for (line, option) in [
+        (r#"Grant@{"x":1}"#, "--own x"),
+        (r#"Grant@{"x":{"n2":1}}"#, "--partial"),
+        (r#"Grant@{"y":null}"#, "--partial"),
+        (r#"Grant@{"y":"[]"}"#, "PATH=json"),
+        (r#"Grant["n2",{"term":1}]"#, "--partial"),
+        (r#"Grant["n2",{"term":1,"from":"n1","id":7}]"#, "PATH.id=ignore"),
+        (r#"RequestVote["node-2"]"#, "--value node-2=n2"),
+    ] {
+        spec.assert_log(&format!(r#"RequestVote["n1"]; {line}"#), &format!("error line 2 … {option}"));
+    }
+    spec.assert_raw_log(
+        r#"{"fields": {"message": "grant"}}"#,
+        "error line 1 … --member fields.message=action",
+    );
+    election(members([])).assert_log(r#"RequestVote@{"x":1}"#, "error line 1 … --nodes");
+    election(members(["a=arg:nod"])).assert_log("Grant", "error --member a=arg:nod … did you mean `node`?");
+}
+
+#[test]
+fn a_key_that_a_growing_map_lacks_is_a_violation() {
+    let definitions =
+        r"Init == x = <<>> /\ y = 0 Put(k) == x' = (k :> 1) @@ x /\ y' = y Next == \E k \in STRING : Put(k)";
+    spec(definitions, "").assert_log(r#"Put["a"]; Put["b"]@{"x":{"b":1}}"#, "rejected 2");
+}
+
+#[test]
+fn a_named_argument_is_compared_or_listed() {
+    let log = r#"{"action": "RequestVote", "node": "n1"} {"action": "Grant", "node": "n1", "id": 4}"#;
+    election(LogOptions::default())
+        .assert_raw_log(log, r#"accepted 2 … --partial … not compared ["node", "Grant:id"]"#);
+    election(LogOptions::default().partial(true)).assert_raw_log(log, "rejected … m.from # node");
+    election(LogOptions::default().partial(true))
+        .assert_log("RequestVote", "accepted … for node of RequestVote");
+}
+
+#[test]
+fn a_cut_line_does_not_accuse_another_log() {
+    let spec = election(members([]).nodes(["n1", "n2"]));
+    let (request, grant) = (r#"{"action": "RequestVote", "x": 1}"#, r#"{"action": "Grant", "x": 1}"#);
+    spec.assert_raw_logs(&[request, &grant[..20]], "accepted 1 … log1: line 1 is cut off");
+    spec.assert_raw_logs(&[&request[..20], grant], "undecided line 1 of log0 is cut off");
+}
