@@ -5,6 +5,7 @@
 mod compat;
 pub(crate) mod consistency;
 mod details;
+mod envelope;
 mod hints;
 mod input;
 mod keys;
@@ -185,14 +186,31 @@ fn check_file(
 ) -> Result<CheckedHistory, Refusal> {
     let mut text = input::read(path)?;
     notes.skipped = reading::skip(&mut text, &args.skip);
+
+    let result = check_text(path, &text, args, options, notes);
+    if matches!(result, Err(Refusal::Malformed(_)))
+        && let Some(operations) = envelope::operations(&text, args)?
+    {
+        return check_text(path, &operations, args, options, notes);
+    }
+    result
+}
+
+fn check_text(
+    path: &Path,
+    text: &str,
+    args: &LinArgs,
+    options: &Options,
+    notes: &mut Notes,
+) -> Result<CheckedHistory, Refusal> {
     // An etcd log looks like a log of an older Jepsen. In the first, a failed `cas` found another value; in the second, it says nothing
     // about the register.
-    notes.is_guessed = args.format.is_none() && Format::of(&text) == Format::Etcd && has_failed_swap(&text);
-    if let Some(what) = other_file(&text) {
+    notes.is_guessed = args.format.is_none() && Format::of(text) == Format::Etcd && has_failed_swap(text);
+    if let Some(what) = other_file(text) {
         return Err(Refusal::Unsuitable(what));
     }
     let reading = reading::options(args);
-    let events = reading.translated(&text);
+    let events = reading.translated(text);
     if may_be_transactions(args) && TransactionHistory::is_recognised(&events) {
         if events == text && !args.outcome.is_empty() {
             return Err(Refusal::Unsuitable(
@@ -201,10 +219,10 @@ fn check_file(
         }
         check_transactions(&events, args, options).map(CheckedHistory::Transactions)
     } else {
-        notes.unread_columns = reading.unread_columns(&text);
+        notes.unread_columns = reading.unread_columns(text);
         let declared = keys::declared(args);
         notes.unread_columns.retain(|name| !declared.declares(name));
-        values::check_each_reading(path, &text, args, options).map(CheckedHistory::Operations)
+        values::check_each_reading(path, text, args, options).map(CheckedHistory::Operations)
     }
 }
 

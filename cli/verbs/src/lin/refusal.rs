@@ -1,7 +1,6 @@
 //! Why a file was not checked, and which flag would help.
 use std::{io, path::PathBuf};
 
-use serde_json::{Map, Value as Json};
 use synod_linearizability::{
     HistoryError, ReadOptions,
     outcomes::{argument, flag},
@@ -100,13 +99,6 @@ fn readings(error: &HistoryError) -> Option<&[String; 2]> {
     }
 }
 
-/// Returns the name of the longest array of objects, if the whole file is one JSON object.
-fn member_with_operations(text: &str) -> Option<String> {
-    let members: Map<String, Json> = serde_json::from_str(text).ok()?;
-    let arrays = members.into_iter().filter(|(_, member)| member[0].is_object());
-    arrays.max_by_key(|(_, member)| member.as_array().map(Vec::len)).map(|(name, _)| name)
-}
-
 impl Refusal {
     /// Removes any advice to pass a flag that the user has passed.
     pub(super) fn without_passed_flags(mut self, args: &LinArgs) -> Self {
@@ -141,12 +133,6 @@ impl Refusal {
     pub(super) fn malformed(error: &HistoryError, text: &str, options: &ReadOptions) -> Self {
         if let Some(readings) = readings(error) {
             return Refusal::DoubtfulValue { question: error.to_string(), readings: readings.clone() };
-        }
-        if let Some(member) = member_with_operations(text) {
-            let filter = argument(&format!(".[{}][]", Json::from(&*member)));
-            return Refusal::Malformed(format!(
-                "the file is one object; if its member `{member}` has the operations, extract them: jq -c {filter} FILE | synod lin -"
-            ));
         }
         Refusal::Malformed(format!("{error}{}", remedy(error, text, options)))
     }

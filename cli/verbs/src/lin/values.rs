@@ -17,6 +17,9 @@ pub(super) fn check_each_reading(
 ) -> Result<Judgement, Refusal> {
     let (question, readings) = match Judgement::of(path, text, args, options) {
         Err(Refusal::DoubtfulValue { question, readings }) => (question, readings),
+        Err(Refusal::Malformed(why)) if args.loose_types.is_none() => {
+            return verdict_for_any_types(path, text, args, options).unwrap_or(Err(Refusal::Malformed(why)));
+        }
         other => return other,
     };
 
@@ -42,6 +45,23 @@ pub(super) fn check_each_reading(
         ));
     }
     Ok(judgement)
+}
+
+/// Returns the result for a history that mixes 5 and "5", if it does not depend on whether those are the same.
+fn verdict_for_any_types(
+    path: &Path,
+    text: &str,
+    args: &LinArgs,
+    options: &Options,
+) -> Option<Result<Judgement, Refusal>> {
+    let check = |is_loose, html| {
+        Judgement::of(path, text, &LinArgs { loose_types: Some(is_loose), html, ..args.clone() }, options)
+    };
+    let loose = check(true, None).ok()?;
+    if loose.exit() == Exit::Inconclusive || loose.exit() != check(false, None).ok()?.exit() {
+        return None;
+    }
+    Some(if args.html.is_some() { check(true, args.html.clone()) } else { Ok(loose) })
 }
 
 /// Returns the likeliest declarations and their result, if all readings have one verdict.
