@@ -12,6 +12,7 @@ import sys
 NAME, PORT, SKEW = sys.argv[1], int(sys.argv[2]), float(sys.argv[3])
 BUG = os.environ.get("BUG")
 STANDARD_FIELDS = vars(logging.makeLogRecord({}))
+log = logging.getLogger(NAME)
 
 
 class JsonFormatter(logging.Formatter):
@@ -34,13 +35,13 @@ def serve(connection: socket.socket) -> None:
 
         if message["type"] == "prepare":
             yes = balance >= message["amount"] or BUG == "overdraws"
-            logging.info("vote", extra=fields | {"yes": yes})
+            log.info("vote", extra=fields | {"yes": yes})
             vote = message | {"type": "vote", "from": NAME, "yes": yes or BUG == "sends-yes"}
             connection.sendall(json.dumps(vote).encode())
         else:
             if message["type"] == "commit" or BUG == "pays-on-abort":
                 balance -= message["amount"]
-            logging.info("finish", extra=fields | {"balance": balance})
+            log.info("finish", extra=fields | {"balance": balance})
 
 
 if __name__ == "__main__":

@@ -38,6 +38,7 @@ mod ordered;
 mod pattern;
 mod footprint;
 mod accesses;
+mod queues;
 mod reduction;
 mod search;
 mod attempts;

@@ -32,10 +32,10 @@ The cfg's invariants and action properties are checked too (docs/conform.md).";
 const OF_TRACES: [&str; 3] = ["steps", "specs", "export"];
 
 #[derive(Debug, Args)]
-#[command(after_help = format!("{EXAMPLES}\n\n{}", exit::HELP), override_usage = "synod conform [OPTIONS] [ALGORITHM] <TRACE>\n       synod conform [OPTIONS] --spec <FILE> <LOG>...")]
+#[command(after_help = format!("{EXAMPLES}\n\n{}", exit::HELP))]
 pub(crate) struct ConformArgs {
-    /// The recorded run: a trace.jsonl from `synod run` or `synod merge`, after its algorithm if the trace names none. With
-    /// --spec, one log in JSON Lines for each process, or - for stdin
+    /// The recorded run: a trace.jsonl from `synod run` or `synod merge`, optionally after the ALGORITHM whose spec to use.
+    /// With --spec, one log in JSON Lines for each process, or - for stdin
     #[arg(value_name = "TRACE", required = true)]
     pub operands: Vec<PathBuf>,
 

@@ -45,6 +45,8 @@ impl Access {
         let depth = usage.keys.len();
         match element {
             Some(value) => describe_value(value, element_path(depth), &mut pattern),
+            // The order of a queue matters for any two elements.
+            None if matches!(usage.kind, Kind::Push | Kind::Pop) => {}
             None => usage.element.describe(line, element_path(depth), &mut pattern),
         }
         pattern.sort_unstable();
@@ -60,6 +62,35 @@ impl Access {
             element: element.map(Value::digest),
             is_common_guard,
         }
+    }
+
+    /// Returns a push or a pop together with what the line says about its element.
+    pub(super) fn with_item(usage: &Usage, line: &LogLine) -> Access {
+        let mut access = Access::new(usage, line, None);
+        usage.element.describe(line, element_path(access.depth), &mut access.pattern);
+        access.pattern.sort_unstable();
+        access.pattern.dedup_by_key(|(path, _)| *path);
+        access
+    }
+
+    /// Keeps only what another access knows too.
+    pub(super) fn widen(&mut self, other: &Access) {
+        self.pattern.retain(|part| other.pattern.contains(part));
+    }
+
+    /// Returns the hashes of the keys, if all are known.
+    pub(super) fn keys(&self) -> Option<Vec<u64>> {
+        (0..self.depth).map(|depth| self.at(key_path(depth))).collect()
+    }
+
+    pub(super) fn may_be_about(&self, element: &Value) -> bool {
+        let mut pattern = Pattern::new();
+        describe_value(element, element_path(self.depth), &mut pattern);
+        self.agrees_with(&pattern)
+    }
+
+    fn agrees_with(&self, pattern: &Pattern) -> bool {
+        pattern.iter().all(|(path, atom)| self.at(*path).is_none_or(|known| known == *atom))
     }
 
     /// Returns the reads by which a line's variables are compared.
@@ -85,8 +116,7 @@ impl Access {
     }
 
     pub(super) fn overlaps(&self, other: &Access) -> bool {
-        self.variable == other.variable
-            && self.pattern.iter().all(|(path, atom)| other.at(*path).is_none_or(|known| known == *atom))
+        self.variable == other.variable && self.agrees_with(&other.pattern)
     }
 
     /// Returns the values in a state that this access may be about.

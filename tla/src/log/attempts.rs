@@ -28,7 +28,7 @@ pub(super) struct Attempts<'a> {
     /// The `Init` lines of the logs.
     initial_lines: Vec<Rc<LogLine>>,
     pub(super) initial_states: Vec<PossibleState>,
-    /// The furthest that any search has got.
+    /// The furthest that the deciding search has got, or else any search.
     pub(super) frontier: Frontier,
     pub(super) breach: Option<Breach>,
     /// The indices of the properties that some state or step has violated.
@@ -183,12 +183,20 @@ impl<'a> Attempts<'a> {
             self.initial_states.iter().filter(is_allowed).map(|initial| initial.state.clone()).collect();
         let mut search = Search::new(&self.run, &mut self.stepper, strategy);
         let ending = search.run(&initial_states)?;
+        if ending == Ending::Exhausted && strategy.pruning == Pruning::InAdvance && search.violated.is_empty()
+        {
+            search.push_frontier()?;
+        }
 
         if ending == Ending::GaveUp && strategy.pruning != Pruning::Never {
             self.unlogged_variables = search.reduction().changed_without_lines();
             self.contended.append(&mut search.reduction().contended);
         }
-        if self.frontier.states.is_empty() || search.frontier.steps() > self.frontier.steps() {
+        // A search that gave up may have got further, but only through an order that was bound to fail.
+        if self.frontier.states.is_empty()
+            || ending == Ending::Exhausted
+            || search.frontier.steps() > self.frontier.steps()
+        {
             self.frontier = search.frontier;
         }
         self.breach = search.breach.or(self.breach.take());

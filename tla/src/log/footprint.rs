@@ -244,8 +244,15 @@ impl Analysis {
             _ if facts.place(new).as_ref() == Some(place) => {}
             Expr::If(condition, one, other) => {
                 self.value(condition, facts);
-                self.update(place, one, facts);
+                self.update(place, one, &facts.assuming(condition));
                 self.update(place, other, facts);
+            }
+            // A broadcast is written `[n \in Node |-> Append(inbox[n], m)]`.
+            Expr::FnDef(name, domain, entry)
+                if let Some(key) = mention(entry, name)
+                    && is_constant(domain) =>
+            {
+                self.update(&place.at([key]), entry, facts);
             }
             Expr::Except(base, updates) => {
                 self.update(place, base, facts);
@@ -273,10 +280,11 @@ impl Analysis {
             Expr::Append(base, items) | Expr::Concat(base, items) => {
                 self.update(place, base, facts);
                 self.value(items, facts);
-                self.record(place, Kind::Push, facts);
+                let item = if matches!(new, Expr::Append(..)) { facts.term(items) } else { Term::default() };
+                self.record(place, Kind::Push, facts).element = item;
             }
             Expr::Tail(base) if facts.place(base).as_ref() == Some(place) => {
-                self.record(place, Kind::Pop, facts);
+                self.record(place, Kind::Pop, facts).element = facts.head_of(place);
             }
             _ => {
                 self.value(new, facts);
@@ -308,6 +316,14 @@ impl Analysis {
         });
         self.usages.last_mut().expect("a usage was just added")
     }
+}
+
+fn mention<'a>(expr: &'a Expr, name: &Name) -> Option<&'a Expr> {
+    descendants(expr, None).into_iter().find(|part| matches!(part, Expr::Var(found) if found == name))
+}
+
+fn is_constant(expr: &Expr) -> bool {
+    !descendants(expr, None).iter().any(|part| matches!(part, Expr::Var(_) | Expr::Prime(_)))
 }
 
 fn has_primes(expr: &Expr) -> bool {
@@ -347,6 +363,7 @@ fn recording(new: &Expr, queries: &LogQueries) -> Expr {
         {
             *inner(value)
         }
+        Expr::FnDef(name, domain, entry) => Expr::FnDef(name.clone(), domain.clone(), inner(entry)),
         Expr::ValueOnly(value) => Expr::ValueOnly(inner(value)),
         Expr::Scope(numbers, value) => Expr::Scope(numbers.clone(), inner(value)),
         Expr::If(condition, one, other) => Expr::If(condition.clone(), inner(one), inner(other)),

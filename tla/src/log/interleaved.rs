@@ -2,10 +2,11 @@
 use std::{cmp::Reverse, collections::BTreeSet, rc::Rc};
 
 use super::{
-    LogError, LogProgress, RejectedLine,
+    LogError, LogProgress, RejectedLine, abbreviated,
     attempts::{Attempts, Finding, joined},
     blame::{self, PathScore},
     line::LogLine,
+    reduction::{Head, Reduction},
     search::Run,
     shape,
     source::Source,
@@ -191,23 +192,24 @@ impl Validation<'_, '_> {
             let Some(line) = lines.get(frontier.positions[log]) else { continue };
             let name = self.sources[log].name.clone();
             let mut alone = stepper.fresh()?;
-            let fits = !alone.states_after(line, &frontier.states).is_ok_and(|states| states.is_empty());
+            let after = alone.states_after(line, &frontier.states).ok();
 
-            let (score, misfit) = if fits || !ready.contains(&log) {
-                let why = match ready.contains(&log) {
-                    true => format!("{line} fits here, but the search did not go on"),
-                    false => format!("by --clock-skew, {line} comes after the next line of another log"),
+            let (score, misfit) =
+                if after.as_ref().is_none_or(|states| !states.is_empty()) || !ready.contains(&log) {
+                    let why = match ready.contains(&log) {
+                        true => self.why_held_back(log, line, &mut alone)?,
+                        false => format!("by --clock-skew, {line} comes after the next line of another log"),
+                    };
+                    (None, RejectedLine { line: line.number, why, ..RejectedLine::default() })
+                } else {
+                    shape::check(stepper, line, &frontier.states)
+                        .map_err(|error| error.in_log(name.as_deref()))?;
+                    if let Some((_, why)) = alone.evaluation_error.take() {
+                        return Err(LogError::Evaluation { line: line.number, why }.in_log(name.as_deref()));
+                    }
+                    let (score, misfit) = blame::explain_line(&mut alone, &model, line, &frontier.states);
+                    (Some(score), misfit)
                 };
-                (None, RejectedLine { line: line.number, why, ..RejectedLine::default() })
-            } else {
-                shape::check(stepper, line, &frontier.states)
-                    .map_err(|error| error.in_log(name.as_deref()))?;
-                if let Some((_, why)) = alone.evaluation_error.take() {
-                    return Err(LogError::Evaluation { line: line.number, why }.in_log(name.as_deref()));
-                }
-                let (score, misfit) = blame::explain_line(&mut alone, &model, line, &frontier.states);
-                (Some(score), misfit)
-            };
             outcome.logs[log].next = Some(RejectedLine { log: name, ..misfit });
             scores.push((score, Reverse(log)));
         }
@@ -219,6 +221,33 @@ impl Validation<'_, '_> {
             outcome.notes.push(format!("the lines do not fit for any values of {}, which were left out; an earlier line may be wrong too", unknown.join(", ")));
         }
         Ok(())
+    }
+
+    /// Explains why the search has not taken a line that fits at the frontier.
+    fn why_held_back(
+        &self,
+        log: usize,
+        line: &Rc<LogLine>,
+        stepper: &mut Stepper<'_>,
+    ) -> Result<String, LogError> {
+        let Attempts { run, frontier, .. } = &self.attempts;
+        let queues = Reduction::new(run, stepper).queues;
+
+        for before in &frontier.states {
+            let head = Head { log, positions: &frontier.positions, state: &before.state };
+            for after in stepper.successors(line, Some(&before.state))? {
+                let Some((receiver, position, item)) = queues.contradiction(head, &after) else { continue };
+                let (name, receipt) = (self.sources[receiver].name.as_deref(), &run.logs[receiver][position]);
+                shape::check_item(stepper, receipt, item).map_err(|error| error.in_log(name))?;
+                return Ok(format!(
+                    "{line} appends {}, but line {} of {} receives another item in its place: {receipt}",
+                    abbreviated(item),
+                    receipt.number,
+                    name.unwrap_or("the log")
+                ));
+            }
+        }
+        Ok(format!("{line} fits here, but the search did not go on"))
     }
 
     /// Returns a reason why the program may be right, although no behaviour was found.

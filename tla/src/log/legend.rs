@@ -17,7 +17,7 @@ pub(super) struct Legend<'a> {
     pub(super) needs_times: bool,
     pub(super) members: Vec<Member>,
     /// The action for each text, or `None` if its lines are no steps.
-    pub(super) actions: BTreeMap<String, Option<String>>,
+    actions: BTreeMap<String, Option<String>>,
     /// The variables of which a line has only its node's entry.
     pub(super) own: BTreeSet<usize>,
     values: BTreeMap<String, Json>,
@@ -92,6 +92,19 @@ impl<'a> Legend<'a> {
             actions,
             own,
             values,
+        })
+    }
+
+    /// Returns what the user has declared for a message. A declaration that ends in `*` is about its beginning, and the longest counts.
+    pub(super) fn declared_action(&self, message: &str) -> Option<&Option<String>> {
+        self.actions.get(message).or_else(|| {
+            let fitting = self
+                .actions
+                .iter()
+                .filter(|(text, _)| text.strip_suffix('*').is_some_and(|start| message.starts_with(start)));
+            let (_, action) = fitting.max_by_key(|(text, _)| text.len())?;
+            // A pattern must not hide a message that is the name of an action.
+            (message != INIT && self.vocabulary.action_like(message).is_none()).then_some(action)
         })
     }
 

@@ -10,7 +10,7 @@
 //! ```
 use std::iter;
 
-use serde_json::Value as Json;
+use serde_json::{Map, Value as Json};
 
 use super::line::{Comparison, LogLine};
 use crate::{
@@ -22,6 +22,8 @@ use crate::{
 
 /// Each ambiguous part of a value multiplies the number of its decodings.
 const MAX_DECODINGS: usize = 10_000;
+/// In a larger set, a quick test rules out most records before they are compared.
+const MAX_UNFILTERED: usize = 8;
 
 /// The structure of a set without its ranges and filters. The type may have more values, so a test of membership must follow.
 pub(super) enum MemberType {
@@ -191,6 +193,13 @@ impl<'a> Decoder<'a> {
         let elements = set.items();
         let atoms = match Form::of(json) {
             Form::Int(number) if !self.is_diagnostic() => vec![Value::int(number)],
+            Form::Object(members) if !self.is_diagnostic() && elements.len() > MAX_UNFILTERED => {
+                let candidates = elements.iter().filter(may_have_fields(members));
+                return Ok(candidates
+                    .filter(|element| self.line.fits(json, element, None))
+                    .cloned()
+                    .collect());
+            }
             Form::Text(text) if !self.is_diagnostic() => vec![Value::string(text), Value::model(text)],
             _ => {
                 return Ok(elements
@@ -230,5 +239,29 @@ impl<'a> Decoder<'a> {
             }
         }
         Ok(rows)
+    }
+}
+
+/// Returns a test that fails for a record in which one of the object's numbers or strings differs. It compares only digests.
+fn may_have_fields(members: &Map<String, Json>) -> impl Fn(&&Value) -> bool {
+    let mut fields = Vec::new();
+    for (name, json) in members {
+        let key = Value::string(name).digest();
+        match Form::of(json) {
+            // A number usually tells more messages apart, so it is tested first.
+            Form::Int(number) => fields.insert(0, (key, [Value::int(number).digest(); 2])),
+            Form::Text(text) => {
+                fields.push((key, [Value::string(text).digest(), Value::model(text).digest()]))
+            }
+            _ => {}
+        }
+    }
+
+    move |element| {
+        let View::Function(keys, values) = element.view() else { return true };
+        fields.iter().all(|(key, allowed)| {
+            let index = keys.items().iter().position(|known| known.digest() == *key);
+            index.is_none_or(|index| allowed.contains(&values[index].digest()))
+        })
     }
 }

@@ -12,10 +12,11 @@ use super::{
     accesses::{Access, Index, Occurrence},
     footprint::{Kind, Usage, footprint},
     line::LogLine,
+    queues::Queues,
     search::Run,
     stepper::Stepper,
 };
-use crate::value::Value;
+use crate::{eval::State, value::Value};
 
 pub(super) struct Reduction<'a> {
     run: &'a Run,
@@ -31,6 +32,7 @@ pub(super) struct Reduction<'a> {
     inspected: BTreeSet<usize>,
     /// The unlogged actions that can help some line, by their indices, with their accesses.
     useful: BTreeMap<usize, Vec<Access>>,
+    pub(super) queues: Queues,
     /// The variables that have kept a line from going first.
     pub(super) contended: BTreeSet<usize>,
 }
@@ -44,7 +46,8 @@ pub(super) struct Head<'a> {
 }
 
 impl Head<'_> {
-    fn may_follow(&self, other: &Occurrence) -> bool {
+    /// Returns whether another log may still make an access before this line.
+    pub(super) fn may_follow(&self, other: &Occurrence) -> bool {
         other.log != self.log
             && self.positions.get(other.log).is_none_or(|position| other.position >= *position)
     }
@@ -75,8 +78,10 @@ impl<'a> Reduction<'a> {
             known_additions: HashSet::new(),
             inspected: BTreeSet::new(),
             useful: BTreeMap::new(),
+            queues: Queues::default(),
             contended: BTreeSet::new(),
         };
+        reduction.queues = Queues::new(run, &reduction.footprints, stepper);
 
         let mut read = BTreeSet::new();
         for (log, lines) in run.logs.iter().enumerate() {
@@ -151,13 +156,14 @@ impl<'a> Reduction<'a> {
     pub(super) fn may_go_first(
         &mut self,
         head: Head<'_>,
+        successors: &[State],
         changes: &[(usize, Value)],
         evidence: Evidence,
     ) -> bool {
         let line = &self.run.logs[head.log][head.positions[head.log]];
         for access in self.accesses(line, Some(changes)) {
             if (evidence != Evidence::DoesNotFit || access.kind.reads())
-                && self.conflicts(&access, head, evidence)
+                && self.conflicts(&access, head, successors, evidence)
             {
                 self.contended.insert(access.variable);
                 return false;
@@ -166,13 +172,23 @@ impl<'a> Reduction<'a> {
         true
     }
 
-    fn conflicts(&mut self, access: &Access, head: Head<'_>, evidence: Evidence) -> bool {
+    fn conflicts(
+        &mut self,
+        access: &Access,
+        head: Head<'_>,
+        successors: &[State],
+        evidence: Evidence,
+    ) -> bool {
         let targets = access.targets(head.state);
         let has =
             |set: &Value, element: Option<u64>| set.items().iter().any(|item| Some(item.digest()) == element);
         let index = if evidence == Evidence::Exhausted { &mut self.added } else { &mut self.possible };
         let mut additions = index.find(access, |kind, depth| kind == Kind::Add && depth == access.depth);
         additions.retain(|other| head.may_follow(other));
+        // The receiver's order rules out whole runs, whose steps an exhausted line would have to have seen.
+        let is_next_in_queue = access.kind == Kind::Push
+            && evidence == Evidence::Fits
+            && self.queues.is_next(access, head, successors);
 
         let commutes_here = |other: Kind| match (access.kind, other) {
             (Kind::Has, Kind::Add) if access.is_common_guard && evidence != Evidence::DoesNotFit => true,
@@ -189,6 +205,7 @@ impl<'a> Reduction<'a> {
                 additions.is_empty() && !targets.iter().any(|set| has(set, access.element))
             }
             (Kind::Peek | Kind::Pop, Kind::Push) => targets.iter().all(|queue| !queue.items().is_empty()),
+            (Kind::Push, Kind::Push) => is_next_in_queue,
             _ => false,
         };
         let is_conflict = |kind, depth| {

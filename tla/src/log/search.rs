@@ -82,7 +82,7 @@ pub(super) struct Strategy {
 pub(super) enum Pruning {
     Never,
     OnBacktracking,
-    /// Each node is tested for a line that never will fit, and for one that may go first. That reveals a wrong order of a queue early.
+    /// Each node is tested for a line that never will fit, and for one that may go first. Queues get their receivers' order.
     InAdvance,
 }
 
@@ -188,6 +188,31 @@ impl<'s, 'm> Search<'s, 'm> {
             }
         }
         Ok(if self.is_incomplete { Ending::GaveUp } else { Ending::Exhausted })
+    }
+
+    /// Takes lines from the frontier on, as long as one fits and contradicts no receiver. Pruning may have stopped short of them.
+    pub(super) fn push_frontier(&mut self) -> Result<(), LogError> {
+        let Some(PossibleState { mut state, .. }) = self.frontier.states.first().cloned() else {
+            return Ok(());
+        };
+        self.positions.clone_from(&self.frontier.positions);
+
+        let mut logs = self.logs_to_try();
+        while let Some(log) = logs.pop() {
+            let positions = self.positions.clone();
+            let head = Head { log, positions: &positions, state: &state };
+            let successors = self.stepper.successors(self.line(log), Some(&state))?;
+            if let Some(next) = successors
+                .into_iter()
+                .find(|next| self.reduction().queues.contradiction(head, next).is_none())
+            {
+                state = next;
+                self.positions[log] += 1;
+                self.extend_frontier(&state);
+                logs = self.logs_to_try();
+            }
+        }
+        Ok(())
     }
 
     fn is_out_of_work(&self) -> bool {
@@ -311,20 +336,30 @@ impl<'s, 'm> Search<'s, 'm> {
     }
 
     fn may_go_first(&mut self, log: usize, state: &State, if_it_fits: Evidence) -> Result<bool, LogError> {
-        let fits = !self.stepper.successors(self.line(log), Some(state))?.is_empty();
-        let evidence = if fits { if_it_fits } else { Evidence::DoesNotFit };
+        let successors = self.stepper.successors(self.line(log), Some(state))?;
+        let evidence = if successors.is_empty() { Evidence::DoesNotFit } else { if_it_fits };
         let changes = self.stepper.queries.changes.take();
         let positions = self.positions.clone();
 
         if evidence == Evidence::Exhausted {
             self.reduction().observe(log, positions[log], &changes);
         }
-        Ok(self.reduction().may_go_first(Head { log, positions: &positions, state }, &changes, evidence))
+        Ok(self.reduction().may_go_first(
+            Head { log, positions: &positions, state },
+            &successors,
+            &changes,
+            evidence,
+        ))
     }
 
     /// Makes the states after a log's next line the pending ones of the last frame.
     fn try_line(&mut self, log: usize, state: State) -> Result<(), LogError> {
-        let mut pending = self.successors(self.line(log), log, state)?;
+        let mut pending = self.successors(self.line(log), log, state.clone())?;
+        if let (Pruning::InAdvance, Some(reduction)) = (self.strategy.pruning, &self.reduction) {
+            let head = Head { log, positions: &self.positions, state: &state };
+            pending.retain(|next| reduction.queues.contradiction(head, next).is_none());
+        }
+
         self.keep(pending.get(1..).unwrap_or_default());
         pending.reverse();
         self.top().log = (!pending.is_empty()).then_some(log);

@@ -32,27 +32,27 @@ const MAX_ELEMENTS: usize = 1_000;
 
 /// Fails if only its shape keeps a line from fitting one of these states.
 pub(super) fn check(stepper: &Stepper<'_>, line: &LogLine, before: &[PossibleState]) -> Result<(), LogError> {
-    let spec = &stepper.evaluator.model.spec;
-    let mut words = BTreeSet::new();
-    for expr in spec.init.iter().chain(&spec.next).flat_map(|formula| descendants(formula, None)) {
-        if let Expr::Lit(literal) = expr {
-            collect_words(literal, &mut words);
-        }
-    }
-
-    let diagnosis = Rc::new(Diagnosis {
-        is_strict: line.is_strict(),
-        variables: spec.vars.clone(),
-        initial: stepper.initial_state.clone(),
-        words,
-        remedy: RefCell::default(),
-    });
+    let diagnosis = Rc::new(Diagnosis::new(stepper, line));
     let lenient = Rc::new(LogLine { comparison: Comparison::Diagnostic(diagnosis.clone()), ..line.clone() });
     let fits = stepper.fresh()?.states_after(&lenient, before).is_ok_and(|states| !states.is_empty());
     match diagnosis.remedy.take() {
         Some(why) if fits => Err(LogError::BadLine { line: line.number, why }),
         _ => Ok(()),
     }
+}
+
+/// Fails if only its shape keeps an argument of a line from being this item of a queue.
+pub(super) fn check_item(stepper: &Stepper<'_>, line: &LogLine, item: &Value) -> Result<(), LogError> {
+    let diagnosis = Diagnosis::new(stepper, line);
+    for json in line.arguments.iter().flatten().flatten().filter(|json| json.is_object() == item.is_record())
+    {
+        if diagnosis.fits(json, item, None)
+            && let Some(why) = diagnosis.remedy.take()
+        {
+            return Err(LogError::BadLine { line: line.number, why });
+        }
+    }
+    Ok(())
 }
 
 fn collect_words(literal: &Literal, words: &mut BTreeSet<Name>) {
@@ -78,6 +78,24 @@ pub(super) struct Diagnosis {
 }
 
 impl Diagnosis {
+    fn new(stepper: &Stepper<'_>, line: &LogLine) -> Self {
+        let spec = &stepper.evaluator.model.spec;
+        let mut words = BTreeSet::new();
+        for expr in spec.init.iter().chain(&spec.next).flat_map(|formula| descendants(formula, None)) {
+            if let Expr::Lit(literal) = expr {
+                collect_words(literal, &mut words);
+            }
+        }
+
+        Diagnosis {
+            is_strict: line.is_strict(),
+            variables: spec.vars.clone(),
+            initial: stepper.initial_state.clone(),
+            words,
+            remedy: RefCell::default(),
+        }
+    }
+
     pub(super) fn fits(&self, json: &Json, value: &Value, variable: Option<usize>) -> bool {
         if self.is_same(json, value) {
             return true;

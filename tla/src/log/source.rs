@@ -41,6 +41,8 @@ pub(super) struct Source<'a> {
     without_action: Occurrences,
     other_messages: Occurrences,
     other_texts: BTreeSet<String>,
+    /// For each action, the first skipped line whose message mentions it, with that message.
+    mentions: BTreeMap<&'a String, (u64, String)>,
     /// The first skipped line in which some member names an action, and the path of that member.
     likely_action: Option<(u64, String)>,
     /// A warning about the first member that is named like a variable or parameter, and was not compared.
@@ -68,6 +70,7 @@ impl<'a> Source<'a> {
             without_action: Occurrences::default(),
             other_messages: Occurrences::default(),
             other_texts: BTreeSet::new(),
+            mentions: BTreeMap::new(),
             likely_action: None,
             misplaced: None,
         })
@@ -149,7 +152,7 @@ impl<'a> Source<'a> {
                 _ => continue,
             };
 
-            let name = match legend.actions.get(&text) {
+            let name = match legend.declared_action(&text) {
                 Some(declared) => declared.clone(),
                 None if text == INIT => Some(text),
                 None if legend.is_partial
@@ -174,6 +177,9 @@ impl<'a> Source<'a> {
 
         if let Some(text) = other_text {
             self.other_messages.add(number);
+            for action in legend.vocabulary.parameters.keys().filter(|action| mentions(&text, action)) {
+                self.mentions.entry(action).or_insert_with(|| (number, text.clone()));
+            }
             if self.other_texts.len() < MAX_MESSAGES {
                 self.other_texts.insert(format!("{:?}", shortened(text, 40)));
             }
@@ -192,7 +198,7 @@ impl<'a> Source<'a> {
 
     fn member_with_action(&self, object: &Object) -> Option<String> {
         object.iter().find_map(|(name, member)| match member {
-            Json::String(text) if self.legend.actions.contains_key(text) => Some(name.clone()),
+            Json::String(text) if self.legend.declared_action(text).is_some() => Some(name.clone()),
             Json::String(text) => self.legend.vocabulary.action_like(text).and(Some(name.clone())),
             Json::Object(inner) => Some(format!("{name}.{}", self.member_with_action(inner)?)),
             _ => None,
@@ -246,6 +252,22 @@ impl<'a> Source<'a> {
         }
     }
 
+    /// Fails if a skipped message may stand for an action that this log has no line of. A rejection may be due to that.
+    pub(super) fn check_skipped_messages(&self, unlogged: &[String]) -> Result<(), LogError> {
+        let is_missing =
+            |action: &String| !self.not_compared.contains_key(action) && !unlogged.contains(action);
+        let Some((action, (line, text))) = self.mentions.iter().find(|(action, _)| is_missing(action)) else {
+            return Ok(());
+        };
+
+        let [step, other] = [action.as_str(), "ignore"]
+            .map(|meaning| quote(&format!("{}={meaning}", abbreviated(text))).into_owned());
+        let why = format!(
+            "the steps do not fit, and this line was skipped; pass --action {step} if it is a step, or else --action {other}"
+        );
+        Err(LogError::BadLine { line: *line, why }.in_log(self.name.as_deref()))
+    }
+
     /// Returns a reason why this log may lack a step that another log depends on.
     pub(super) fn why_incomplete(&self) -> Option<String> {
         let name = self.name.as_ref()?;
@@ -284,4 +306,11 @@ impl<'a> Source<'a> {
         let prefix = self.name.as_ref().map(|name| format!("{name}: ")).unwrap_or_default();
         warnings.iter().map(|warning| format!("{prefix}{warning}")).collect()
     }
+}
+
+/// Returns whether some word of a message begins with the name of an action, as in "became leader" for `Lead`.
+fn mentions(message: &str, action: &str) -> bool {
+    let begins_with_name =
+        |word: &str| word.get(..action.len()).is_some_and(|start| start.eq_ignore_ascii_case(action));
+    action.len() > 2 && message.split(|letter: char| !letter.is_alphanumeric()).any(begins_with_name)
 }

@@ -45,6 +45,11 @@ pub(super) fn validate_lines(
     } else {
         interleaved::validate(&task, &mut sources, Vec::new())?
     };
+    if outcome.status == Status::Violated {
+        for source in &sources {
+            source.check_skipped_messages(&task.unlogged)?;
+        }
+    }
     Ok(outcome.report(&legend, &sources))
 }
 

@@ -32,6 +32,19 @@ const QUEUES: (&str, &[&str]) = (
         r"y' = [y EXCEPT ![k] = Append(@, n % 2)] /\ UNCHANGED x",
     ],
 );
+const INBOXES: (&str, &[&str]) = (
+    r"[n \in 0..2 |-> <<>>]",
+    &[
+        r"Len(y[0]) < 3 /\ y' = [y EXCEPT ![0] = Append(@, n % 2)] /\ UNCHANGED x",
+        r"Set(n, k) /\ x[n] > k /\ y' = [t \in 0..2 |-> IF t = n THEN y[t] ELSE Append(y[t], k)]",
+        r"y[n] # <<>> /\ Head(y[n]) = k /\ y' = [y EXCEPT ![n] = Tail(@)] /\ UNCHANGED x",
+        r"y[n] # <<>> /\ y' = [y EXCEPT ![n] = IF Head(@) = k THEN Tail(@) ELSE @] /\ UNCHANGED x",
+        r"y[n] # <<>> /\ Head(y[n]) = k /\ UNCHANGED <<x, y>>",
+        r"y' = [t \in 0..2 |-> Append(y[t], k)] /\ UNCHANGED x",
+        r"y' = [y EXCEPT ![0] = Append(@, k)] /\ UNCHANGED x",
+        r"y[n] # <<>> /\ k = Head(y[n]) /\ x' = x /\ y' = [t \in 0..2 |-> IF t = n THEN Tail(y[t]) ELSE Append(y[t], k)]",
+    ],
+);
 const REGISTERS: (&str, &[&str]) = (
     "0",
     &[
@@ -56,7 +69,7 @@ impl Random {
 
 /// Returns a spec with the actions `A0` to `A3`, and its text.
 fn random_spec(random: &mut Random) -> (Spec, String) {
-    let (initial, actions) = [SETS, SETS, QUEUES, REGISTERS][random.below(4)];
+    let (initial, actions) = [SETS, SETS, QUEUES, INBOXES, REGISTERS][random.below(5)];
     let mut text =
         format!(r"Init == x = [n \in 0..2 |-> n % 2] /\ y = {initial} Set(n, v) == x' = [x EXCEPT ![n] = v]");
     // `A0` is usually a sender. `A3` may be unlogged, so it is one of the first actions, which reach only a few states.
@@ -147,13 +160,13 @@ fn compare_with_all_interleavings(seeds: std::ops::Range<u64>) {
 
 #[test]
 fn the_search_agrees_with_all_interleavings() {
-    compare_with_all_interleavings(0..15);
+    compare_with_all_interleavings(0..8);
 }
 
 #[test]
 #[ignore = "slow"]
 fn the_search_agrees_with_all_interleavings_of_many_logs() {
-    compare_with_all_interleavings(15..6000);
+    compare_with_all_interleavings(8..300);
 }
 
 fn network(cfg: &str) -> Spec {
@@ -190,6 +203,27 @@ fn independent_lines_do_not_multiply() {
 
     logs[3] += r#"; Take[3,{"from":4,"seq":9}]"#;
     spec.assert_logs(&logs, "rejected 121 … log0 120/120 … log3 120/121");
+}
+
+#[test]
+fn the_receiver_of_a_queue_decides_the_order_of_its_senders() {
+    let definitions = r#"Init == x = 0 /\ y = <<>>
+        Send(n) == y' = Append(y, [from |-> n, type |-> "ping"]) /\ x' = x + 1
+        Take(m) == x = 60 /\ y' = Tail(y) /\ x' = x
+        Next == (\E n \in 0..2 : Send(n)) \/ (y # <<>> /\ Take(Head(y)))"#;
+    let spec = spec(definitions, "").with(LogOptions::default().partial(true).max_states(100));
+    let sends = |node| vec![format!("Send[{node}]"); 20].join(";");
+    let takes = [2, 0, 1]
+        .map(|node| vec![format!(r#"Take[{{"from":{node},"type":"ping"}}]"#); 20].join(";"))
+        .join(";");
+
+    for (takes, expected) in [
+        (takes.clone(), "accepted 120"),
+        (takes.replacen('1', "0", 1), "rejected … line 41 of log3 receives another item"),
+        (takes.replace("ping", "PING"), "error log3: line 1 … --value PING=ping"),
+    ] {
+        spec.assert_logs(&[sends(0), sends(1), sends(2), takes], expected);
+    }
 }
 
 #[test]

@@ -67,6 +67,15 @@ fn a_log_of_another_shape_is_an_error_with_the_option_to_pass() {
 }
 
 #[test]
+fn a_skipped_message_that_may_be_a_step_is_asked_about() {
+    let log = r#"{"msg": "sent RequestVote to 2 peers"} {"msg": "Grant"}"#;
+    let options = || members(["msg=action"]);
+    election(options()).assert_raw_log(log, "error line 1 … peers=RequestVote");
+    election(options().actions(["sent*=RequestVote"])).assert_raw_log(log, "accepted 2");
+    election(options().actions(["*=ignore"])).assert_raw_log(log, "rejected 1");
+}
+
+#[test]
 fn a_key_that_a_growing_map_lacks_is_a_violation() {
     let definitions =
         r"Init == x = <<>> /\ y = 0 Put(k) == x' = (k :> 1) @@ x /\ y' = y Next == \E k \in STRING : Put(k)";

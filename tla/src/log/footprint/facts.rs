@@ -34,11 +34,19 @@ pub(super) struct Facts<'a> {
     aliases: BTreeMap<&'a Name, Place<'a>>,
     /// The elements that are known to be in a set.
     present: Vec<(Expr, Place<'a>)>,
+    /// What is known about the heads of sequences.
+    heads: Vec<(Place<'a>, Term)>,
 }
 
 impl<'a> Facts<'a> {
     pub(super) fn new(variables: &'a [Name]) -> Self {
-        Facts { variables, terms: BTreeMap::new(), aliases: BTreeMap::new(), present: Vec::new() }
+        Facts {
+            variables,
+            terms: BTreeMap::new(),
+            aliases: BTreeMap::new(),
+            present: Vec::new(),
+            heads: Vec::new(),
+        }
     }
 
     /// Returns the facts that hold if a formula does. Of an `\E`, they describe the witness.
@@ -75,10 +83,11 @@ impl<'a> Facts<'a> {
             Expr::Action(_, body) => self.learn(body),
             Expr::Exists(name, _, body) => {
                 // A narrowed formula may bind the name again in a copy of the quantifier, for which these facts do not hold.
-                let present_before = self.present.len();
+                let (present_before, heads_before) = (self.present.len(), self.heads.len());
                 self.learn(body);
                 self.terms.remove(name);
                 self.present.truncate(present_before);
+                self.heads.truncate(heads_before);
             }
             Expr::Or(..) | Expr::If(..) | Expr::Case(_) => self.learn_from_all(subactions(formula)),
             Expr::Eq(left, right) => {
@@ -123,6 +132,7 @@ impl<'a> Facts<'a> {
             Expr::FnApp(function, key) if let Some(key) = constant(key) => {
                 self.equate(function, term.under(key))
             }
+            Expr::Head(sequence) => self.heads.extend(self.place(sequence).map(|place| (place, term))),
             Expr::RecordLit(fields) => {
                 for (name, field) in fields {
                     self.equate(field, term.field(hash_of_text(name)));
@@ -136,10 +146,19 @@ impl<'a> Facts<'a> {
         self.terms.get(name).cloned().unwrap_or_default()
     }
 
-    pub(super) fn term(&self, expr: &Expr) -> Term {
+    pub(super) fn head_of(&self, sequence: &Place<'a>) -> Term {
+        let mut head = Term::default();
+        for (_, term) in self.heads.iter().filter(|(place, _)| place == sequence) {
+            head.add(term.clone());
+        }
+        head
+    }
+
+    pub(super) fn term(&self, expr: &'a Expr) -> Term {
         match unwrapped(expr) {
             _ if let Some(atom) = constant(expr) => Term::of(Origin::Constant(atom)),
             Expr::Var(name) => self.of_name(name),
+            Expr::Head(sequence) if let Some(place) = self.place(sequence) => self.head_of(&place),
             Expr::FnApp(function, key) if let Some(key) = constant(key) => self.term(function).field(key),
             Expr::RecordLit(fields) => Term(
                 fields
@@ -155,7 +174,7 @@ impl<'a> Facts<'a> {
     }
 
     /// Returns what all elements of a set have in common.
-    pub(super) fn element_of(&self, set: &Expr) -> Term {
+    pub(super) fn element_of(&self, set: &'a Expr) -> Term {
         match unwrapped(set) {
             Expr::SetEnum(elements) if let [only] = &elements[..] => self.term(only),
             Expr::SetMap(_, _, element) => self.term(element),
