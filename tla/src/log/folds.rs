@@ -106,6 +106,13 @@ impl Fold<'_> {
             *common_operation.get_or_insert(operation) == operation
                 && self.is_order_independent(term)
                 && self.combines_terms(rest, is_result_so_far, common_operation)
+        } else if let Expr::Except(rest, updates) = unwrapped(expr)
+            && let [update] = &updates[..]
+            && let Some(depth) = update.path.iter().position(|key| is_choice(key, self.choice))
+        {
+            *common_operation.get_or_insert(Operation::Update(depth)) == Operation::Update(depth)
+                && update.path.iter().chain([&update.new]).all(|part| self.is_order_independent(part))
+                && self.combines_terms(rest, is_result_so_far, common_operation)
         } else if let Expr::If(condition, one, other) = unwrapped(expr) {
             self.is_order_independent(condition)
                 && [one, other].iter().all(|it| self.combines_terms(it, is_result_so_far, common_operation))
@@ -134,6 +141,8 @@ enum Operation {
     Intersection,
     Minimum,
     Maximum,
+    /// An `EXCEPT` with the chosen element at this index of its path, so that each element changes an entry of its own.
+    Update(usize),
 }
 
 impl Operation {

@@ -335,6 +335,8 @@ fn a_choice_that_only_orders_a_fold_leaves_no_doubt() {
         LET f[s \in SUBSET S] == IF s = {} THEN base ELSE LET e == CHOOSE e \in s : TRUE IN op(e, f[s \ {e}]) IN f[S]";
     check(function, "Fold(LAMBDA a, b : a + b, 0, x)", "rejected");
     check(function, r"Fold(LAMBDA a, b : {a} \cup b, {}, x)", "rejected");
+    check(function, "Fold(LAMBDA a, b : [b EXCEPT ![a] = @ + a], <<0, 0, 0, 0>>, x)", "rejected");
+    check(function, "Fold(LAMBDA a, b : [b EXCEPT ![a] = b[1] + a], <<0, 0, 0, 0>>, x)", "undecided");
     check(function, "Fold(LAMBDA a, b : Append(b, a), <<>>, x)", "undecided");
 }
 
