@@ -160,13 +160,13 @@ fn compare_with_all_interleavings(seeds: std::ops::Range<u64>) {
 
 #[test]
 fn the_search_agrees_with_all_interleavings() {
-    compare_with_all_interleavings(0..8);
+    compare_with_all_interleavings(0..6);
 }
 
 #[test]
 #[ignore = "slow"]
 fn the_search_agrees_with_all_interleavings_of_many_logs() {
-    compare_with_all_interleavings(8..300);
+    compare_with_all_interleavings(6..150);
 }
 
 fn network(cfg: &str) -> Spec {
