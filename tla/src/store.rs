@@ -56,6 +56,12 @@ pub(crate) fn hash_of(row: &[u32]) -> u32 {
     row.chunks(2).fold(row.len() as u64, |hash, words| mix(hash, pair(words))) as u32
 }
 
+/// Rows are short, so a loop is quicker than the call of `memcmp` that a slice would make.
+#[inline]
+pub(crate) fn ends_with(row: &[u32], key: &[u32]) -> bool {
+    row[row.len() - key.len()..].iter().zip(key).all(|(one, other)| one == other)
+}
+
 /// The hash table uses both the lowest and the highest bits of 64.
 fn widened(hash: u32) -> u64 {
     u64::from(hash).wrapping_mul(0x9e37_79b9_7f4a_7c15)
@@ -83,7 +89,7 @@ impl Rows {
     /// Finds a row by its last words, in a table whose rows have one length and were added with the hash of those words.
     pub(crate) fn find_by_key(&self, key: &[u32], hash: u32) -> Option<usize> {
         let has_key =
-            |(number, other): &(u32, u32)| *other == hash && self.get(*number as usize).ends_with(key);
+            |(number, other): &(u32, u32)| *other == hash && ends_with(self.get(*number as usize), key);
         self.index.find(widened(hash), has_key).map(|(number, _)| *number as usize)
     }
 

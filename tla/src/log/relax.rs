@@ -13,7 +13,7 @@ use super::{
     narrow::{FALSE, TRUE, and, map_subactions, subactions},
 };
 use crate::{
-    expr::{Expr, Literal, Name},
+    expr::{Expr, Literal, Name, Primitive},
     value::{Value, View},
 };
 
@@ -134,6 +134,9 @@ impl Weakening<'_> {
             _ if let Some(name) = self.as_result(part) => self.results.contains(name),
             Expr::Var(name) => self.names.contains(name),
             Expr::Choose(choice) => self.choices.contains(&choice.name),
+            // The order in which a set is folded or listed is a choice too.
+            Expr::Fold(fold) => self.choices.contains(&fold.right),
+            Expr::Primitive(Primitive::InTlcOrder(name), ..) => self.choices.contains(name),
             _ => false,
         })
     }

@@ -156,7 +156,7 @@ impl Outcome {
             }
         }
 
-        let mut warnings = model.warnings.clone();
+        let mut warnings = [&model.warnings[..], &model.own_warnings].concat();
         warnings.extend(sources.iter().flat_map(Source::warnings));
         if self.status == Status::Holds {
             warnings.extend(self.evaluation_error.map(|(line, why)| evaluation_error_text(line, &why)));

@@ -14,7 +14,7 @@ use crate::{
     Violation,
     eval::{Code, EvalResult, Evaluator, Machine, Position, Predicate, Relation, State, Stop},
     expr::{Expr, Literal, Name},
-    store::{Codec, Rows, hash_of, row_bytes},
+    store::{Codec, Rows, ends_with, hash_of, row_bytes},
     translate::NamedFormulas,
     value::Value,
 };
@@ -287,13 +287,23 @@ impl<'a> Worker<'a> {
         let Worker { shared, evaluator: Evaluator { machine, .. }, codec, formulas, .. } = self;
         let key = &row[shared.key_start()..];
         let hash = hash_of(key);
-        let stutters = from.is_some_and(|(number, _)| states.get(number).ends_with(key));
+        let stutters = from.is_some_and(|(number, _)| ends_with(states.get(number), key));
         let mut target = None;
         if !stutters {
             target = chunk.new.find_by_key(key, hash).map(|it| Target::New(it as u32));
             target = target.or_else(|| states.find_by_key(key, hash).map(|it| Target::Known(it as u32)));
         }
         let is_new = !stutters && target.is_none();
+        // A state with a known view, or at another level, may still be outside a constraint.
+        let is_unchecked = is_new || formulas.view.is_some() || shared.model.reads_level;
+        if !is_unchecked
+            && from.is_some()
+            && formulas.action_constraints.is_empty()
+            && formulas.action_properties.is_empty()
+        {
+            return Ok(target);
+        }
+
         let mut state = None;
         // This closure names the first predicate that is false on the step from `before`, or with `None` in the new state alone.
         let mut first_failing = |checks: &NamedPredicates, before: Option<&[Value]>| {
@@ -309,8 +319,6 @@ impl<'a> Worker<'a> {
             first_false(checks, machine)
         };
         let before = from.map(|(_, state)| state);
-        // A state with a known view, or at another level, may still be outside a constraint.
-        let is_unchecked = is_new || formulas.view.is_some() || shared.model.reads_level;
         let mut failed_constraint =
             if is_unchecked { first_failing(&formulas.constraints, None)? } else { None };
         // TLC evaluates the action constraints only if the new state satisfies the state constraints.

@@ -3,7 +3,7 @@
 //! `tests/specs/Community.tla` has the values, and `modules::verdicts_are_those_of_tlc` checks it.
 use std::fs;
 
-use synod_tla::TlaError;
+use synod_tla::{LogOptions, Status, TlaError, validate_log};
 
 use crate::modules::{check_modules, specs, verdict_text, written};
 
@@ -112,4 +112,20 @@ fn a_replacement_that_other_operators_might_see_is_left_to_tlc() {
     let failed = check_modules(&[("M", "EXTENDS SequencesExt  Same(s) == s")], "CONSTANT Reverse <- Same")
         .unwrap_err();
     assert!(matches!(failed.error, TlaError::Refused { .. }), "{failed}");
+}
+
+#[test]
+fn a_program_may_list_a_set_in_any_order_but_not_sum_it_wrongly() {
+    let body = r"EXTENDS SequencesExt  VARIABLES first, last, sum  Init == first = 0 /\ last = 0 /\ sum = 0
+Go == first' = SetToSeq({1, 2})[1] /\ last' = FoldSet(LAMBDA new, old : new, 0, {1, 2}) /\ sum' = FoldSet(+, 0, {1, 2})";
+    let (_folder, module) = written(&[("M", body)], "INIT Init NEXT Go");
+    for (state, is_rejected) in [(r#""first": 2"#, false), (r#""last": 1"#, false), (r#""sum": 4"#, true)] {
+        let log = format!(r#"{{"action": "Go", "state": {{{state}}}}}"#);
+        let report = validate_log(&module, log.as_bytes(), &LogOptions::default()).expect(state);
+        assert_eq!(
+            (report.status == Status::Violated, report.misfit.is_some()),
+            (is_rejected, true),
+            "{state}"
+        );
+    }
 }
