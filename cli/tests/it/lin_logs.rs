@@ -181,3 +181,15 @@ fn a_flag_that_was_passed_is_not_advised() {
         assert!(!error.contains("seed=ignore"), "{error}");
     }
 }
+
+#[test]
+fn wrappers_may_be_declared_in_any_order() {
+    let dir = folder("lin-nested");
+    write_file(
+        &dir,
+        "h",
+        "client,op,key,value,start,end\n1,put,k,5,1,2\n1,get,k,Ok(Some(5)),3,4\n1,get,k,Some(5),5,6\n",
+    );
+    says(&dir, "lin h --value Some(*)=unwrap", 2, "Ok(Some(*))=unwrap");
+    exits(&dir, "lin h --value Some(*)=unwrap --value Ok(*)=unwrap", 0);
+}

@@ -45,8 +45,9 @@ pub(crate) fn number(text: &str) -> Option<i64> {
 }
 
 /// Common spellings of an absent key or an empty container, without brackets and word separators.
-const NOTHING: [&str; 35] = [
+const NOTHING: [&str; 36] = [
     "",
+    "optionalempty",
     "null",
     "nil",
     "none",

@@ -5,22 +5,29 @@ use super::{Answer, HistoryBuilder, Packed};
 use crate::{
     HistoryError, Value,
     format::{answers::number, edn::brief, legend::flag},
+    function::Function,
     hash::FastSet,
     symbol::Symbol,
 };
 
 const BRACKETS: [(char, char); 5] = [('(', ')'), ('[', ']'), ('{', '}'), ('"', '"'), ('\'', '\'')];
 const MAX_LAYERS: usize = 4;
+/// The longest appended value that is recognised at the start of a result.
+const MAX_PREFIX: usize = 64;
 
 impl HistoryBuilder {
     /// Removes the wrappers that the legend declares.
     pub(super) fn unwrap_results(&mut self) {
-        for (pattern, unwraps) in &self.legend.wrappers {
+        // Wrappers may be nested in another order than that of their flags, so each pass removes those that have come to the outside.
+        let wrappers = &self.legend.wrappers;
+        let passes = wrappers.len().min(MAX_LAYERS);
+        let mut unwrapped = FastSet::default();
+        for (pattern, unwraps) in iter::repeat_n(wrappers, passes).flatten() {
             let (Some((before, after)), true) = (pattern.split_once('*'), unwraps) else { continue };
             let written = self.written_values();
             let interner = Arc::make_mut(&mut self.history.interner);
 
-            for operation in &mut self.history.operations {
+            for (index, operation) in self.history.operations.iter_mut().enumerate() {
                 let Some(Value::Text(text)) = result(operation).and_then(|found| interner.value(found))
                 else {
                     continue;
@@ -28,6 +35,9 @@ impl HistoryBuilder {
                 let Some(inner) = text.strip_prefix(before).and_then(|rest| rest.strip_suffix(after)) else {
                     continue;
                 };
+                if passes > 1 && !unwrapped.insert((index, pattern)) {
+                    continue;
+                }
 
                 // The wrapper hides whether its content is a text or a number, so the writes decide.
                 let [as_text, as_number] = spellings(inner);
@@ -38,28 +48,39 @@ impl HistoryBuilder {
         }
     }
 
-    /// Refuses a history in which no read finds a written value, but one finds such a value in a wrapper.
+    /// Refuses a history in which a read finds a written value in an undeclared wrapper, unless the log prints other results bare.
     pub(super) fn refuse_wrapped_results(&self) -> Result<(), HistoryError> {
         let (operations, interner) = (&self.history.operations, &self.history.interner);
         if !self.legend.lists_readings || interner.texts().all(|text| layers(text).next().is_none()) {
             return Ok(());
         }
         let written = self.written_values();
-        if operations.iter().filter_map(result).any(|found| written.contains(&found)) {
+        let has_wrappers = self.legend.wrappers.iter().any(|(_, unwraps)| *unwraps);
+        if !has_wrappers && operations.iter().filter_map(result).any(|found| written.contains(&found)) {
             return Ok(());
         }
 
         let is_written =
             |value: &Value| interner.known(value).is_some_and(|symbol| written.contains(&symbol));
+        // A read after several appends only begins with a written value.
+        let has_appends = operations.iter().any(|operation| operation.class.function == Function::Append);
+        let is_known = |text: &str| {
+            let ends = text
+                .char_indices()
+                .skip(1)
+                .take(if has_appends { MAX_PREFIX } else { 0 })
+                .map(|(end, _)| end);
+            ends.chain([text.len()]).any(|end| spellings(&text[..end]).iter().any(is_written))
+        };
+
         for operation in operations {
             let Some(Value::Text(text)) = result(operation).and_then(|found| interner.value(found)) else {
                 continue;
             };
-            let Some(inner) =
-                layers(&text).find(|inner| spellings(&text[inner.clone()]).iter().any(is_written))
-            else {
+            if is_known(&text) {
                 continue;
-            };
+            }
+            let Some(inner) = layers(&text).find(|inner| is_known(&text[inner.clone()])) else { continue };
             let pattern = format!("{}*{}", &text[..inner.start], &text[inner.end..]);
             if self.legend.wrappers.iter().any(|(known, _)| *known == pattern)
                 || self.legend.is_absent(&text).is_some()
