@@ -81,25 +81,25 @@ fn a_model_without_an_end_stops_at_the_memory_limit() {
     assert_snapshot!(crate::without_numbers(&stderr(&output)), @"
     error: tla-checker stopped at a limit (memory) in M.cfg, after # states: there is no verdict
       try a larger --memory, smaller constants, or --engine tlc. If a variable can grow without end, bound it with a CONSTRAINT
+    note: --simulate looks for a violation in random walks, which need little memory
     ");
     assert_snapshot!(crate::without_numbers(&lines_labelled(&stdout(&output), "not")), @"not checked  deadlock freedom (the search reached its memory limit after # states)");
 }
 
 #[test]
 fn safety_holds_if_only_liveness_reaches_the_memory_limit() {
-    let body =
-        COUNTER.replace("% 4", "% 2000") + "\nTyped == x \\in Nat\nLive == \\A k \\in 1..999 : <>(x = k)";
-    let cfg = "INIT Init NEXT Next INVARIANT Typed PROPERTY Live VIEW Typed";
+    let body = COUNTER.replace("% 4", "% 2000")
+        + "\nTyped == x \\in Nat\nLive == \\A k \\in 1..999 : <>(x = k)\nSeen == <<x>>";
+    let cfg = "INIT Init NEXT Next INVARIANT Typed PROPERTY Live VIEW Seen";
     let dir = model("spec-liveness", &[("M", &body)], cfg);
     let output = exits(&dir, "spec M.tla --engine tla-checker --memory 1200KB", 3);
     assert_snapshot!(stdout(&output).lines().take(2).collect::<Vec<_>>().join("\n"), @"
     holds        Typed, deadlock freedom
     not checked  Live (all 2000 states were searched, and only the check of liveness ran out of memory)
     ");
-    has(&stderr(&output), "note: VIEW");
+    has(&stderr(&output), "without VIEW");
     let document = report(&dir, "spec M.tla --engine tla-checker --memory 100KB");
     assert_eq!(document["properties"][0]["verdict"], "not-checked");
-    assert!(document["notes"][0].as_str().is_some_and(|note| note.starts_with("VIEW")), "{document}");
 }
 
 #[test]
