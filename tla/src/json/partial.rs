@@ -19,7 +19,8 @@ pub(crate) fn json_describes(json: &Json, value: &Value) -> bool {
             json_matches(json, value)
                 || items.iter().any(may_be_partial) && can_pair(items, elements, &json_describes)
         }
-        (Form::Object(members), View::Function(..) | View::Tuple(_)) if !members.is_empty() => {
+        (Form::Object(members), _) if members.is_empty() => json_matches(json, value),
+        (Form::Object(members), View::Function(..) | View::Tuple(_)) => {
             let mut found = 0;
             for (key, part) in value.pairs() {
                 let Some(json) = member(members, &key) else { continue };

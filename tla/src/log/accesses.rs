@@ -20,7 +20,7 @@ pub(super) struct Access {
     pub(super) kind: Kind,
     /// The number of keys.
     pub(super) depth: usize,
-    /// What is known about the keys and the element, sorted by path.
+    /// The known parts of the keys and the element, sorted by path.
     pattern: Pattern,
     /// The digest of the element, if a step has shown it.
     pub(super) element: Option<u64>,

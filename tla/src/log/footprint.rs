@@ -8,7 +8,7 @@
 //! net' = (net \ {m}) \cup {reply}        Take and Add of net
 //! ```
 //!
-//! Whatever is not recognised counts as a read or a write of the whole place, which is always safe.
+//! An expression that is not recognised counts as a read or a write of the whole place, which is always safe.
 use std::collections::BTreeSet;
 
 use super::{
@@ -63,6 +63,8 @@ pub(super) struct Usage {
     pub(super) query: Option<usize>,
     /// For a guard that each step passes, the bound names that it is evaluated for.
     pub(super) guard_for: Option<Vec<Term>>,
+    /// For an access that only gives a function its domain, that domain.
+    domain: Option<Expr>,
 }
 
 /// Lists the accesses of a formula that [`with_recorded_changes`] has returned.
@@ -78,6 +80,45 @@ pub(super) fn footprint(formula: &Expr, variables: &[Name]) -> Vec<Usage> {
         }
     }
     analysis.usages
+}
+
+/// Removes the accesses that give a function the domain that it has in every state. The footprints are those of all possible steps.
+pub(super) fn drop_fixed_domains(footprints: Vec<&mut Vec<Usage>>, init: &Expr, variables: &[Name]) {
+    // For each variable, this is the least depth at which some step may change a domain.
+    let mut changing_depth = vec![usize::MAX; variables.len()];
+    for usage in footprints.iter().flat_map(|usages| usages.iter()).filter(|usage| usage.kind.changes()) {
+        let (variable, depth) = (usage.variable, usage.keys.len());
+        if usage.domain.is_none()
+            || usage.domain.as_ref() != initial_domain(init, &variables[variable], depth)
+        {
+            changing_depth[variable] = changing_depth[variable].min(depth);
+        }
+    }
+
+    for usages in footprints {
+        usages.retain(|usage| usage.domain.is_none() || usage.keys.len() >= changing_depth[usage.variable]);
+    }
+}
+
+/// Returns the domain that a conjunct of `Init` gives to the functions at some depth of a variable.
+fn initial_domain<'a>(init: &'a Expr, variable: &Name, depth: usize) -> Option<&'a Expr> {
+    match unwrapped(init) {
+        Expr::Scope(_, body) | Expr::Action(_, body) | Expr::Exists(_, _, body) => {
+            initial_domain(body, variable, depth)
+        }
+        Expr::And(one, other) => {
+            [one, other].into_iter().find_map(|part| initial_domain(part, variable, depth))
+        }
+        Expr::Eq(left, value) if matches!(&**left, Expr::Var(name) | Expr::Prime(name) if name == variable) => {
+            domain_at(value, depth)
+        }
+        _ => None,
+    }
+}
+
+fn domain_at(function: &Expr, depth: usize) -> Option<&Expr> {
+    let Expr::FnDef(_, domain, entry) = unwrapped(function) else { return None };
+    if depth == 0 { Some(unwrapped(domain)) } else { domain_at(entry, depth - 1) }
 }
 
 struct Analysis {
@@ -253,10 +294,16 @@ impl Analysis {
                     && is_constant(domain) =>
             {
                 self.update(&place.at([key]), entry, facts);
+                for kind in [Kind::Read, Kind::Write] {
+                    self.record(place, kind, facts).domain = Some(unwrapped(domain).clone());
+                }
             }
             Expr::Except(base, updates) => {
                 self.update(place, base, facts);
                 for update in updates {
+                    for key in &update.path {
+                        self.value(key, facts);
+                    }
                     let inner = place.at(&update.path);
                     self.update(&inner, &update.new, &facts.with_alias(&update.old, &inner));
                 }
@@ -313,6 +360,7 @@ impl Analysis {
             element: Term::default(),
             query: None,
             guard_for,
+            domain: None,
         });
         self.usages.last_mut().expect("a usage was just added")
     }

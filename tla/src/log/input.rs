@@ -45,6 +45,8 @@ pub(super) struct Objects<'a> {
     pub(super) text_lines: Occurrences,
     /// The last line, if it was skipped because it is cut off.
     pub(super) cut_line: Option<u64>,
+    /// The first line of text that ends within an object.
+    pub(super) broken_line: Option<u64>,
 }
 
 impl<'a> Objects<'a> {
@@ -69,15 +71,19 @@ impl<'a> Objects<'a> {
             allows_text,
             text_lines: Occurrences::default(),
             cut_line: None,
+            broken_line: None,
         })
     }
 
     pub(super) fn next(&mut self) -> Result<Option<(u64, Object)>, LogError> {
         loop {
             let byte = self.next_byte()?;
-            // Plain text may begin with a bracket too, as `[INFO]` does.
+            // Plain text may begin with a bracket too, as `[INFO]` and Node's `{ a: 1 }` do.
+            while self.allows_text && matches!(self.bytes.peek(), Some(Ok(b' '))) {
+                self.next_byte()?;
+            }
             let is_json = !self.allows_text
-                || matches!(self.bytes.peek(), None | Some(Ok(b'"' | b'{' | b' ' | b'\r' | b'\n')));
+                || matches!(self.bytes.peek(), None | Some(Ok(b'"' | b'{' | b'\r' | b'\n')));
             match byte {
                 None if self.is_in_array && !self.allows_text => {
                     return Err(bad_line(self.line, "the array is cut off; end it with `]`"));
@@ -117,11 +123,13 @@ impl<'a> Objects<'a> {
         }
 
         let start = text.windows(2).position(|pair| pair == b"{\"");
-        let object = start.and_then(|start| serde_json::from_slice(&text[start..]).ok());
-        if object.is_none() {
-            self.text_lines.add(line);
+        match start.map(|start| serde_json::from_slice(&text[start..])) {
+            Some(Ok(object)) => return Ok(Some((line, object))),
+            Some(Err(error)) if error.is_eof() => self.broken_line = self.broken_line.or(Some(line)),
+            _ => {}
         }
-        Ok(object.map(|object| (line, object)))
+        self.text_lines.add(line);
+        Ok(None)
     }
 
     /// Reads the rest of an object after its `{`.
@@ -142,7 +150,8 @@ impl<'a> Objects<'a> {
             Err(error) => {
                 // The parser counts lines from the start of the object.
                 let place = format!(" at line {} column {}", error.line(), error.column());
-                let what = error.to_string().replace(&place, "");
+                let remedy = if self.allows_text { "; repair or remove it" } else { "" };
+                let what = error.to_string().replace(&place, remedy);
                 Err(bad_line(
                     line,
                     match error.line() as u64 {

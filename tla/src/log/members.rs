@@ -17,6 +17,8 @@ use crate::json::read::invalid_part;
 /// Loggers add these members to each line, so a parameter or variable of the same name does not claim them.
 const TIMES: [&str; 6] = ["time", "timestamp", "ts", "@timestamp", "asctime", "created"];
 const LEVELS: [&str; 2] = ["level", "levelname"];
+/// A parameter of such a name is the line's node. PlusCal calls it `self`.
+const NODE_PARAMETERS: [&str; 2] = ["node", "self"];
 
 /// Reads a step of an action. `group` is the path of the object that named the action, and is empty for the line itself.
 pub(super) fn read_step(
@@ -181,14 +183,18 @@ impl Step<'_> {
         Ok(())
     }
 
-    /// Uses the line's node, which comes with its path: as the parameter `node`, and as the key of the entries that are its own.
+    /// Uses the line's node, which comes with its path: as an argument, and as the key of the entries that are its own.
     fn apply_node(&mut self, node: Option<(&str, Json)>, object: &mut Object) -> Result<(), String> {
         if let Some((path, node)) = &node
-            && let Some(index) = position(self.parameters, "node")
+            && let Some(index) = NODE_PARAMETERS.iter().find_map(|name| position(self.parameters, name))
             && self.argument(index)?.is_none()
         {
             *self.argument(index)? = Some(node.clone());
             take(object, path);
+        }
+
+        if let Some((path, node)) = &node {
+            self.check_node_is_bound(path, node)?;
         }
 
         for variable in &self.legend.own {
@@ -198,6 +204,26 @@ impl Step<'_> {
             take(object, path);
         }
         Ok(())
+    }
+
+    /// Fails if the line's node is in no argument while the first parameter is open. Another node could then take the step, and the line's
+    /// own entries would fit by staying as they are.
+    fn check_node_is_bound(&self, path: &str, node: &Json) -> Result<(), String> {
+        let legend = self.legend;
+        let (Some(action), Some(first)) = (self.action, self.parameters.first()) else { return Ok(()) };
+        let arguments = self.arguments.as_deref().unwrap_or_default();
+        let is_bound = matches!(arguments.first(), Some(Some(_)))
+            || arguments.iter().flatten().any(|argument| argument == node);
+        let has_role = legend
+            .members
+            .iter()
+            .any(|member| member.path == path && matches!(member.role, Role::Argument(..)));
+        if is_bound || has_role || !legend.own.iter().any(|variable| self.state.contains_key(variable)) {
+            return Ok(());
+        }
+        Err(format!(
+            "any node could take this step of {action}; say which argument is the line's node, as with --member {path}=arg:{first} or --member {path}=arg:{first}.FIELD"
+        ))
     }
 
     fn argument(&mut self, index: usize) -> Result<&mut Option<Json>, String> {

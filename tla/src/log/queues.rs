@@ -164,7 +164,7 @@ impl Queues {
             successors.iter().all(|after| match queue.appended(head, after) {
                 None => false,
                 Some(([], _)) => true,
-                // Nobody ever receives these items.
+                // No line ever receives these items.
                 Some((_, [])) => !is_watched,
                 Some((_, [(_, pop), ..])) => {
                     !self.pushes.find(pop, |_, _| true).iter().any(|other| head.may_follow(other))
@@ -194,7 +194,15 @@ fn tail_count(new: &Expr) -> Option<usize> {
         Expr::Append(base, _) | Expr::Concat(base, _) => tail_count(base),
         Expr::If(_, one, other) => common([tail_count(one), tail_count(other)].into_iter()),
         Expr::Except(base, updates) => {
-            updates.iter().map(|update| &update.new).chain([&**base]).map(tail_count).sum()
+            let mut count = tail_count(base)?;
+            for update in updates {
+                // If two keys turn out equal, an update without `@` undoes an earlier removal.
+                if count > 0 && !builds_on(&update.new, &update.old) {
+                    return None;
+                }
+                count += tail_count(&update.new)?;
+            }
+            Some(count)
         }
         // In `[n \in Node |-> IF n = self THEN Tail(inbox[n]) ELSE …]`, one key takes the first branch.
         Expr::FnDef(key, _, entry) => match unwrapped(entry) {
@@ -204,6 +212,14 @@ fn tail_count(new: &Expr) -> Option<usize> {
             _ => tail_count(entry).filter(|count| *count == 0),
         },
         _ => Some(0),
+    }
+}
+
+fn builds_on(new: &Expr, old: &Name) -> bool {
+    match unwrapped(new) {
+        Expr::Append(base, _) | Expr::Concat(base, _) | Expr::Tail(base) => builds_on(base, old),
+        Expr::If(_, one, other) => builds_on(one, old) && builds_on(other, old),
+        other => matches!(other, Expr::Var(name) if name == old),
     }
 }
 

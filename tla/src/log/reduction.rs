@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 use super::{
     accesses::{Access, Index, Occurrence},
-    footprint::{Kind, Usage, footprint},
+    footprint::{Kind, Usage, drop_fixed_domains, footprint},
     line::LogLine,
     queues::Queues,
     search::Run,
@@ -53,7 +53,7 @@ impl Head<'_> {
     }
 }
 
-/// What the search knows about a line.
+/// The status of a line in the search.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Evidence {
     DoesNotFit,
@@ -65,13 +65,17 @@ pub(super) enum Evidence {
 impl<'a> Reduction<'a> {
     pub(super) fn new(run: &'a Run, stepper: &mut Stepper<'_>) -> Self {
         let variables = &stepper.evaluator.model.spec.vars;
+        let mut footprints = BTreeMap::new();
+        for name in run.actions() {
+            footprints.insert(name, footprint(&stepper.action(name).formula, variables));
+        }
+        if let Some(init) = &stepper.evaluator.model.spec.init {
+            drop_fixed_domains(footprints.values_mut().collect(), init, variables);
+        }
+
         let mut reduction = Reduction {
             run,
-            footprints: run
-                .actions()
-                .into_iter()
-                .map(|name| (name, footprint(&stepper.action(name).formula, variables)))
-                .collect(),
+            footprints,
             unknown: variables.iter().map(|name| stepper.relaxation.variables.contains(name)).collect(),
             possible: Index::default(),
             added: Index::default(),
@@ -200,7 +204,7 @@ impl<'a> Reduction<'a> {
             (Kind::Remove | Kind::Take, Kind::Add) => {
                 additions.is_empty() || !self.inspected.contains(&access.variable)
             }
-            // Nobody can take an element before its only sender has added it.
+            // No line can take an element before its only sender has added it.
             (Kind::Add, Kind::Take) => {
                 additions.is_empty() && !targets.iter().any(|set| has(set, access.element))
             }

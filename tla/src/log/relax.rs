@@ -28,7 +28,7 @@ fn unknown() -> Expr {
     Expr::Lit(Literal::Model(UNKNOWN.into()))
 }
 
-/// What is unknown before a step. The default leaves the spec as it is.
+/// The values that are unknown before a step. The default leaves the spec as it is.
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Relaxation {
     pub(super) variables: BTreeSet<Name>,

@@ -73,6 +73,8 @@ pub(super) struct Diagnosis {
     initial: Option<State>,
     /// The strings and model values that the spec mentions.
     words: BTreeSet<Name>,
+    /// The fields of the records that the spec builds.
+    fields: BTreeSet<Name>,
     /// The latest difference that was overlooked, with its remedy.
     remedy: RefCell<Option<String>>,
 }
@@ -81,9 +83,12 @@ impl Diagnosis {
     fn new(stepper: &Stepper<'_>, line: &LogLine) -> Self {
         let spec = &stepper.evaluator.model.spec;
         let mut words = BTreeSet::new();
+        let mut fields = BTreeSet::new();
         for expr in spec.init.iter().chain(&spec.next).flat_map(|formula| descendants(formula, None)) {
-            if let Expr::Lit(literal) = expr {
-                collect_words(literal, &mut words);
+            match expr {
+                Expr::Lit(literal) => collect_words(literal, &mut words),
+                Expr::RecordLit(all) => fields.extend(all.iter().map(|(name, _)| name.clone())),
+                _ => {}
             }
         }
 
@@ -92,6 +97,7 @@ impl Diagnosis {
             variables: spec.vars.clone(),
             initial: stepper.initial_state.clone(),
             words,
+            fields,
             remedy: RefCell::default(),
         }
     }
@@ -125,6 +131,9 @@ impl Diagnosis {
     /// Returns whether the JSON looks like one entry of a function with fixed keys.
     fn is_entry(&self, json: &Json, value: &Value, initial: &Value) -> bool {
         let is_atom = match Form::of(json) {
+            Form::Text(text) if self.words.contains(text) => {
+                value.items().iter().any(|entry| matches!(entry.view(), View::Str(_) | View::Model(_)))
+            }
             Form::Text(text) => !text.starts_with(['{', '[']),
             form => matches!(form, Form::Int(_) | Form::Bool(_)),
         };
@@ -142,7 +151,14 @@ impl Diagnosis {
                     remedy = Some(self.remedy_for(json, part, initial.and_then(|whole| whole.get(key)))?);
                 }
             }
+            // A logger may write one struct for all types of messages. In the plain form, a key of the spec is the program's doing.
+            let is_known = |key: &str| self.words.contains(key) || self.fields.contains(key);
             return match Form::of(json) {
+                Form::Object(members)
+                    if self.is_strict && extra_key(members, &parts).is_some_and(is_known) =>
+                {
+                    None
+                }
                 Form::Object(members)
                     if parts.len() < members.len() || self.is_strict && parts.len() < value.items().len() =>
                 {
@@ -201,13 +217,17 @@ fn remedy_for_keys(
         return None;
     }
 
-    let is_shared = |json: &Json| shared.iter().any(|(_, known, _)| std::ptr::eq(*known, json));
-    Some(match members.iter().find(|(_, json)| !is_shared(json)) {
-        Some((name, _)) => format!(
+    Some(match extra_key(members, shared) {
+        Some(name) => format!(
             "the spec has no `{name}` there, so rename it with --value {name}=NAME, or pass --member PATH.{name}=ignore"
         ),
         None => "if a line may leave out fields and entries, pass --partial".into(),
     })
+}
+
+fn extra_key<'a>(members: &'a Map<String, Json>, shared: &[(Value, &Json, &Value)]) -> Option<&'a str> {
+    let is_shared = |json: &Json| shared.iter().any(|(_, known, _)| std::ptr::eq(*known, json));
+    members.iter().find(|(_, json)| !is_shared(json)).map(|(name, _)| name.as_str())
 }
 
 fn has_same_keys(one: &Value, other: &Value) -> bool {

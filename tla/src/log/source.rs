@@ -11,7 +11,7 @@ use synod_cli_shell::quote;
 use super::{
     LogError, abbreviated,
     input::{EXAMPLE, Object, Objects, Occurrences},
-    legend::{Legend, Role, find, json_or_text, take},
+    legend::{Legend, Role, as_key, find, json_or_text, take},
     line::{INIT, LogLine},
     members::{position, read_step},
 };
@@ -105,9 +105,7 @@ impl<'a> Source<'a> {
     /// Returns `None` for an object that is not about the spec.
     fn read(&mut self, number: u64, mut object: Object) -> Result<Option<LogLine>, String> {
         let legend = self.legend;
-        if let Some(node) = &self.node {
-            object.insert("node".into(), node.clone());
-        }
+        let logged_node = self.node.clone().and_then(|node| object.insert("node".into(), node));
         for (index, member) in legend.members.iter().enumerate() {
             if find(&mut object, &member.path).is_some() {
                 self.found_members.insert(index);
@@ -123,6 +121,15 @@ impl<'a> Source<'a> {
         let action = legend.vocabulary.parameters.contains_key(&name).then_some(&*name);
         if action.is_none() && self.has_lines {
             return Err("Init may only be the first action; give each run a log of its own".into());
+        }
+
+        if let Some((logged, given)) = logged_node.zip(self.node.as_ref())
+            && as_key(&logged) != as_key(given)
+        {
+            return Err(format!(
+                "`node` is {}, but --nodes gives {given}; list the nodes in the order of the logs, or drop --nodes and rename them with --value",
+                abbreviated(&logged)
+            ));
         }
 
         let group = path.rsplit_once('.').map_or("", |(group, _)| group);
@@ -252,8 +259,14 @@ impl<'a> Source<'a> {
         }
     }
 
-    /// Fails if a skipped message may stand for an action that this log has no line of. A rejection may be due to that.
+    /// Fails if a skipped line is damaged, or may stand for an action that this log has no line of. A rejection may be due to that.
     pub(super) fn check_skipped_messages(&self, unlogged: &[String]) -> Result<(), LogError> {
+        if let Some(line) = self.objects.broken_line {
+            let why =
+                "the steps do not fit, and the object in this line is cut off; complete or remove it".into();
+            return Err(LogError::BadLine { line, why }.in_log(self.name.as_deref()));
+        }
+
         let is_missing =
             |action: &String| !self.not_compared.contains_key(action) && !unlogged.contains(action);
         let Some((action, (line, text))) = self.mentions.iter().find(|(action, _)| is_missing(action)) else {

@@ -16,7 +16,14 @@ pub(super) fn nanoseconds(json: &Json) -> Option<i128> {
         1e11.. => 1_000_000,
         _ => SECOND,
     };
-    Some(json.as_i64().map_or((number * unit as f64) as i128, |whole| i128::from(whole) * unit))
+    if let Some(whole) = json.as_i64() {
+        return Some(i128::from(whole) * unit);
+    }
+
+    // The decimal digits are exact, while a product of floats would round a Unix time to 256 ns.
+    let text = number.to_string();
+    let (whole, fraction) = text.split_once('.').unwrap_or((&text, ""));
+    Some(format!("{whole}{fraction:0<9.9}").parse::<i128>().ok()? * unit / SECOND)
 }
 
 /// Reads `2024-05-01T12:00:00.5+02:00` or `2024-05-01 12:00:00,500`. A date without a zone is in UTC.

@@ -92,7 +92,7 @@ impl Task<'_> {
     }
 }
 
-/// What the steps of the logs have shown. Most fields are those of [`LogReport`].
+/// The result of validating the steps of the logs. Most fields are those of [`LogReport`].
 pub(super) struct Outcome {
     pub(super) status: Status,
     pub(super) has_reached_limit: bool,

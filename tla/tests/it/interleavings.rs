@@ -259,7 +259,7 @@ fn clocks_count_only_if_they_are_trusted() {
     for time in [r#""2024-02-29 23:59:59,500""#, "1709251199.5", "1709251199500"] {
         let take = format!(r#"{{"action": "Take", "n": 1, "time": {time}}}"#);
         for (skew_ms, expected) in
-            [(None, "accepted"), (Some(2001), "accepted"), (Some(1999), "rejected … --clock-skew")]
+            [(None, "accepted"), (Some(2000), "accepted"), (Some(1999), "rejected … --clock-skew")]
         {
             let mut spec = network("");
             spec.options.clock_skew = skew_ms.map(std::time::Duration::from_millis);
@@ -303,4 +303,36 @@ fn a_choice_matters_only_if_the_rejection_may_depend_on_it() {
         spec.assert_logs(&["Pick", log], expected);
     }
     spec.assert_log(r#"Pick@{"y":1}; Branch; Lead"#, "rejected 3");
+}
+
+#[test]
+fn a_new_domain_and_the_key_of_a_kept_entry_order_the_lines() {
+    let definitions = r"Init == x = [n \in 1..2 |-> 0] /\ y = 1
+        Shrink == x' = [n \in {1} |-> x[n]] /\ y' = y
+        Whole == 2 \in DOMAIN x /\ UNCHANGED <<x, y>>
+        Reset == x' = [[n \in 1..2 |-> 5] EXCEPT ![y] = x[y]] /\ y' = y
+        Move == y' = 2 /\ x' = x
+        See == x[1] = 5 /\ UNCHANGED <<x, y>>
+        Next == Shrink \/ Whole \/ Reset \/ Move \/ See";
+    spec(definitions, "").assert_logs(&["Shrink", "Whole"], "accepted 2");
+    spec(definitions, "").assert_logs(&["Reset; See", "Move"], "accepted 3");
+}
+
+#[test]
+fn a_removal_that_a_second_update_undoes_does_not_order_the_senders() {
+    let definitions = r"Init == x = 0 /\ y = [n \in 1..2 |-> <<>>]
+        Send(v) == y' = [y EXCEPT ![1] = Append(@, v)] /\ x' = x
+        Forward(to, v) == y[1] # <<>> /\ Head(y[1]) = v /\ y' = [y EXCEPT ![1] = Tail(@), ![to] = Append(y[to], 0)] /\ x' = x
+        Next == \E v \in Nat : Send(v) \/ \E to \in 1..2 : Forward(to, v)";
+    let mut logs = vec![String::new(); 4];
+    logs.push("Forward[1,0]".into());
+    for value in 0..20 {
+        logs[3 - value % 4] += &format!("Send[{value}];");
+        logs[4] += &format!(";Forward[2,{value}]");
+    }
+
+    let logs = Vec::from_iter(logs.iter().map(|log| log.trim_end_matches(';')));
+    spec(definitions, "")
+        .with(LogOptions::default().max_states(10))
+        .assert_logs(&logs, "undecided the search");
 }

@@ -99,3 +99,46 @@ fn a_cut_line_does_not_accuse_another_log() {
     spec.assert_raw_logs(&[request, &grant[..20]], "accepted 1 … log1: line 1 is cut off");
     spec.assert_raw_logs(&[&request[..20], grant], "undecided line 1 of log0 is cut off");
 }
+
+#[test]
+fn an_empty_object_is_an_empty_function() {
+    election(LogOptions::default().partial(true)).assert_log(r#"RequestVote["n1"]@{"x":{}}"#, "rejected 1");
+}
+
+#[test]
+fn a_key_or_word_of_the_spec_is_no_matter_of_shape() {
+    let store = spec(
+        r#"Init == x = [a |-> 1] /\ y = 0 Keep == UNCHANGED <<x, y>> Next == Keep \/ (x' = [b |-> 1] /\ y' = "none")"#,
+        "",
+    );
+    store.assert_log(r#"Keep@{"x":{"a":1,"b":1}}"#, "rejected 1");
+    store.assert_log(r#"Keep@{"x":"none"}"#, "rejected 1");
+    store.assert_log(r#"Keep@{"x":{"a":1,"id":1}}"#, "error line 1 … PATH.id=ignore");
+}
+
+#[test]
+fn a_line_does_not_pass_as_the_step_of_another_node() {
+    let counters = |name: &str| {
+        spec(
+            &format!(
+                r"Init == x = <<0, 0>> /\ y = 0 Add({name}) == x' = [x EXCEPT ![{name}] = @ + 1] /\ y' = y Next == \E n \in 1..2 : Add(n)"
+            ),
+            "",
+        )
+    };
+    let unchanged = r#"{"action":"Add","node":1,"x":0}"#;
+    counters("p").with(members([])).assert_raw_log(unchanged, "error line 1 … --member node=arg:p");
+    counters("p").with(members(["node=arg:p"])).assert_raw_log(unchanged, "rejected 1");
+    counters("self").with(members([])).assert_raw_log(unchanged, "rejected 1");
+    counters("self")
+        .with(members([]).nodes(["2"]))
+        .assert_raw_log(unchanged, "error line 1 … --nodes gives 2");
+}
+
+#[test]
+fn a_damaged_line_behind_a_prefix_is_no_violation() {
+    let log = r#"{ port: 80 }
+        INFO:{"action":"RequestVote","no
+        INFO:{"action":"RequestVote","node":"n1","x":2}"#;
+    election(members([])).assert_raw_log(log, "error line 2 … cut off");
+}

@@ -34,7 +34,7 @@ pub(super) struct Facts<'a> {
     aliases: BTreeMap<&'a Name, Place<'a>>,
     /// The elements that are known to be in a set.
     present: Vec<(Expr, Place<'a>)>,
-    /// What is known about the heads of sequences.
+    /// The known parts of the heads of sequences.
     heads: Vec<(Place<'a>, Term)>,
 }
 
