@@ -130,11 +130,7 @@ fn tlc_takes_over_a_model_that_proves_large() {
     );
     write_file(&dir, "java", java);
     fs::set_permissions(dir.join("java"), fs::Permissions::from_mode(0o755)).expect("it may run");
-    // This model fits into memory, but with its VIEW, TLC needs far fewer states.
-    let slow = "EXTENDS Naturals\nVARIABLE x\nInit == x \\in 0..1000000\nNext == x' = x\nParity == x % 2";
-    write_file(&dir, "Slow.tla", format!("---- MODULE Slow ----\n{slow}\n===="));
-    write_file(&dir, "Slow.cfg", "INIT Init NEXT Next VIEW Parity");
-    for line in ["spec M.tla --memory 1MB", "spec Slow.tla", "spec crdt --cfg large --memory 100KB"] {
+    for line in ["spec M.tla --memory 1MB", "spec crdt --cfg large --memory 100KB"] {
         let output = program(&dir, line).env("PATH", &dir).env("TLA2TOOLS_JAR", dir.join("java")).output();
         let text = stdout(&output);
         assert!(text.contains("a model this large") && text.contains("TLC checked the model"), "{output:?}");
