@@ -132,7 +132,7 @@ impl Module {
     /// Works like [`check`](Self::check), with options such as the memory limit.
     ///
     /// # Errors
-    /// The same as for `check`.
+    /// This fails in the same cases as [`check`](Self::check).
     pub fn check_with(&self, options: &Options) -> Result<Report, TlaError> {
         self.check_or_explain(options).map_err(|no_verdict| no_verdict.error)
     }
@@ -140,7 +140,7 @@ impl Module {
     /// Works like [`check_with`](Self::check_with), but an error comes with what is known, such as the path to the state in which it arose.
     ///
     /// # Errors
-    /// The same as for `check`.
+    /// This fails in the same cases as [`check`](Self::check).
     pub fn check_or_explain(&self, options: &Options) -> Result<Report, Box<NoVerdict>> {
         let checks_deadlock = cfg::checks_deadlock(&self.cfg_text()?).unwrap_or(true);
         self.run_and_complete_report(checks_deadlock, || {

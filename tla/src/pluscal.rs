@@ -110,6 +110,7 @@ fn compare_algorithm(text: &str, translation: &str, checksum: u32) -> Option<Par
             && translation.contains(&format!("\"{label}\""))
     };
     let mut defined_names = translation.lines().filter_map(|line| line.split([' ', '(']).next());
+    // The translator records a renamed label or variable only in a comment of this wording.
     let is_rewritten = translation.contains(" changed to ") || defined_names.any(may_be_added);
     (!is_rewritten).then_some(Part::Changed)
 }

@@ -194,7 +194,7 @@ impl SpecDir {
     /// Works like [`check`](Self::check), but an error comes with what is known, as in [`Module::check_or_explain`].
     ///
     /// # Errors
-    /// The same as for `check`.
+    /// This fails in the same cases as [`check`](Self::check).
     pub fn check_or_explain(
         &self,
         model: &Model,

@@ -47,7 +47,7 @@ struct Shared {
     slot: usize,
     /// The code for each context of a use, such as the initial predicate, with the slots and operators that its value depends on.
     code: BTreeMap<Mode, (Rc<Code>, Vec<Input>)>,
-    /// The same for the applications of a function constructor.
+    /// If the definition constructs a function, this has the code that applies it in each context, with its inputs.
     applications: BTreeMap<Mode, (Rc<LazyFunction>, Vec<Input>)>,
 }
 

@@ -109,7 +109,8 @@ pub(super) fn substitute<'a>(expr: &[Token<'a>], arguments: &Arguments<'a>, inde
 
         let neighbours = [index.wrapping_sub(1), index + 1].map(|at| expr.get(at).map_or("", |it| it.text));
         let is_field = matches!(neighbours, [".", _] | ["[" | ",", ":" | "|->"]);
-        match arguments.get(token.text).filter(|_| !is_field).map(Vec::as_slice) {
+        let argument = if is_field { None } else { arguments.get(token.text) };
+        match argument.map(Vec::as_slice) {
             None => result.push(moved),
             Some([only]) => result.push(Token { text: only.text, ..moved }),
             Some(argument) => {
