@@ -4,7 +4,8 @@ use core::fmt;
 use serde::{Deserialize, Serialize};
 use synod_protocol::NodeId;
 
-/// A ballot, led by one node; the first has no leader. Ballots are ordered by their rounds, and in a round by their leaders.
+/// A ballot, led by one node; the first has no leader. Ballots are ordered by their rounds, and in a round by
+/// their leaders.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Ballot {
     /// 0 in the first ballot. A node that takes over picks a higher round.

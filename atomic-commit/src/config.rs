@@ -14,10 +14,11 @@ pub struct Config {
     pub members: Vec<NodeId>,
     /// The number of keys, which are counted from 0.
     pub keys: u64,
-    /// How long a coordinator waits for votes (in 3PC, also for acknowledgements) before it considers the silent participants failed.
+    /// How long a coordinator waits for votes (in 3PC, also for acknowledgements) before it considers the
+    /// silent participants failed.
     pub patience: Duration,
-    /// How long a participant that voted yes waits before it asks for the decision. In 3PC this is the minimum; see
-    /// [`Config::doubt_of_rank`].
+    /// How long a participant that voted yes waits before it asks for the decision. In 3PC this is the
+    /// minimum; see [`Config::doubt_of_rank`].
     pub doubt: Range<Duration>,
     /// The interval at which a decision is resent to participants that have not acknowledged it.
     pub resend: Duration,
@@ -73,8 +74,8 @@ impl Config {
         assert!(self.members.contains(&id), "{id} must be a member of its own cluster");
     }
 
-    /// Returns the coordinator of a client's transactions in two- and three-phase commit. It is always the same node, so only that node
-    /// needs to know which of the client's calls were executed.
+    /// Returns the coordinator of a client's transactions in two- and three-phase commit. It is always the
+    /// same node, so only that node needs to know which of the client's calls were executed.
     pub fn home(&self, client: ClientId) -> NodeId {
         self.members[client.0 as usize % self.members.len()]
     }
@@ -99,26 +100,28 @@ impl Config {
         transaction.0.iter().filter(is_its).copied().collect()
     }
 
-    /// Returns whether a correct node could send this branch to `participant`: all participants are members, listed once and in order,
-    /// `participant` is one of them, and it has at least one operation, and only on keys that it holds.
+    /// Returns whether a correct node could send this branch to `participant`: all participants are members,
+    /// listed once and in order, `participant` is one of them, and it has at least one operation, and only on
+    /// keys that it holds.
     pub(crate) fn is_part_of(&self, participant: NodeId, branch: &Branch) -> bool {
         let Branch { participants, ops } = branch;
         let is_its = |op: &MicroOp| op.key().0 < self.keys && self.owner(op.key()) == participant;
         !ops.is_empty() && ops.iter().all(is_its) && self.is_among(participant, participants)
     }
 
-    /// Returns whether the participants are members, listed once and in order, and `participant` is one of them.
+    /// Returns whether the participants are members, listed once and in order, and `participant` is one of
+    /// them.
     pub(crate) fn is_among(&self, participant: NodeId, participants: &[NodeId]) -> bool {
         participants.contains(&participant)
             && participants.is_sorted_by(|one, next| one < next)
             && participants.iter().all(|it| self.members.contains(it))
     }
 
-    /// Returns how long a participant waits in doubt before it takes over, in 3PC. The timeouts are staggered, so that each has finished or
-    /// failed before the next begins.
+    /// Returns how long a participant waits in doubt before it takes over, in 3PC. The timeouts are
+    /// staggered, so that each has finished or failed before the next begins.
     pub fn doubt_of_rank(&self, rank: usize) -> Range<Duration> {
-        // `rank` is the node's position among the transaction's participants. A takeover lasts up to two `patience` timeouts, so five
-        // leave a margin.
+        // `rank` is the node's position among the transaction's participants. A takeover lasts up to two
+        // `patience` timeouts, so five leave a margin.
         let wait = self.doubt.start + self.patience * 5 * (rank as u32);
         wait..wait + self.patience / 10
     }

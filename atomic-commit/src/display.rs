@@ -127,8 +127,9 @@ impl Decision {
 }
 
 impl CommitEvent {
-    /// Describes the event for diagrams, timelines, run summaries and traces. The run summary prints `major` notes, and `detail` ones
-    /// with `--verbose`. `agrees`, `refuses` and `answers` set the reply that a trace shows for the handled message.
+    /// Describes the event for diagrams, timelines, run summaries and traces. The run summary prints `major`
+    /// notes, and `detail` ones with `--verbose`. `agrees`, `refuses` and `answers` set the reply that a
+    /// trace shows for the handled message.
     pub fn describe(&self) -> Note {
         use CommitEvent::*;
         match self {

@@ -1,5 +1,5 @@
-//! Events for traces. They also mark where each action of the specs begins. The three protocols share them, so that one observer can check
-//! all three.
+//! Events for traces. They also mark where each action of the specs begins. The three protocols share them,
+//! so that one observer can check all three.
 use serde::{Deserialize, Serialize};
 use synod_protocol::{NodeId, macros::Event};
 
@@ -28,8 +28,8 @@ pub enum CommitEvent {
         /// The transaction concerned.
         txn: TxnId,
     },
-    /// A participant voted no: another transaction has a lock that it needs, its resource refused, it was asked for an outcome
-    /// first, or it knows another transaction of the client under the same number.
+    /// A participant voted no: another transaction has a lock that it needs, its resource refused, it was
+    /// asked for an outcome first, or it knows another transaction of the client under the same number.
     #[event(action = "Refuse")]
     Refused {
         /// The transaction concerned.
@@ -93,8 +93,8 @@ pub enum CommitEvent {
         /// Whether it commits or aborts.
         decision: Decision,
     },
-    /// The coordinator knows nothing of the transaction, so it told a participant to abort. If that participant is in doubt, no node can
-    /// have committed.
+    /// The coordinator knows nothing of the transaction, so it told a participant to abort. If that
+    /// participant is in doubt, no node can have committed.
     #[event(action = "PresumeAbort")]
     Presumed {
         /// The transaction concerned.
@@ -189,14 +189,14 @@ pub enum CommitEvent {
         /// The ballot that this node leads.
         ballot: Ballot,
     },
-    /// A client's call was begun or decided before; it was answered again, or nothing was done. In Paxos Commit,
-    /// nothing is done for another command under the same number.
+    /// A client's call was begun or decided before; it was answered again, or nothing was done. In Paxos
+    /// Commit, nothing is done for another command under the same number.
     SawCallAgain {
         /// The transaction concerned.
         txn: TxnId,
     },
-    /// Three-phase commit: a client made a call while another of its calls is undecided. The call is not begun, and
-    /// the client may ask again.
+    /// Three-phase commit: a client made a call while another of its calls is undecided. The call is not
+    /// begun, and the client may ask again.
     PutOff {
         /// The transaction concerned.
         txn: TxnId,

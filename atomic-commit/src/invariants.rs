@@ -8,13 +8,14 @@
 //! | AC4 | Stability | no node reverses a decision |
 //! | AC5 | Termination | once failures are repaired, every node decides |
 //!
-//! The first four are about a whole run, and [`crate::Watch`] checks them. In Paxos Commit a leader has a yes when that vote is chosen, and
-//! [`Tally`](crate::paxos_commit::Tally) extends AC1 and AC2 to the accepted votes. The fifth is about the end of a run: after the faults
-//! are healed, every prepared participant that is up must learn the decision (`Simulated::unsettled`, and `live.cfg` of the specs). This
-//! module checks what the current states can show.
+//! The first four are about a whole run, and [`crate::Watch`] checks them. In Paxos Commit a leader has a yes
+//! when that vote is chosen, and [`Tally`](crate::paxos_commit::Tally) extends AC1 and AC2 to the accepted
+//! votes. The fifth is about the end of a run: after the faults are healed, every prepared participant that
+//! is up must learn the decision (`Simulated::unsettled`, and `live.cfg` of the specs). This module checks
+//! what the current states can show.
 //!
-//! `Branches::past` says whether a transaction that is not prepared has ended there (`Closed`), was superseded by a later one of its
-//! client (`Forgotten`), or was not voted on (`Never`).
+//! `Branches::past` says whether a transaction that is not prepared has ended there (`Closed`), was
+//! superseded by a later one of its client (`Forgotten`), or was not voted on (`Never`).
 use alloc::{
     borrow::ToOwned,
     collections::BTreeSet,
@@ -60,8 +61,8 @@ pub fn check<N: Protocol>(nodes: Nodes<'_, N>) -> Checked {
     })
 }
 
-/// Checks that exactly the prepared transactions have locks, and that no two of them need the same list unless both
-/// only read it.
+/// Checks that exactly the prepared transactions have locks, and that no two of them need the same list
+/// unless both only read it.
 ///
 /// # Errors
 /// The violation, if there is one.
@@ -115,8 +116,8 @@ pub fn agreement<N: Protocol>(one: &N, other: &N) -> Checked {
     Ok(())
 }
 
-/// AC1 and AC2: the decision in `fact` is not the opposite of what `node` has decided. If it is a commit, this node has
-/// not refused, and has voted if it takes part.
+/// AC1 and AC2: the decision in `fact` is not the opposite of what `node` has decided. If it is a commit,
+/// this node has not refused, and has voted if it takes part.
 ///
 /// # Errors
 /// The violation, if there is one.

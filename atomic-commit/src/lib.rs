@@ -1,11 +1,12 @@
-//! Atomic commit over partitioned data: two-phase commit, three-phase commit and Paxos Commit, readable beside the
-//! papers.
+//! Atomic commit over partitioned data: two-phase commit, three-phase commit and Paxos Commit, readable
+//! beside the papers.
 //!
 //! **To commit across your own databases or services, start at [`resource`].**
 //!
-//! Without such a resource, the nodes hold lists under keys. A transaction appends to lists and reads them, wherever they are, and takes effect
-//! as a whole or not at all: whatever crashes, no node commits what another aborts. Transactions seem to happen one
-//! after the other, in an order that agrees with real time, and a call that is tried again takes effect once.
+//! Without such a resource, the nodes hold lists under keys. A transaction appends to lists and reads them,
+//! wherever they are, and takes effect as a whole or not at all: whatever crashes, no node commits what
+//! another aborts. Transactions seem to happen one after the other, in an order that agrees with real time,
+//! and a call that is tried again takes effect once.
 //!
 //! ```
 //! use synod_atomic_commit::{Config, Key, MicroOp, Response, Transaction, two_phase::TwoPhase};
@@ -46,27 +47,31 @@
 //! | one-way delays until the client knows | 2 | 4 | 3 |
 //! | messages, n participants, m acceptors | 4n | 6n | n + n·m + n·m + 2n + m |
 //!
-//! (The counts are for a commit without failures. They include acknowledgements, `Forget`, and a node's messages to itself.)
+//! (The counts are for a commit without failures. They include acknowledgements, `Forget`, and a node's
+//! messages to itself.)
 //!
 //! # What they share
 //!
-//! A participant is the same in all three: its [lists and locks](Locks), and what it has [promised](Branches). So are
-//! their clients, [events](CommitEvent), and properties. A node plays all roles at once; where it needs to talk to
-//! itself it sends itself a message, so that no rule has a case for "the coordinator is also a participant".
+//! A participant is the same in all three: its [lists and locks](Locks), and what it has
+//! [promised](Branches). So are their clients, [events](CommitEvent), and properties. A node plays all roles
+//! at once; where it needs to talk to itself it sends itself a message, so that no rule has a case for "the
+//! coordinator is also a participant".
 //!
 //! # Invariants
 //!
-//! AC1 to AC5 of Bernstein, Hadzilacos & Goodman, as code: [`invariants`] names them, and [`Watch`] follows a run by
-//! what nodes write. Each run of a call refines `tla/atomic-commit/TCommit.tla`, where a participant is "prepared" while
-//! its branch is in [`Branches::prepared`], "committed" or "aborted" as it was closed, and "working" before.
+//! AC1 to AC5 of Bernstein, Hadzilacos & Goodman, as code: [`invariants`] names them, and [`Watch`] follows a
+//! run by what nodes write. Each run of a call refines `tla/atomic-commit/TCommit.tla`, where a participant
+//! is "prepared" while its branch is in [`Branches::prepared`], "committed" or "aborted" as it was closed,
+//! and "working" before.
 //!
 //! # What is left out
 //!
-//! Locks are no-wait: there is no queue for them, and no deadlock. There are no savepoints and no reads of a snapshot; read-only
-//! participants take part in both phases, since releasing a read lock before all participants have prepared would break two-phase locking.
-//! No tree of coordinators, no heuristic decisions, no presumed commit. The members are fixed. No protocol survives a lost disk: the node
-//! would forget its votes, its decisions, and the names that it has used. Sessions do not expire; in Paxos Commit, an acceptor that misses
-//! a `Forget` keeps those votes.
+//! Locks are no-wait: there is no queue for them, and no deadlock. There are no savepoints and no reads of a
+//! snapshot; read-only participants take part in both phases, since releasing a read lock before all
+//! participants have prepared would break two-phase locking. No tree of coordinators, no heuristic decisions,
+//! no presumed commit. The members are fixed. No protocol survives a lost disk: the node would forget its
+//! votes, its decisions, and the names that it has used. Sessions do not expire; in Paxos Commit, an acceptor
+//! that misses a `Forget` keeps those votes.
 #![no_std]
 #![warn(missing_docs)]
 extern crate alloc;

@@ -1,8 +1,9 @@
 //! Paxos Commit (Gray & Lamport, *Consensus on Transaction Commit*, 2006), which no single crash blocks.
 //!
-//! In two-phase commit one node knows the decision, and all others wait for it. Here no single node's memory is needed: **each
-//! participant's vote is a separate consensus**, an instance of Paxos among 2F+1 acceptors. The transaction commits if and only if every
-//! instance chooses "prepared". Any node that can reach a majority of the acceptors can learn or force the outcome of any transaction.
+//! In two-phase commit one node knows the decision, and all others wait for it. Here no single node's memory
+//! is needed: **each participant's vote is a separate consensus**, an instance of Paxos among 2F+1 acceptors.
+//! The transaction commits if and only if every instance chooses "prepared". Any node that can reach a
+//! majority of the acceptors can learn or force the outcome of any transaction.
 //!
 //! ```text
 //!   leader            participants           acceptors (all nodes, of which F may fail)
@@ -14,21 +15,22 @@
 //!     │ ── Forget ─────────┼───────────────────▶ │
 //! ```
 //!
-//! If a vote or the leader is missing for too long, a participant in doubt, or a node at which the client retries, leads its own ballot. It
-//! asks the acceptors what they accepted (1a, 1b), and proposes for each instance the reported vote with the highest ballot. If no vote is
-//! reported, none was or will be chosen in an earlier ballot, so it is free to propose "aborted". A dead participant therefore blocks
-//! nothing either.
+//! If a vote or the leader is missing for too long, a participant in doubt, or a node at which the client
+//! retries, leads its own ballot. It asks the acceptors what they accepted (1a, 1b), and proposes for each
+//! instance the reported vote with the highest ballot. If no vote is reported, none was or will be chosen in
+//! an earlier ballot, so it is free to propose "aborted". A dead participant therefore blocks nothing either.
 //!
-//! **Exactly once, at any node.** A call needs no fixed coordinator, because the acceptors remember it. Its transaction has one id, made of
-//! its client, its number and its operations ([`Run`]), so a node that gets a retry leads the same transaction to the same
-//! outcome. For this, acceptors keep each client's latest transaction even when every participant has the decision. They drop only earlier
-//! ones.
+//! **Exactly once, at any node.** A call needs no fixed coordinator, because the acceptors remember it. Its
+//! transaction has one id, made of its client, its number and its operations ([`Run`]), so a node that gets a
+//! retry leads the same transaction to the same outcome. For this, acceptors keep each client's latest
+//! transaction even when every participant has the decision. They drop only earlier ones.
 //!
-//! **A number belongs to one call.** Different operations under the same number are another transaction, and cannot be confused with the
-//! first. A node that knows the first does not begin the second, and votes no on it.
+//! **A number belongs to one call.** Different operations under the same number are another transaction, and
+//! cannot be confused with the first. A node that knows the first does not begin the second, and votes no on
+//! it.
 //!
-//! Refines `TCommit`, as two-phase commit does. With F = 0 it *is* two-phase commit: one acceptor, the coordinator's
-//! disk.
+//! Refines `TCommit`, as two-phase commit does. With F = 0 it *is* two-phase commit: one acceptor, the
+//! coordinator's disk.
 //!
 //! Section numbers in the source refer to Gray & Lamport (2006).
 use alloc::collections::BTreeMap;
@@ -63,8 +65,8 @@ pub struct PaxosCommit {
     /// The majorities of the acceptors.
     pub(crate) quorum: Quorum,
     pub(crate) persistent: Stable<Persistent>,
-    /// As a leader: the transactions that it leads. A crash loses them: others go on, or this node leads them again in
-    /// a later ballot, since it has promised the earlier ones.
+    /// As a leader: the transactions that it leads. A crash loses them: others go on, or this node leads them
+    /// again in a later ballot, since it has promised the earlier ones.
     pub(crate) leading: BTreeMap<TxnId, Leading>,
     /// The decisions that a leader holds back from participants who are silent.
     pub(crate) held_back: HeldBack,
@@ -94,8 +96,8 @@ impl Node for PaxosCommit {
     type Durable = Persistent;
     type View = View;
 
-    /// Prepared transactions are in doubt and keep their locks. Those that this node led are left to participants in
-    /// doubt.
+    /// Prepared transactions are in doubt and keep their locks. Those that this node led are left to
+    /// participants in doubt.
     ///
     /// Spec: PaxosCommit!Restart
     fn boot(id: NodeId, config: &Config, durable: Persistent, out: &mut Effects<Self>) -> Self {

@@ -1,9 +1,10 @@
 //! Chooses which participants are reminded of which decision, in three-phase commit and Paxos Commit.
 //!
-//! A decision is sent again until every participant has acknowledged it. While one is down, decisions that it misses pile up. If each were
-//! sent again, the messages would grow with the square of the time. So a silent participant is reminded of one decision, the earliest that
-//! it lacks, and the others are held back. When it acknowledges anything, it is sent two more for each acknowledgement: it soon has all,
-//! and each was sent once.
+//! A decision is sent again until every participant has acknowledged it. While one is down, decisions that it
+//! misses pile up. If each were sent again, the messages would grow with the square of the time. So a silent
+//! participant is reminded of one decision, the earliest that it lacks, and the others are held back. When it
+//! acknowledges anything, it is sent two more for each acknowledgement: it soon has all, and each was sent
+//! once.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     vec::Vec,
@@ -20,13 +21,13 @@ use crate::{Config, TxnId};
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct HeldBack(BTreeMap<NodeId, BTreeSet<TxnId>>);
 
-/// The longest pause before a silent participant is reminded again, in multiples of the shortest. The pause grows with
-/// the number of decisions that are held back.
+/// The longest pause before a silent participant is reminded again, in multiples of the shortest. The pause
+/// grows with the number of decisions that are held back.
 const LONGEST_PAUSE: usize = 8;
 
 impl HeldBack {
-    /// Returns the servers to which this decision is sent again now: those that wait for it and, by `earliest`, lack no earlier
-    /// decision.
+    /// Returns the servers to which this decision is sent again now: those that wait for it and, by
+    /// `earliest`, lack no earlier decision.
     pub(crate) fn due(
         &mut self,
         txn: TxnId,
@@ -41,7 +42,8 @@ impl HeldBack {
         due
     }
 
-    /// Notes that a participant has acknowledged a decision, so it is up. Returns the held-back decisions that it is sent now.
+    /// Notes that a participant has acknowledged a decision, so it is up. Returns the held-back decisions
+    /// that it is sent now.
     pub(crate) fn acknowledged(&mut self, node: NodeId, txn: TxnId) -> Vec<TxnId> {
         let Some(held) = self.0.get_mut(&node) else { return Vec::new() };
         held.remove(&txn);

@@ -8,7 +8,8 @@
 //! | give each resource a node of its own, under two-phase commit or Paxos Commit | [`Manager`], with your network and your log |
 //! | inject faults and model-check | the module `own_resource` of the crate `synod-atomic-commit-lab` |
 //!
-//! This account takes one transaction at a time, and refuses an overdraft. A real one would keep both fields on disk.
+//! This account takes one transaction at a time, and refuses an overdraft. A real one would keep both fields
+//! on disk.
 //!
 //! ```
 //! use synod_atomic_commit::{TxnId, resource::{Resource, Vote}};
@@ -68,30 +69,34 @@ mod votes;
 mod protocols;
 pub use protocols::ResourceProtocol;
 
-/// A store that can promise to do some work, and later commit or abort it. X/Open XA calls this a resource manager.
+/// A store that can promise to do some work, and later commit or abort it. X/Open XA calls this a resource
+/// manager.
 ///
 /// A resource must make each call durable before it returns `Ok`. In return, the caller keeps these rules:
 ///
-/// 1. [`in_doubt`](Self::in_doubt) is the first call after a restart, and after any error. So a failed call may or may not have taken
-///    effect, and `in_doubt` is the place to connect again.
+/// 1. [`in_doubt`](Self::in_doubt) is the first call after a restart, and after any error. So a failed call
+///    may or may not have taken effect, and `in_doubt` is the place to connect again.
 /// 2. `commit` and `abort` get only a transaction that is prepared, so they need not be idempotent.
-/// 3. `prepare` never gets a transaction that is prepared or committed. After a crash, it may get one again that was refused or aborted.
+/// 3. `prepare` never gets a transaction that is prepared or committed. After a crash, it may get one again
+///    that was refused or aborted.
 ///
 /// Isolation is the resource's job: several transactions may be prepared at once, and may end in any order.
 pub trait Resource {
     /// This resource's part of a transaction.
     type Work: Data;
-    /// The result of the work, such as the values that it read. The client gets it if the transaction commits.
+    /// The result of the work, such as the values that it read. The client gets it if the transaction
+    /// commits.
     type Output: Data;
     /// The reason for a no, such as an overdraft.
     type Refusal: Data;
     /// A failure that leaves the effect of a call unknown, such as a broken connection.
     type Error;
 
-    /// Does the work without making it visible, or refuses and changes nothing. After a yes, the resource must be able to commit and to
-    /// abort, also after a crash.
+    /// Does the work without making it visible, or refuses and changes nothing. After a yes, the resource
+    /// must be able to commit and to abort, also after a crash.
     ///
-    /// Do not wait for a lock without a timeout, because the call that would release it cannot come before this one returns.
+    /// Do not wait for a lock without a timeout, because the call that would release it cannot come before
+    /// this one returns.
     ///
     /// # Errors
     /// The resource has failed. The transaction aborts.
@@ -113,20 +118,24 @@ pub trait Resource {
     /// The resource has failed. The call is repeated for as long as the transaction is in doubt.
     fn abort(&mut self, txn: TxnId) -> Result<(), Self::Error>;
 
-    /// Lists all transactions that are prepared, and neither committed nor aborted. [`TxnId::to_name`] gives an id a form to store.
+    /// Lists all transactions that are prepared, and neither committed nor aborted. [`TxnId::to_name`] gives
+    /// an id a form to store.
     ///
-    /// The list must be final, so first wait for any earlier call that a server is still executing. A `Coordinator` ignores the transactions
-    /// of other logs. For a [`Manager`], the list must leave out those of other clusters, which would be aborted.
+    /// The list must be final, so first wait for any earlier call that a server is still executing. A
+    /// `Coordinator` ignores the transactions of other logs. For a [`Manager`], the list must leave out those
+    /// of other clusters, which would be aborted.
     ///
     /// # Errors
     /// The resource has failed. The call is repeated later.
     fn in_doubt(&mut self) -> Result<Vec<TxnId>, Self::Error>;
 
-    /// Returns whether the data has the work of this transaction, or `None` if the resource cannot tell, which is the default.
+    /// Returns whether the data has the work of this transaction, or `None` if the resource cannot tell,
+    /// which is the default.
     ///
-    /// [`in_doubt`](Self::in_doubt) lists neither a finished commit nor a lost one. With this method, a `Coordinator` tells them apart, and
-    /// so notices a wrong address or a standby that was behind. To implement it, store the transaction's name as part of its work. Only
-    /// the latest commit of each log must be kept. A [`Manager`] does not call this method.
+    /// [`in_doubt`](Self::in_doubt) lists neither a finished commit nor a lost one. With this method, a
+    /// `Coordinator` tells them apart, and so notices a wrong address or a standby that was behind. To
+    /// implement it, store the transaction's name as part of its work. Only the latest commit of each log
+    /// must be kept. A [`Manager`] does not call this method.
     ///
     /// # Errors
     /// The resource has failed. The call is repeated later.
@@ -157,7 +166,8 @@ pub type VoteOf<R> = Vote<<R as Resource>::Output, <R as Resource>::Refusal>;
 pub enum Outcome<Output, Refusal, Name: Ord = NodeId> {
     /// The transaction takes effect at every participant. The map has the output of each.
     Committed(BTreeMap<Name, Output>),
-    /// The transaction takes effect nowhere. The map has the refusals that were heard, and is empty after a timeout or a failure.
+    /// The transaction takes effect nowhere. The map has the refusals that were heard, and is empty after a
+    /// timeout or a failure.
     Aborted(BTreeMap<Name, Refusal>),
     /// The transaction did not begin, because this participant does not exist.
     UnknownParticipant(Name),

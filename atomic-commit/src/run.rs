@@ -4,18 +4,20 @@ use synod_protocol::Digest;
 
 use crate::{MicroOp, Transaction};
 
-/// A call may be run more than once, and messages about one run must not be mistaken for those of another. So each run has a name:
+/// A call may be run more than once, and messages about one run must not be mistaken for those of another. So
+/// each run has a name:
 ///
-/// * In two-phase commit a coordinator that crashed cannot tell a call that comes again from a new one. The name has the coordinator's
-///   **life** (incarnation number) in it.
+/// * In two-phase commit a coordinator that crashed cannot tell a call that comes again from a new one. The
+///   name has the coordinator's **life** (incarnation number) in it.
 /// * In three-phase commit a call has one run.
-/// * In Paxos Commit any node may be asked, and must find the same run wherever the call was asked before. The name is a
-///   **digest of what was asked**: a client that uses one number for two commands has asked for two transactions, each
-///   of which is all or nothing by itself.
+/// * In Paxos Commit any node may be asked, and must find the same run wherever the call was asked before.
+///   The name is a **digest of what was asked**: a client that uses one number for two commands has asked for
+///   two transactions, each of which is all or nothing by itself.
 ///
-/// A digest has 31 bits, so that a name stays within 16 bytes. Two commands *of one client under one number* with the same digest are
-/// treated as a retry: participants compare branches, leaders compare participants, and what differs is ignored; but parts of the two may
-/// then be mixed. An accidental collision is unlikely, but the digest is no defence against a client that searches for one.
+/// A digest has 31 bits, so that a name stays within 16 bytes. Two commands *of one client under one number*
+/// with the same digest are treated as a retry: participants compare branches, leaders compare participants,
+/// and what differs is ignored; but parts of the two may then be mixed. An accidental collision is unlikely,
+/// but the digest is no defence against a client that searches for one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Run(pub(crate) u32);
@@ -36,9 +38,10 @@ impl Run {
         Run(if incarnation < IS_DIGEST { incarnation } else { Run::LAST_LIFE })
     }
 
-    /// Returns the run that is named by what the client asks for: a digest of its operations, in their order. It goes over the network, so
-    /// it must be the same on every machine and in every build: it is made of the kind, the key and the value of each operation, and of
-    /// nothing that depends on how they lie in memory.
+    /// Returns the run that is named by what the client asks for: a digest of its operations, in their order.
+    /// It goes over the network, so it must be the same on every machine and in every build: it is made of
+    /// the kind, the key and the value of each operation, and of nothing that depends on how they lie in
+    /// memory.
     pub fn asking(transaction: &Transaction) -> Run {
         let mut digest = Digest::new(0);
         for op in &transaction.0 {

@@ -1,4 +1,5 @@
-//! Client sessions, with which the coordinators of two- and three-phase commit execute each call exactly once.
+//! Client sessions, with which the coordinators of two- and three-phase commit execute each call exactly
+//! once.
 use alloc::{collections::BTreeMap, vec::Vec};
 
 use serde::{Deserialize, Serialize};
@@ -6,8 +7,9 @@ use synod_protocol::{ClientId, NodeId};
 
 use crate::{Config, List, MicroOp, Response, Transaction};
 
-/// Each client's latest decided call, with its response. Sessions are durable, so a response stays true after a crash, even where the
-/// protocol itself needs no record. Earlier calls need no entry, because a client has only one open call.
+/// Each client's latest decided call, with its response. Sessions are durable, so a response stays true after
+/// a crash, even where the protocol itself needs no record. Earlier calls need no entry, because a client has
+/// only one open call.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Sessions(BTreeMap<ClientId, (u64, Response)>);
 
@@ -40,7 +42,8 @@ impl Sessions {
     }
 }
 
-/// Returns the answer to a transaction that commits: the participants' reads, put into the order of the transaction.
+/// Returns the answer to a transaction that commits: the participants' reads, put into the order of the
+/// transaction.
 pub(crate) fn committed<'a>(
     config: &Config,
     transaction: &Transaction,

@@ -1,11 +1,12 @@
 //! A participant's data: its lists, their locks, and its prepared branches.
 //!
-//! Strict two-phase locking: a branch takes all its locks when it prepares and keeps them until its transaction is
-//! decided. At the moment of the decision all locks of all branches are held, so transactions seem to happen one
-//! after the other, each at its decision, which lies between its call and its answer: they are strictly serializable.
+//! Strict two-phase locking: a branch takes all its locks when it prepares and keeps them until its
+//! transaction is decided. At the moment of the decision all locks of all branches are held, so transactions
+//! seem to happen one after the other, each at its decision, which lies between its call and its answer: they
+//! are strictly serializable.
 //!
-//! **No-wait**: a branch that cannot get a lock votes no at once. No transaction waits for a lock, so there are no deadlocks. The loser's
-//! client gets an abort, and may retry.
+//! **No-wait**: a branch that cannot get a lock votes no at once. No transaction waits for a lock, so there
+//! are no deadlocks. The loser's client gets an abort, and may retry.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
@@ -32,11 +33,11 @@ pub struct Branches {
     lists: BTreeMap<Key, List>,
     /// The transactions on which it voted yes, and whose decision it does not know.
     prepared: BTreeMap<TxnId, Arc<Branch>>,
-    /// The latest transaction of each client that ended here. A branch of an earlier one that was not prepared by then will not be: so a
-    /// message that the network repeats prepares nothing twice.
+    /// The latest transaction of each client that ended here. A branch of an earlier one that was not
+    /// prepared by then will not be: so a message that the network repeats prepares nothing twice.
     closed: BTreeMap<ClientId, (TxnId, Close)>,
-    /// Other transactions that ended here under the same number as the latest one, because the client asked for several
-    /// things under one number. They are dropped when a later one ends.
+    /// Other transactions that ended here under the same number as the latest one, because the client asked
+    /// for several things under one number. They are dropped when a later one ends.
     rivals: BTreeMap<TxnId, Close>,
 }
 
@@ -150,8 +151,8 @@ impl Branches {
         self.prepared.get(&txn)
     }
 
-    /// Returns the latest transaction of each client that ended here, and how it ended. There are several if the client asked for several
-    /// things under one number.
+    /// Returns the latest transaction of each client that ended here, and how it ended. There are several if
+    /// the client asked for several things under one number.
     pub fn closed(&self) -> impl Iterator<Item = (TxnId, Close)> {
         self.closed.values().copied().chain(self.rivals.iter().map(|(txn, close)| (*txn, *close)))
     }
@@ -172,7 +173,8 @@ impl Branches {
         }
     }
 
-    /// Returns the results of a branch's reads. Each sees the committed list and the branch's own earlier appends.
+    /// Returns the results of a branch's reads. Each sees the committed list and the branch's own earlier
+    /// appends.
     pub fn reads(&self, branch: &Branch) -> Vec<List> {
         let mut seen = Vec::new();
         for (index, op) in branch.ops.iter().enumerate() {
@@ -242,7 +244,8 @@ impl Locks {
         }
     }
 
-    /// Gives up the locks that the transaction took for these operations. Other readers keep their shared locks.
+    /// Gives up the locks that the transaction took for these operations. Other readers keep their shared
+    /// locks.
     pub fn release(&mut self, txn: TxnId, ops: &[MicroOp]) {
         for op in ops {
             let is_free = match self.0.get_mut(&op.key()) {

@@ -1,5 +1,5 @@
-//! Three-phase commit (Skeen 1981; Bernstein, Hadzilacos & Goodman 1987, §7.5): no crash blocks it, **if the network
-//! is synchronous**.
+//! Three-phase commit (Skeen 1981; Bernstein, Hadzilacos & Goodman 1987, §7.5): no crash blocks it, **if the
+//! network is synchronous**.
 //!
 //! ```text
 //!   coordinator                     participant
@@ -13,22 +13,25 @@
 //!        │ ── Commit ──────────────▶ │  appends, lets its locks go
 //! ```
 //!
-//! The middle phase ensures that **no node has committed while any node that is up is uncertain**. So the surviving nodes can finish
-//! without the coordinator. When it is silent for too long, the first of them takes over and asks the others for their states. If one knows
-//! the decision, it adopts that. If one is pre-committed, it pre-commits all and then commits. Otherwise it aborts.
+//! The middle phase ensures that **no node has committed while any node that is up is uncertain**. So the
+//! surviving nodes can finish without the coordinator. When it is silent for too long, the first of them
+//! takes over and asks the others for their states. If one knows the decision, it adopts that. If one is
+//! pre-committed, it pre-commits all and then commits. Otherwise it aborts.
 //!
 //! # The assumption
 //!
-//! A node that is silent has crashed. That requires links that lose nothing between nodes that are up, and a bound on how long a message
-//! and an fsync take, well below [`Config::patience`](crate::Config::patience). **A partition breaks it**: each side considers the other
-//! dead. A side with a pre-committed node commits, while a side where all are uncertain aborts. `tests/dialogues/d09_a_partition.txt` shows
-//! it, and `synod sweep 3pc --faults partition` finds it.
+//! A node that is silent has crashed. That requires links that lose nothing between nodes that are up, and a
+//! bound on how long a message and an fsync take, well below [`Config::patience`](crate::Config::patience).
+//! **A partition breaks it**: each side considers the other dead. A side with a pre-committed node commits,
+//! while a side where all are uncertain aborts. `tests/dialogues/d09_a_partition.txt` shows it, and
+//! `synod sweep 3pc --faults partition` finds it.
 //!
 //! # Recovery
 //!
-//! A restarted node may have missed messages, and counts as failed in the transactions that it took part in before. It decides nothing, and
-//! asks for the decision. Only if *all* nodes of the transaction were down, and all are back, is it certain that none knows more. Then a
-//! transaction that is pre-committed anywhere commits, and any other aborts.
+//! A restarted node may have missed messages, and counts as failed in the transactions that it took part in
+//! before. It decides nothing, and asks for the decision. Only if *all* nodes of the transaction were down,
+//! and all are back, is it certain that none knows more. Then a transaction that is pre-committed anywhere
+//! commits, and any other aborts.
 //!
 //! Refines `TCommit`: `rmState` as in two-phase commit; a pre-committed participant is "prepared".
 use alloc::collections::{BTreeMap, BTreeSet};
@@ -80,12 +83,14 @@ pub struct ThreePhase {
 /// A node's timers. Each runs for one transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Timer {
-    /// The coordinator times out, and considers participants failed that have not voted, or not acknowledged the pre-commit.
+    /// The coordinator times out, and considers participants failed that have not voted, or not acknowledged
+    /// the pre-commit.
     Patience(TxnId),
-    /// The coordinator resends a decision to the participants for which it is the earliest unacknowledged one.
+    /// The coordinator resends a decision to the participants for which it is the earliest unacknowledged
+    /// one.
     Resend(TxnId),
-    /// A participant that voted yes has heard nothing for too long, and takes over. Or a node came back, and asks the
-    /// others.
+    /// A participant that voted yes has heard nothing for too long, and takes over. Or a node came back, and
+    /// asks the others.
     Doubt(TxnId),
     /// A node that asked for the others' states times out, and considers the silent ones failed.
     Conclude(TxnId),
@@ -102,8 +107,8 @@ impl Node for ThreePhase {
     type Durable = Persistent;
     type View = View;
 
-    /// Transactions that are undecided here are left to those that take part in them and stayed up. If none did, they
-    /// are decided when all that take part are back.
+    /// Transactions that are undecided here are left to those that take part in them and stayed up. If none
+    /// did, they are decided when all that take part are back.
     ///
     /// Spec: ThreePhase!Restart, ThreePhase!Crash
     fn boot(id: NodeId, config: &Config, durable: Persistent, out: &mut Effects<Self>) -> Self {

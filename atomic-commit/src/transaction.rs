@@ -54,23 +54,24 @@ pub struct Transaction(pub Vec<MicroOp>);
 
 /// One run of a client's call. A call that is tried again after its coordinator crashed may be another run.
 ///
-/// A client numbers its calls in order, and has one open at a time: a node that has finished one can ignore those with
-/// a lower number that it never heard of. Two ids with the same number are ordered only if their runs are incarnation numbers;
-/// see [`TxnId::outdates`].
+/// A client numbers its calls in order, and has one open at a time: a node that has finished one can ignore
+/// those with a lower number that it never heard of. Two ids with the same number are ordered only if their
+/// runs are incarnation numbers; see [`TxnId::outdates`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct TxnId {
     /// The client that made the call.
     pub client: ClientId,
     /// The client's number for the call.
     pub number: u64,
-    /// Distinguishes executions of the same call: the coordinator's incarnation number (its "life") in two-phase commit, a constant in
-    /// three-phase commit, and a digest of the operations in Paxos Commit.
+    /// Distinguishes executions of the same call: the coordinator's incarnation number (its "life") in
+    /// two-phase commit, a constant in three-phase commit, and a digest of the operations in Paxos Commit.
     pub run: Run,
 }
 
 impl TxnId {
-    /// Returns the whole id as text, such as `1-7-3`, for a database or a file name. The text has at most 42 digits and hyphens, and is the
-    /// same in every release. `Display` is shorter, and may print different ids alike.
+    /// Returns the whole id as text, such as `1-7-3`, for a database or a file name. The text has at most 42
+    /// digits and hyphens, and is the same in every release. `Display` is shorter, and may print different
+    /// ids alike.
     pub fn to_name(self) -> String {
         format!("{}-{}-{}", self.client.0, self.number, self.run.0)
     }
@@ -84,14 +85,15 @@ impl TxnId {
         (txn.to_name() == name).then_some(txn)
     }
 
-    /// Returns whether `other` is an earlier call of the same client, or a run in an earlier life. A participant that has ended this one
-    /// will not vote on it.
+    /// Returns whether `other` is an earlier call of the same client, or a run in an earlier life. A
+    /// participant that has ended this one will not vote on it.
     pub fn outdates(self, other: TxnId) -> bool {
         self.client == other.client
             && (self.number > other.number || self.number == other.number && self.run.outdates(other.run))
     }
 
-    /// Returns whether `other` is another transaction under the same number: a second run of the call, or another call.
+    /// Returns whether `other` is another transaction under the same number: a second run of the call, or
+    /// another call.
     pub fn is_rival_of(self, other: TxnId) -> bool {
         (self.client, self.number) == (other.client, other.number) && self.run != other.run
     }
@@ -171,8 +173,8 @@ impl fmt::Display for Transaction {
     }
 }
 
-/// `c1.7`, and `c1.7/3` in the third life of its coordinator. A run that is named by a digest is left out, since it
-/// means nothing to a reader.
+/// `c1.7`, and `c1.7/3` in the third life of its coordinator. A run that is named by a digest is left out,
+/// since it means nothing to a reader.
 impl fmt::Display for TxnId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}.{}", self.client, self.number)?;
@@ -183,7 +185,8 @@ impl fmt::Display for TxnId {
     }
 }
 
-/// `Debug` prints a name as `Display` does, because timers are printed with `Debug` and have to fit into a line.
+/// `Debug` prints a name as `Display` does, because timers are printed with `Debug` and have to fit into a
+/// line.
 impl fmt::Debug for TxnId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         fmt::Display::fmt(self, f)

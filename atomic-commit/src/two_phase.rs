@@ -1,4 +1,5 @@
-//! Two-phase commit (Gray 1978; Lampson & Sturgis 1979) with **presumed abort** (Mohan, Lindsay & Obermarck 1986).
+//! Two-phase commit (Gray 1978; Lampson & Sturgis 1979) with **presumed abort** (Mohan, Lindsay & Obermarck
+//! 1986).
 //!
 //! ```text
 //!   coordinator                      participant
@@ -10,13 +11,15 @@
 //!  forgets, when all have acknowledged
 //! ```
 //!
-//! Before the commit record, a no, a timeout or a crash of the coordinator means abort, and needs no memory: a coordinator that is asked
-//! about an unknown transaction replies "abort". That is correct because a *committed* transaction is never unknown while it matters. Its
-//! record is durable before the commit is sent, and stays until every participant has the commit on its own disk.
+//! Before the commit record, a no, a timeout or a crash of the coordinator means abort, and needs no memory:
+//! a coordinator that is asked about an unknown transaction replies "abort". That is correct because a
+//! *committed* transaction is never unknown while it matters. Its record is durable before the commit is
+//! sent, and stays until every participant has the commit on its own disk.
 //!
-//! A participant in doubt asks its coordinator and the other participants (**cooperative termination**): one may know the decision, and one
-//! that has not voted yet can vote no. If all reachable nodes are in doubt too, it waits, with its locks: two-phase commit **blocks**, and
-//! `tests/dialogues/d04_blocking.txt` shows it.
+//! A participant in doubt asks its coordinator and the other participants (**cooperative termination**): one
+//! may know the decision, and one that has not voted yet can vote no. If all reachable nodes are in doubt
+//! too, it waits, with its locks: two-phase commit **blocks**, and `tests/dialogues/d04_blocking.txt` shows
+//! it.
 //!
 //! Refines `TCommit`: a participant's `rmState` for a transaction is "prepared" while its branch is in
 //! [`Branches::prepared`](crate::Branches::prepared), "committed" and "aborted" as the branch was closed, and
@@ -78,7 +81,8 @@ impl Node for TwoPhase {
     type Durable = Persistent;
     type View = View;
 
-    /// Commits are sent again, prepared transactions are in doubt and keep their locks, and all others were aborted.
+    /// Commits are sent again, prepared transactions are in doubt and keep their locks, and all others were
+    /// aborted.
     ///
     /// Spec: PresumedAbort!Restart
     fn boot(id: NodeId, config: &Config, durable: Persistent, out: &mut Effects<Self>) -> Self {

@@ -1,8 +1,9 @@
 //! Checks AC1 to AC4 over a whole run.
 //!
-//! These are the properties of Bernstein, Hadzilacos & Goodman (1987): all nodes decide alike (AC1), a commit needs every yes (AC2), a
-//! coordinator with every yes does not abort (AC3), and no decision is reversed (AC4). Throughout, `needs` is the number of a node's
-//! records that must survive a crash for a fact to stand.
+//! These are the properties of Bernstein, Hadzilacos & Goodman (1987): all nodes decide alike (AC1), a commit
+//! needs every yes (AC2), a coordinator with every yes does not abort (AC3), and no decision is reversed
+//! (AC4). Throughout, `needs` is the number of a node's records that must survive a crash for a fact to
+//! stand.
 use alloc::{
     collections::{BTreeMap, BTreeSet, VecDeque},
     format,
@@ -22,9 +23,9 @@ use crate::{
 
 /// Checks each step of a run, and keeps the history that the properties need.
 ///
-/// The watch looks at the records and the events of nodes, not at their messages. If a crash destroys a record, the facts in it and in the
-/// events after it no longer count: no other node can have heard of them, since outputs wait for records. All other facts stay, since
-/// another node may have heard of them.
+/// The watch looks at the records and the events of nodes, not at their messages. If a crash destroys a
+/// record, the facts in it and in the events after it no longer count: no other node can have heard of them,
+/// since outputs wait for records. All other facts stay, since another node may have heard of them.
 #[derive(Clone, Debug)]
 pub struct Watch<N> {
     transactions: BTreeMap<TxnId, Facts>,
@@ -35,7 +36,8 @@ pub struct Watch<N> {
     of: PhantomData<fn(&N)>,
 }
 
-/// The facts about a transaction. Each has the number of records that it needs: it holds as long as its node has that many.
+/// The facts about a transaction. Each has the number of records that it needs: it holds as long as its node
+/// has that many.
 #[derive(Clone, Debug, Default)]
 struct Facts {
     participants: Option<Arc<[NodeId]>>,
@@ -64,8 +66,8 @@ struct Disk {
     heard: Vec<TxnId>,
 }
 
-/// The number of node steps between two checks of all locks. They are checked after each of the first steps as well, up to this number, so
-/// that short runs are covered.
+/// The number of node steps between two checks of all locks. They are checked after each of the first steps
+/// as well, up to this number, so that short runs are covered.
 const MOMENT_EVERY: u64 = 64;
 
 impl<N> Default for Watch<N> {
@@ -127,7 +129,8 @@ impl<N: Protocol> Watch<N> {
         for effect in effects {
             match *effect {
                 Effect::Event(CommitEvent::Accepted { txn, .. }) => {
-                    // A step that accepts votes writes only that record, so `written` is the number that the acceptance needs.
+                    // A step that accepts votes writes only that record, so `written` is the number that the
+                    // acceptance needs.
                     let Disk { written, taken, .. } = self.disks.entry(id).or_default();
                     taken.extend(self.tally.count(id, node, txn).into_iter().map(|new| (*written, txn, new)));
                     self.tally.chosen_once(node, txn, &|_| true)?;
@@ -180,7 +183,8 @@ impl<N: Protocol> Watch<N> {
 
     /// At most one run of a call commits. Another command under the same number is not a run of this call.
     fn exactly_once(&self, txn: TxnId) -> Checked {
-        // Only ids with an incarnation number (`life`) are runs of one call. In Paxos Commit, another id means another command.
+        // Only ids with an incarnation number (`life`) are runs of one call. In Paxos Commit, another id
+        // means another command.
         let is_run = |(other, _): &(&TxnId, &Facts)| **other != txn && other.run.life().is_some();
         for (other, known) in self.transactions.range(txn.of_call()).filter(is_run) {
             if known.decisions.values().any(|(_, decision)| *decision == Decision::Commit) {
@@ -191,7 +195,8 @@ impl<N: Protocol> Watch<N> {
         Ok(())
     }
 
-    /// Retracts the facts that a crash has undone. `records` is the number of the node's records that survived.
+    /// Retracts the facts that a crash has undone. `records` is the number of the node's records that
+    /// survived.
     fn crashed(&mut self, id: NodeId, records: u64) {
         let Disk { unsynced, taken, heard, .. } = self.disks.remove(&id).unwrap_or_default();
         for (_, txn, proposal) in taken.into_iter().filter(|(needs, ..)| *needs > records) {

@@ -5,7 +5,8 @@ use serde::{Deserialize, Serialize};
 use synod_protocol::{Data, Durable};
 use synod_vector_clock::{CausalContext, CausalMessage, Dot};
 
-/// The messages that a server has delivered, in order. This is its durable state: a message counts as delivered once it is here.
+/// The messages that a server has delivered, in order. This is its durable state: a message counts as
+/// delivered once it is here.
 ///
 /// 1. No message is here twice.
 /// 2. `names` are the names of `messages`.
@@ -26,8 +27,9 @@ impl<M> Default for Log<M> {
 }
 
 impl<M> Log<M> {
-    /// Returns the messages whose names are not among `theirs`, in log order. Those are usually the latest ones, so the search starts at
-    /// the end and stops when it has them all. A search from the start would make a run quadratic in its length.
+    /// Returns the messages whose names are not among `theirs`, in log order. Those are usually the latest
+    /// ones, so the search starts at the end and stops when it has them all. A search from the start would
+    /// make a run quadratic in its length.
     pub(crate) fn lacking_in(&self, theirs: &CausalContext) -> impl Iterator<Item = &CausalMessage<M>> {
         let candidates = self.names.runs().flat_map(|(process, counters)| {
             let first = theirs.up_to().get(process).saturating_add(1).max(*counters.start());

@@ -1,7 +1,7 @@
 //! A server, which names, delivers, buffers and relays messages.
 //!
-//! A message's name is a `Dot`: its sender and a sequence number. A `CausalContext` is a set of such names. Guarantees compare by
-//! strength: `BestEffort < Reliable < Fifo < Causal`.
+//! A message's name is a `Dot`: its sender and a sequence number. A `CausalContext` is a set of such names.
+//! Guarantees compare by strength: `BestEffort < Reliable < Fifo < Causal`.
 use alloc::{format, vec::Vec};
 
 use serde::{Deserialize, Serialize};
@@ -34,8 +34,9 @@ pub enum BroadcastMessage<M> {
     Messages(Vec<CausalMessage<M>>),
     /// The names of all messages that it has delivered.
     ///
-    /// The receiver changes no state, so a delayed copy only causes a retransmission. A name is never reused, because a message is sent
-    /// after its record is durable. A server that has lost its disk would reuse its names, so it must not rejoin.
+    /// The receiver changes no state, so a delayed copy only causes a retransmission. A name is never reused,
+    /// because a message is sent after its record is durable. A server that has lost its disk would reuse its
+    /// names, so it must not rejoin.
     Has(CausalContext),
 }
 
@@ -60,8 +61,8 @@ impl<M: Data> Broadcast<M> {
     fn broadcast(&mut self, body: &M, out: &mut Effects<Self>) -> Result<Dot, ClockError> {
         let name = self.log.names.next(process(self.id))?;
         let message = CausalMessage { from: name.process, clock: self.past(name)?, body: body.clone() };
-        // The record is written first, so that the message leaves only when it is on the disk. After a crash, no other message can get
-        // its name.
+        // The record is written first, so that the message leaves only when it is on the disk. After a crash,
+        // no other message can get its name.
         self.accept(message.clone(), out)?;
         for member in self.others() {
             out.send(member, BroadcastMessage::Messages([message.clone()].into()));
@@ -69,7 +70,8 @@ impl<M: Data> Broadcast<M> {
         Ok(name)
     }
 
-    /// Returns the messages that must be delivered before a new one. FIFO and causal order differ in nothing else.
+    /// Returns the messages that must be delivered before a new one. FIFO and causal order differ in nothing
+    /// else.
     fn past(&self, name: Dot) -> Result<VersionVector, ClockError> {
         let mut past = match self.config.guarantee {
             Guarantee::Causal => self.log.names.up_to().clone(),
@@ -109,9 +111,10 @@ impl<M: Data> Broadcast<M> {
         self.log.write(message, out);
     }
 
-    /// Handles a packet of messages. After a full packet, more may be missing, so the server asks again at once. If it waited for its
-    /// timer, a server that was down would get only one packet per interval, and would never catch up under a higher load. If several
-    /// members relay the same messages, it asks only the fastest one again.
+    /// Handles a packet of messages. After a full packet, more may be missing, so the server asks again at
+    /// once. If it waited for its timer, a server that was down would get only one packet per interval, and
+    /// would never catch up under a higher load. If several members relay the same messages, it asks only the
+    /// fastest one again.
     fn on_messages(&mut self, from: NodeId, messages: &[CausalMessage<M>], out: &mut Effects<Self>) {
         let before = self.log.messages.len();
         for message in messages {
@@ -148,8 +151,8 @@ impl<M: Data> Broadcast<M> {
         Ok(is_new)
     }
 
-    /// Relays the messages that another member lacks, including those of other senders, which may have crashed. They go in log order, so
-    /// each can be delivered on arrival.
+    /// Relays the messages that another member lacks, including those of other senders, which may have
+    /// crashed. They go in log order, so each can be delivered on arrival.
     ///
     /// Spec: Broadcast!PassOn
     fn on_has(&mut self, from: NodeId, theirs: &CausalContext, out: &mut Effects<Self>) {

@@ -1,7 +1,8 @@
-//! Checks the guarantees during a run. The checks use only the logs, and do not trust the version vectors in messages: the causal past of a
-//! message is what its sender had delivered when it sent it.
+//! Checks the guarantees during a run. The checks use only the logs, and do not trust the version vectors in
+//! messages: the causal past of a message is what its sender had delivered when it sent it.
 //!
-//! Agreement is not checked here, because it is a liveness property: servers that stay up eventually have the same messages.
+//! Agreement is not checked here, because it is a liveness property: servers that stay up eventually have the
+//! same messages.
 //!
 //! A message's name is a `Dot`: its sender and a sequence number. A `CausalContext` is a set of such names.
 use alloc::{
@@ -42,8 +43,9 @@ pub struct Early {
 }
 
 impl<M: Data> History<M> {
-    /// Checks the delivery of `message` by a server that has delivered those in `before`. `others` are the other servers. Returns an
-    /// `Early` if the message overtook one in its causal past, and the guarantee allows that.
+    /// Checks the delivery of `message` by a server that has delivered those in `before`. `others` are the
+    /// other servers. Returns an `Early` if the message overtook one in its causal past, and the guarantee
+    /// allows that.
     ///
     /// # Errors
     /// Returns the guarantee that this delivery violates.
@@ -162,8 +164,8 @@ impl<M: Data> Observer<Broadcast<M>> for Watch<M> {
             before.insert(message.dot());
         }
         for effect in step.what.effects() {
-            // A server that confirms a broadcast must have delivered the message itself. Agreement then brings it to all others, and the
-            // two together give Validity (Hadzilacos and Toueg).
+            // A server that confirms a broadcast must have delivered the message itself. Agreement then
+            // brings it to all others, and the two together give Validity (Hadzilacos and Toueg).
             if let Effect::Reply(_, Answer::Done(name)) = effect
                 && !(before.contains(*name) && self.history.0.get(name).map(|(body, _)| body) == asked)
             {

@@ -1,4 +1,5 @@
-//! Checks the Merkle proofs against the test vectors of transparency-dev/merkle. `merkle.md` says how to run it.
+//! Checks the Merkle proofs against the test vectors of transparency-dev/merkle. `merkle.md` says how to run
+//! it.
 use std::{error::Error, fs, path::Path, process::ExitCode};
 
 use base64::{Engine, engine::general_purpose::STANDARD};
@@ -48,7 +49,8 @@ fn hash(text: &str) -> Fallible<Option<Hash>> {
     Ok(STANDARD.decode(text)?.try_into().ok().map(Hash))
 }
 
-/// Some cases of consistency have short placeholders for roots, also a valid one. Hashing keeps equal placeholders equal.
+/// Some cases of consistency have short placeholders for roots, also a valid one. Hashing keeps equal
+/// placeholders equal.
 fn root_or_placeholder(text: &str) -> Fallible<Hash> {
     Ok(hash(text)?.unwrap_or_else(|| Hash::of(&[text.as_bytes()])))
 }

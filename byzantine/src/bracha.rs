@@ -1,4 +1,5 @@
-//! Bracha's reliable broadcast (*Asynchronous Byzantine Agreement Protocols*, 1987), for n nodes of which f < n / 3 may lie.
+//! Bracha's reliable broadcast (*Asynchronous Byzantine Agreement Protocols*, 1987), for n nodes of which f <
+//! n / 3 may lie.
 //!
 //! | property | correct nodes |
 //! |---|---|
@@ -17,9 +18,10 @@
 //! assert_eq!(cluster.node(3).log().delivered.get(Name { sender: NodeId(1), number: 1 }), Some(&42));
 //! ```
 //!
-//! A broadcast has three rounds: `Send`, `Echo` and `Ready`. `rounds.rs` has their rules, which are the whole algorithm of the paper.
-//! The paper assumes reliable links and no restarts, so `log.rs` keeps each vote on disk, and `resend.rs` repeats lost messages.
-//! `watch.rs` states the properties as checks of a run. `bracha.md` beside the crate's README lists what is left out.
+//! A broadcast has three rounds: `Send`, `Echo` and `Ready`. `rounds.rs` has their rules, which are the whole
+//! algorithm of the paper. The paper assumes reliable links and no restarts, so `log.rs` keeps each vote on
+//! disk, and `resend.rs` repeats lost messages. `watch.rs` states the properties as checks of a run.
+//! `bracha.md` beside the crate's README lists what is left out.
 mod config;
 pub use config::Config;
 

@@ -8,7 +8,8 @@
 //! assert!(verify_consistency(3, 5, &new.consistency_proof(3).unwrap(), old.root(), new.root()));
 //! ```
 //!
-//! A proof does not authenticate the size of its tree. A signature on a root must therefore cover the size as well.
+//! A proof does not authenticate the size of its tree. A signature on a root must therefore cover the size as
+//! well.
 use alloc::{string::String, vec, vec::Vec};
 use core::fmt;
 
@@ -22,8 +23,8 @@ pub struct Hash(pub [u8; 32]);
 /// The hashes of all levels of a tree, so that a proof takes logarithmic time.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Tree {
-    /// The leaves come first. The last node of a level moves up unchanged if it has no sibling, which gives the RFC's split at the
-    /// greatest power of two.
+    /// The leaves come first. The last node of a level moves up unchanged if it has no sibling, which gives
+    /// the RFC's split at the greatest power of two.
     levels: Vec<Vec<Hash>>,
 }
 
@@ -58,17 +59,20 @@ impl Tree {
         self.levels.last().and_then(|top| top.first()).copied().unwrap_or_else(|| Hash::of(&[]))
     }
 
-    /// Proves that the entry with this index, counted from 0, is in the tree (§2.1.3.1). `None` means that there is no such entry.
+    /// Proves that the entry with this index, counted from 0, is in the tree (§2.1.3.1). `None` means that
+    /// there is no such entry.
     pub fn inclusion_proof(&self, index: u64) -> Option<Vec<Hash>> {
         (index < self.size()).then(|| self.siblings(0, index as usize).collect())
     }
 
-    /// Proves that the tree of the first `old_size` entries is a prefix of this one (§2.1.4.1). `None`: `old_size` is 0 or too large.
+    /// Proves that the tree of the first `old_size` entries is a prefix of this one (§2.1.4.1). `None`:
+    /// `old_size` is 0 or too large.
     pub fn consistency_proof(&self, old_size: u64) -> Option<Vec<Hash>> {
         if old_size == 0 || old_size >= self.size() {
             return (old_size > 0 && old_size == self.size()).then(Vec::new);
         }
-        // The proof is the path from the last complete subtree of the old tree. The verifier has that subtree if it is the old root.
+        // The proof is the path from the last complete subtree of the old tree. The verifier has that subtree
+        // if it is the old root.
         let level = old_size.trailing_zeros() as usize;
         let index = (old_size >> level) as usize - 1;
         let start = (index > 0).then(|| self.levels[level][index]);
@@ -86,12 +90,14 @@ pub fn verify_inclusion(leaf: Hash, index: u64, size: u64, proof: &[Hash], root:
     implied_root(leaf, index, size, proof) == Some(root)
 }
 
-/// Returns the root that a proof of inclusion leads to. `None` means that no tree of this size has such a proof.
+/// Returns the root that a proof of inclusion leads to. `None` means that no tree of this size has such a
+/// proof.
 pub(crate) fn implied_root(leaf: Hash, index: u64, size: u64, proof: &[Hash]) -> Option<Hash> {
     (index < size).then(|| climb(leaf, index, size - 1, proof))?.map(|(_, whole)| whole)
 }
 
-/// Checks that the old tree is a prefix of the new one (§2.1.4.2). An empty old tree is refused, because it would fit any tree.
+/// Checks that the old tree is a prefix of the new one (§2.1.4.2). An empty old tree is refused, because it
+/// would fit any tree.
 pub fn verify_consistency(old_size: u64, new_size: u64, proof: &[Hash], old: Hash, new: Hash) -> bool {
     if old_size == 0 || old_size >= new_size {
         return old_size > 0 && old_size == new_size && proof.is_empty() && old == new;
@@ -105,8 +111,8 @@ pub fn verify_consistency(old_size: u64, new_size: u64, proof: &[Hash], old: Has
     climb(start, (old_size - 1) >> level, (new_size - 1) >> level, path) == Some((old, new))
 }
 
-/// Climbs from a node to the root; `last` is the index of the last node on its level. Returns the root of the tree that ends with the node,
-/// and that of the whole tree. `None` means that the path has the wrong length.
+/// Climbs from a node to the root; `last` is the index of the last node on its level. Returns the root of the
+/// tree that ends with the node, and that of the whole tree. `None` means that the path has the wrong length.
 fn climb(node: Hash, mut index: u64, mut last: u64, path: &[Hash]) -> Option<(Hash, Hash)> {
     let mut prefix = node;
     let mut whole = node;

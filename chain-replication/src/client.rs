@@ -1,18 +1,19 @@
 //! Clients: updates begin at the head, reads are answered at the tail (or anywhere, with CRAQ), and each call
 //! takes effect once, however often it is tried.
 //!
-//! A node forwards a call that another node must answer. If it redirected the client instead, the client would keep moving between the head
-//! for updates and the tail for reads.
+//! A node forwards a call that another node must answer. If it redirected the client instead, the client
+//! would keep moving between the head for updates and the tail for reads.
 //!
-//! `Seen` compares a call with its client's session: it is new (`Never`), the latest applied one, or older. An update is "clean" at a
-//! server that knows it to be committed.
+//! `Seen` compares a call with its client's session: it is new (`Never`), the latest applied one, or older.
+//! An update is "clean" at a server that knows it to be committed.
 use alloc::sync::Arc;
 
 use synod_protocol::{Caller, Effects, Seen, Shared, StateMachine};
 
 use crate::{Chain, Entry, event::ChainEvent, message::Body, record::Record};
 
-/// A head with this many unacknowledged updates accepts no more. It may be partitioned, and would keep them forever.
+/// A head with this many unacknowledged updates accepts no more. It may be partitioned, and would keep them
+/// forever.
 const MAX_UNANSWERED: usize = 1024;
 
 impl<S: StateMachine> Chain<S> {
@@ -72,8 +73,8 @@ impl<S: StateMachine> Chain<S> {
         if !reads && !self.takes_updates() {
             return out.redirect(from, self.configuration.head().filter(|_| self.configuration.serves));
         }
-        // The first call under this number is on its way down the chain, or is a read that waits for the master or the
-        // tail. It will be answered, and nothing else under its number.
+        // The first call under this number is on its way down the chain, or is a read that waits for the
+        // master or the tail. It will be answered, and nothing else under its number.
         let is_under_way = self.persistent.pending.get(&client).is_some_and(|&pending| number <= pending);
         if is_under_way || self.reads.asks_another(from, command) {
             return out.note(ChainEvent::SawCallAgain { client, number });

@@ -10,13 +10,14 @@ use synod_protocol::NodeId;
 pub struct Config {
     /// The first chain, the head first.
     pub servers: Vec<NodeId>,
-    /// The master, which decides who is in the chain. A node with this number must not fail. If no node has it, the
-    /// program that composes the nodes answers in the master's name.
+    /// The master, which decides who is in the chain. A node with this number must not fail. If no node has
+    /// it, the program that composes the nodes answers in the master's name.
     pub master: NodeId,
     /// Which servers answer reads, and with which guarantee.
     pub reads: Reads,
-    /// A chain of fewer servers than this does not answer. So `least − 1` servers may be lost permanently at any time, even after others
-    /// were wrongly suspected. The master stores this with the first chain, so it cannot change.
+    /// A chain of fewer servers than this does not answer. So `least − 1` servers may be lost permanently at
+    /// any time, even after others were wrongly suspected. The master stores this with the first chain, so it
+    /// cannot change.
     pub least: usize,
     /// The time between a server's heartbeats to the master.
     pub heartbeat_interval: Duration,
@@ -27,8 +28,9 @@ pub struct Config {
     /// The maximum number of entries that one message carries.
     pub max_entries_per_update: usize,
     /// Whether a server's first disk, too, takes no part until the master has welcomed it
-    /// ([`Body::Hello`](crate::Body::Hello)). A replaced disk ([`Effects::disk`](synod_protocol::Effects::disk)) always
-    /// waits for that, and then joins as a new server. The setting may be turned on for a cluster that ran without it.
+    /// ([`Body::Hello`](crate::Body::Hello)). A replaced disk
+    /// ([`Effects::disk`](synod_protocol::Effects::disk)) always waits for that, and then joins as a new
+    /// server. The setting may be turned on for a cluster that ran without it.
     pub rejoins: bool,
 }
 
@@ -101,7 +103,8 @@ impl Config {
     }
 }
 
-/// Returns a range from which to draw a wait: at most a tenth more than `interval`, so that servers do not act in step.
+/// Returns a range from which to draw a wait: at most a tenth more than `interval`, so that servers do not
+/// act in step.
 fn around(interval: Duration) -> Range<Duration> {
     interval..interval + interval / 10 + Duration::from_nanos(1)
 }

@@ -64,7 +64,8 @@ impl Configuration {
         }
     }
 
-    /// Returns the server to which `id` sends updates. The tail sends them to the server that is joining, if there is one.
+    /// Returns the server to which `id` sends updates. The tail sends them to the server that is joining, if
+    /// there is one.
     pub fn successor(&self, id: NodeId) -> Option<NodeId> {
         let position = self.position(id)?;
         self.chain.get(position + 1).copied().or(self.joining)

@@ -108,7 +108,8 @@ impl<S: StateMachine> Chain<S> {
 }
 
 impl Configurations {
-    /// Adds the master's `least` to its status if the config has another. An earlier release let that setting change without an effect.
+    /// Adds the master's `least` to its status if the config has another. An earlier release let that setting
+    /// change without an effect.
     #[doc(hidden)]
     pub fn note_other_least(&self, config: &Config, report: Report) -> Report {
         if self.current.epoch.0 == 0 || self.least == config.least {

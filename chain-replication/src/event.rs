@@ -17,8 +17,8 @@ pub enum ChainEvent {
         /// The server's incarnation number, which counts its boots.
         life: u64,
     },
-    /// The server has an empty disk, and asks the master when it may take part. If the disk has no name yet, the server
-    /// asks for one, and `disk` is the reading of its clock.
+    /// The server has an empty disk, and asks the master when it may take part. If the disk has no name yet,
+    /// the server asks for one, and `disk` is the reading of its clock.
     SaidHello {
         /// The disk's name, or the clock reading if it has none.
         disk: Time,
@@ -59,7 +59,8 @@ pub enum ChainEvent {
         /// The last committed update.
         index: Index,
     },
-    /// A client's call came again. If it had been answered, its result was given again; if not, its answer will come.
+    /// A client's call came again. If it had been answered, its result was given again; if not, its answer
+    /// will come.
     SawCallAgain {
         /// The client that made the call.
         client: ClientId,
@@ -167,8 +168,8 @@ pub enum ChainEvent {
         /// Whether the chain is long enough to answer.
         serves: bool,
     },
-    /// The master heard of a disk for the first time. If it knew another disk of that server, the data on that one is
-    /// lost.
+    /// The master heard of a disk for the first time. If it knew another disk of that server, the data on
+    /// that one is lost.
     #[event(action = "Name")]
     Named {
         /// The epoch that the node is in.

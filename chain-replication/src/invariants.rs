@@ -1,10 +1,12 @@
 //! Invariants over the current states of all servers (van Renesse & Schneider §3.1).
 //!
-//! The histories of servers of different epochs are not compared: one that was taken out of the chain may have diverged from it, and is
-//! given the state before it comes back. Only what was answered binds later epochs.
+//! The histories of servers of different epochs are not compared: one that was taken out of the chain may
+//! have diverged from it, and is given the state before it comes back. Only what was answered binds later
+//! epochs.
 //!
-//! `Hist` is a server's history of updates. It ends at `last()`, is committed up to `acked()`, and `sent()` is the part in between.
-//! `is_nobody()` holds for a server with an empty disk that the master has not admitted yet.
+//! `Hist` is a server's history of updates. It ends at `last()`, is committed up to `acked()`, and `sent()`
+//! is the part in between. `is_nobody()` holds for a server with an empty disk that the master has not
+//! admitted yet.
 use alloc::format;
 
 use synod_protocol::{Nodes, StateMachine, Violation};
@@ -19,7 +21,8 @@ pub mod name {
     pub const ONE_CONFIGURATION: &str = "One Configuration per Epoch";
     /// A server's history is a prefix of its predecessor's (the paper's Update Propagation Invariant).
     pub const UPDATE_PROPAGATION: &str = "Update Propagation";
-    /// A server treats as answered only updates that a tail has committed (after the paper's Inprocess Requests Invariant).
+    /// A server treats as answered only updates that a tail has committed (after the paper's Inprocess
+    /// Requests Invariant).
     pub const IN_PROCESS: &str = "In-process Requests";
     /// An update is answered only when every server of the chain has it.
     pub const ALL_HAVE_IT: &str = "No Reply before All Have It";
@@ -80,8 +83,8 @@ fn one_configuration<S: StateMachine>(one: &Chain<S>, other: &Chain<S>) -> Check
     Ok(())
 }
 
-/// "For servers i and j such that i ≤ j holds: Hist_j ≼ Hist_i", and j has every update that i knows to be at the
-/// tail.
+/// "For servers i and j such that i ≤ j holds: Hist_j ≼ Hist_i", and j has every update that i knows to be at
+/// the tail.
 pub(crate) fn update_propagation<S: StateMachine>(predecessor: &Chain<S>, node: &Chain<S>) -> Checked {
     let is_out = node.role() == RoleName::Outside || (node.role() == RoleName::Joining && !node.has_copy());
     if is_out || predecessor.epoch() != node.epoch() {
@@ -105,7 +108,8 @@ pub(crate) fn update_propagation<S: StateMachine>(predecessor: &Chain<S>, node: 
     if node.role() != RoleName::Joining && predecessor.acked() > node.last() {
         return parted("it lacks what the tail has");
     }
-    // Up to the later of these two indexes, both histories are what was answered, so only the rest is compared.
+    // Up to the later of these two indexes, both histories are what was answered, so only the rest is
+    // compared.
     let from = node.acked().max(predecessor.acked());
     let mine = node.sent().skip(from.since(node.acked()));
     let theirs = predecessor.sent().skip(from.since(predecessor.acked()));
@@ -115,8 +119,8 @@ pub(crate) fn update_propagation<S: StateMachine>(predecessor: &Chain<S>, node: 
     Ok(())
 }
 
-/// A server of the later of the two chains has as many updates as the other server knows to be answered, even if it has not
-/// heard of that chain yet. A server with a new disk is excused: the master takes it out.
+/// A server of the later of the two chains has as many updates as the other server knows to be answered, even
+/// if it has not heard of that chain yet. A server with a new disk is excused: the master takes it out.
 fn nothing_is_lost<S: StateMachine>(one: &Chain<S>, other: &Chain<S>) -> Checked {
     let later = if one.epoch() < other.epoch() { other } else { one }.configuration();
     for (member, witness) in [(one, other), (other, one)] {
@@ -135,8 +139,8 @@ fn nothing_is_lost<S: StateMachine>(one: &Chain<S>, other: &Chain<S>) -> Checked
     Ok(())
 }
 
-/// Servers that applied the same number of updates applied the same, whatever epoch they are in: what is applied was answered, and is
-/// final. A server without updates may have a part of a large state.
+/// Servers that applied the same number of updates applied the same, whatever epoch they are in: what is
+/// applied was answered, and is final. A server without updates may have a part of a large state.
 fn same_state<S: StateMachine>(one: &Chain<S>, other: &Chain<S>) -> Checked {
     if one.acked() == other.acked() && one.acked().0 > 0 && one.replicated() != other.replicated() {
         let message =

@@ -1,9 +1,9 @@
 //! Chain replication, and CRAQ: a state machine on a chain of servers, readable beside the two papers.
 //!
-//! Updates enter at the head and are answered by the tail; reads are answered by the tail (van Renesse & Schneider,
-//! OSDI 2004), or by every server (CRAQ, Terrace & Freedman, USENIX ATC 2009). What was answered is on every server of
-//! the chain, so one of them is enough to go on. Every answer is as if there were one state machine; each call takes
-//! effect once.
+//! Updates enter at the head and are answered by the tail; reads are answered by the tail (van Renesse &
+//! Schneider, OSDI 2004), or by every server (CRAQ, Terrace & Freedman, USENIX ATC 2009). What was answered
+//! is on every server of the chain, so one of them is enough to go on. Every answer is as if there were one
+//! state machine; each call takes effect once.
 //!
 //! ```
 //! use synod_chain_replication::{Chain, Config};
@@ -39,18 +39,20 @@
 //!
 //! # How it works
 //!
-//! 1. **Updates** (§2, §3.1): each server takes them in index order, logs them, and forwards them. So a server's `Hist` is a prefix of its
-//!    predecessor's, and all servers have what the tail has. The tail therefore answers. Its acknowledgement goes up the chain, and each
-//!    server applies the updates that it covers (`update`).
-//! 2. **Failures** (§3.2–3.4): a *master* decides the chain, one configuration per epoch. The remaining servers keep their order, and each
-//!    sends its successor the updates that it lacks. Servers ignore messages of other epochs, so a wrongly suspected server does no harm
-//!    (`reconfigure`, `master`).
-//! 3. **A new tail** (§3.5) is given the state while the old one goes on answering. Near the end the old one *hands over*:
-//!    from then on it answers only what the new one has as well. Then the new one may be the tail (`reconfigure`).
-//! 4. **Reads** (§2): a tail asks the master, after the reads came, whether its epoch is the latest. No clock is
-//!    trusted (`read`).
-//! 5. **CRAQ** (§2.3): every server answers reads of objects that have no update under way (*clean*), and asks the tail for its committed
-//!    version of the others (*dirty*) (`read`).
+//! 1. **Updates** (§2, §3.1): each server takes them in index order, logs them, and forwards them. So a
+//!    server's `Hist` is a prefix of its predecessor's, and all servers have what the tail has. The tail
+//!    therefore answers. Its acknowledgement goes up the chain, and each server applies the updates that it
+//!    covers (`update`).
+//! 2. **Failures** (§3.2–3.4): a *master* decides the chain, one configuration per epoch. The remaining
+//!    servers keep their order, and each sends its successor the updates that it lacks. Servers ignore
+//!    messages of other epochs, so a wrongly suspected server does no harm (`reconfigure`, `master`).
+//! 3. **A new tail** (§3.5) is given the state while the old one goes on answering. Near the end the old one
+//!    *hands over*: from then on it answers only what the new one has as well. Then the new one may be the
+//!    tail (`reconfigure`).
+//! 4. **Reads** (§2): a tail asks the master, after the reads came, whether its epoch is the latest. No clock
+//!    is trusted (`read`).
+//! 5. **CRAQ** (§2.3): every server answers reads of objects that have no update under way (*clean*), and
+//!    asks the tail for its committed version of the others (*dirty*) (`read`).
 //!
 //! # Invariants
 //!
@@ -66,10 +68,11 @@
 //!
 //! # What is left out
 //!
-//! The [`Master`] here is one node that does not fail; what it decides is a [`Configurations`], a state machine that a replicated log can
-//! carry as well (and does, in `synod run chain-raft`). It monitors servers, not links: a broken link between two live servers stops the
-//! chain until it is repaired. Sessions do not expire. There is no lease for reads, no chain across several objects or data centres (CRAQ
-//! §3), no multicast of updates (CRAQ §4.2), and the eventual mode has no bound on staleness (CRAQ §2.4).
+//! The [`Master`] here is one node that does not fail; what it decides is a [`Configurations`], a state
+//! machine that a replicated log can carry as well (and does, in `synod run chain-raft`). It monitors
+//! servers, not links: a broken link between two live servers stops the chain until it is repaired. Sessions
+//! do not expire. There is no lease for reads, no chain across several objects or data centres (CRAQ §3), no
+//! multicast of updates (CRAQ §4.2), and the eventual mode has no bound on staleness (CRAQ §2.4).
 #![no_std]
 #![warn(missing_docs)]
 extern crate alloc;

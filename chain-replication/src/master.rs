@@ -1,23 +1,25 @@
 //! The master decides the members of the chain (van Renesse & Schneider §3, "a service, called the master").
 //!
-//! Its decisions form a state machine, [`Configurations`]. Every [`Change`] names the epoch that it applies to, so a late or duplicate one
-//! has no effect. A [`Master`] applies them. Here that is a single node that does not fail, but a group of nodes that replicates the same
-//! state machine works too.
+//! Its decisions form a state machine, [`Configurations`]. Every [`Change`] names the epoch that it applies
+//! to, so a late or duplicate one has no effect. A [`Master`] applies them. Here that is a single node that
+//! does not fail, but a group of nodes that replicates the same state machine works too.
 //!
-//! The master may be wrong about which servers are alive, since failure detection over a network is unreliable. The chain is safe whatever
-//! it decides, as long as it keeps three promises:
+//! The master may be wrong about which servers are alive, since failure detection over a network is
+//! unreliable. The chain is safe whatever it decides, as long as it keeps three promises:
 //!
 //! 1. An epoch has one configuration, and epochs only grow.
-//! 2. A server that enters the chain has everything that was ever answered: it was in the last chain that answered, or a tail that had
-//!    handed over to it said so ([`Change::Promote`]).
+//! 2. A server that enters the chain has everything that was ever answered: it was in the last chain that
+//!    answered, or a tail that had handed over to it said so ([`Change::Promote`]).
 //! 3. It confirms an epoch only while that is the latest.
 //!
-//! An unreliable detector can shrink a chain to one server, and the updates that it alone answered are lost with it. So only a chain of at
-//! least `least` servers answers. Any `least − 1` servers may then be lost permanently, and `least` must remain to make progress. So n
-//! servers tolerate (n − 1) / 2 failures, as with a majority.
+//! An unreliable detector can shrink a chain to one server, and the updates that it alone answered are lost
+//! with it. So only a chain of at least `least` servers answers. Any `least − 1` servers may then be lost
+//! permanently, and `least` must remain to make progress. So n servers tolerate (n − 1) / 2 failures, as with
+//! a majority.
 //!
-//! **A new disk.** A server whose disk was lost must not count as a member of the chain, and an empty disk looks
-//! the same at the very first boot. So where disks may be lost, each disk has a name, and the master counts them:
+//! **A new disk.** A server whose disk was lost must not count as a member of the chain, and an empty disk
+//! looks the same at the very first boot. So where disks may be lost, each disk has a name, and the master
+//! counts them:
 //!
 //! ```text
 //!   n2 ── Unnamed ─▶ master       its disk is empty
@@ -26,18 +28,22 @@
 //!   n2 ◀── Welcome ─ master       from this configuration on n2 may live, outside the chain; it joins as a new tail
 //! ```
 //!
-//! 1. No two disks of a server are used under one name: a name is given only to an empty disk, and only while no disk has used it.
-//! 2. Late and duplicate messages do no harm. A request for a name changes nothing. A hello with an earlier name than the last comes from a
-//!    lost disk. A welcome is for one name, or one that was sent to the old disk would make the new one a member.
-//! 3. The network may also repeat the message that named the old disk. That message carries what the server's clock read
-//!    at boot, but two lives may read the same, and on a real node all do. So the server takes no name below the number
-//!    of its disk, which the harness tells it ([`Effects::disk`]).
-//! 4. Without [`Config::rejoins`] a first disk takes part without a name, and only later disks ask for one. So a master
-//!    that knows no disk of a server, and hears a name above 1, must assume that a disk was lost.
-//! 5. A lost disk may boot again, and get the messages for its replacement. So a server that has replaced a disk gets every configuration
-//!    as a welcome, which names the new disk. The old one never learns an epoch in which the new one has a part, and epochs fence it.
+//! 1. No two disks of a server are used under one name: a name is given only to an empty disk, and only while
+//!    no disk has used it.
+//! 2. Late and duplicate messages do no harm. A request for a name changes nothing. A hello with an earlier
+//!    name than the last comes from a lost disk. A welcome is for one name, or one that was sent to the old
+//!    disk would make the new one a member.
+//! 3. The network may also repeat the message that named the old disk. That message carries what the server's
+//!    clock read at boot, but two lives may read the same, and on a real node all do. So the server takes no
+//!    name below the number of its disk, which the harness tells it ([`Effects::disk`]).
+//! 4. Without [`Config::rejoins`] a first disk takes part without a name, and only later disks ask for one.
+//!    So a master that knows no disk of a server, and hears a name above 1, must assume that a disk was lost.
+//! 5. A lost disk may boot again, and get the messages for its replacement. So a server that has replaced a
+//!    disk gets every configuration as a welcome, which names the new disk. The old one never learns an epoch
+//!    in which the new one has a part, and epochs fence it.
 //!
-//! A master whose own disk was replaced cannot know the latest epoch. It decides, confirms and welcomes nothing.
+//! A master whose own disk was replaced cannot know the latest epoch. It decides, confirms and welcomes
+//! nothing.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     vec::Vec,
@@ -56,13 +62,13 @@ use crate::{
 pub struct Configurations {
     /// The latest configuration. Before the first one, its epoch is 0.
     pub current: Configuration,
-    /// The last chain that could answer. While the current one is too short, nothing is answered, so each of these servers still has
-    /// everything.
+    /// The last chain that could answer. While the current one is too short, nothing is answered, so each of
+    /// these servers still has everything.
     pub base: Vec<NodeId>,
     /// The least number of servers in a chain that answers.
     pub least: usize,
-    /// The name of the last disk that each server was heard to have, where servers may lose theirs. Names are counted;
-    /// in version 0.1.0 they were readings of clocks, which is why they have the type.
+    /// The name of the last disk that each server was heard to have, where servers may lose theirs. Names are
+    /// counted; in version 0.1.0 they were readings of clocks, which is why they have the type.
     pub disks: BTreeMap<NodeId, Time>,
 }
 
@@ -95,8 +101,8 @@ pub enum Change {
         /// The epoch to replace. The change is ignored in any other.
         epoch: Epoch,
     },
-    /// This server has a new disk in place of the disk `of`, whose contents are lost. With `None` it is the server's
-    /// first disk, and the configuration stays as it is.
+    /// This server has a new disk in place of the disk `of`, whose contents are lost. With `None` it is the
+    /// server's first disk, and the configuration stays as it is.
     Name {
         /// The server that has the disk.
         server: NodeId,
@@ -121,7 +127,8 @@ impl Configurations {
             Change::Begin { least, .. } => self.least = *least,
             Change::Name { server, disk, of } => {
                 self.disks.insert(*server, *disk);
-                // A server that has replaced a disk has lost its data, so the master can no longer fall back to it.
+                // A server that has replaced a disk has lost its data, so the master can no longer fall back
+                // to it.
                 self.base.retain(|member| of.is_none() || member != server);
             }
             Change::Exclude { .. } | Change::Admit { .. } | Change::Promote { .. } => {}
@@ -137,7 +144,8 @@ impl Configurations {
     /// Spec: ChainReplication!Exclude, ChainReplication!Admit, ChainReplication!Promote, ChainReplication!Name
     pub fn after(&self, change: &Change) -> Option<Configuration> {
         let Configuration { epoch, chain, joining, .. } = &self.current;
-        // `of` becomes the epoch that the change applies to. A change for any other epoch than the current one is ignored.
+        // `of` becomes the epoch that the change applies to. A change for any other epoch than the current
+        // one is ignored.
         let of = match change {
             Change::Begin { servers, least } => {
                 let is_first = epoch.0 == 0 && !servers.is_empty();
@@ -149,7 +157,8 @@ impl Configurations {
                 if known != of.as_ref() || known == Some(disk) {
                     return None;
                 }
-                // The chain loses no data by a first disk, or by the new disk of a server outside it, so the epoch stays.
+                // The chain loses no data by a first disk, or by the new disk of a server outside it, so the
+                // epoch stays.
                 let has_no_part = !chain.contains(server) && *joining != Some(*server);
                 if epoch.0 > 0 && (of.is_none() || has_no_part) {
                     return Some(self.current.clone());
@@ -186,7 +195,8 @@ impl Configurations {
         last.checked_add(1).map(Time)
     }
 
-    /// Returns the message that tells a server the latest configuration, in a form that none of its earlier disks accepts.
+    /// Returns the message that tells a server the latest configuration, in a form that none of its earlier
+    /// disks accepts.
     fn announcement<S: StateMachine>(&self, server: NodeId) -> ChainMessage<S> {
         let configuration = self.current.clone();
         let body = match self.disks.get(&server) {
@@ -196,7 +206,8 @@ impl Configurations {
         ChainMessage { epoch: self.current.epoch, body }
     }
 
-    /// Returns the chain without the dead servers, and the server that joins it. `None` if no server that has everything would be left.
+    /// Returns the chain without the dead servers, and the server that joins it. `None` if no server that has
+    /// everything would be left.
     fn without(&self, is_dead: impl Fn(NodeId) -> bool) -> Option<(Vec<NodeId>, Option<NodeId>)> {
         let Configuration { chain, joining, serves, .. } = &self.current;
         let left = |servers: &[NodeId]| -> Vec<NodeId> {
@@ -204,8 +215,8 @@ impl Configurations {
         };
         let mut survivors = left(chain);
         if survivors.is_empty() && !serves {
-            // Only one of them is taken, because their histories may have diverged: each may have been given the state of another server
-            // since.
+            // Only one of them is taken, because their histories may have diverged: each may have been given
+            // the state of another server since.
             survivors = left(&self.base);
             survivors.truncate(1);
         }
@@ -214,10 +225,12 @@ impl Configurations {
     }
 }
 
-/// A failure detector. A server counts as alive if it and the master hear each other. The detector may be wrong.
+/// A failure detector. A server counts as alive if it and the master hear each other. The detector may be
+/// wrong.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Detector {
-    /// The servers heard since the last check. `None` before the first check, which changes nothing: many may not have been heard yet.
+    /// The servers heard since the last check. `None` before the first check, which changes nothing: many may
+    /// not have been heard yet.
     alive: Option<BTreeSet<NodeId>>,
     /// The joining server, and the number of checks at which others waited for it.
     joining: Option<(NodeId, u32)>,
@@ -225,20 +238,22 @@ pub struct Detector {
     turns_lost: BTreeMap<NodeId, u32>,
 }
 
-/// A server that sent this many heartbeats, and heard nothing, is deaf. The chain could not go on with it: it would learn of no
-/// configuration, and its reads would never be confirmed.
+/// A server that sent this many heartbeats, and heard nothing, is deaf. The chain could not go on with it: it
+/// would learn of no configuration, and its reads would never be confirmed.
 #[doc(hidden)]
 pub const DEAF: u32 = 5;
 
 /// The name of a server's first disk.
 const FIRST_DISK: Time = Time(1);
 
-/// The number of checks that a server may take to join while others wait. It doubles each time that the server did not get in. Then it is
-/// another server's turn, since this one may be cut off from the tail, which the master cannot see.
+/// The number of checks that a server may take to join while others wait. It doubles each time that the
+/// server did not get in. Then it is another server's turn, since this one may be cut off from the tail,
+/// which the master cannot see.
 const LOOKS_TO_JOIN: u32 = 8;
 
 impl Detector {
-    /// Counts a heartbeat as a sign of life, unless `unanswered` shows that the server no longer hears the master.
+    /// Counts a heartbeat as a sign of life, unless `unanswered` shows that the server no longer hears the
+    /// master.
     pub fn heard(&mut self, server: NodeId, unanswered: u32) {
         if let Some(alive) = &mut self.alive
             && unanswered < DEAF
@@ -286,38 +301,41 @@ impl Detector {
     }
 }
 
-/// The master, as the servers see it: it receives heartbeats, decides one configuration after the other, and says which is the latest. All
-/// masters react to servers in the same way. They differ in how a change is decided, and in how they know that no later one was.
+/// The master, as the servers see it: it receives heartbeats, decides one configuration after the other, and
+/// says which is the latest. All masters react to servers in the same way. They differ in how a change is
+/// decided, and in how they know that no later one was.
 pub trait Master<S: StateMachine> {
     /// The sink for the master's messages.
     type Out;
 
-    /// Returns the configurations that were decided, as far as this master knows. It may be behind; it never revokes a decision.
+    /// Returns the configurations that were decided, as far as this master knows. It may be behind; it never
+    /// revokes a decision.
     fn decided(&self) -> &Configurations;
 
     /// Returns the detector of failures; `None` if this master decides nothing.
     fn detector(&mut self) -> Option<&mut Detector>;
 
-    /// Asks for a decision on this change, which may come now, later, or never. A caller that still wants the change
-    /// asks again.
+    /// Asks for a decision on this change, which may come now, later, or never. A caller that still wants the
+    /// change asks again.
     fn decide(&mut self, change: Change, out: &mut Self::Out);
 
-    /// Handles a server's query whether its epoch is the latest. The reply may be [`Body::Confirmed`] only if that is true at some moment
-    /// after this call.
+    /// Handles a server's query whether its epoch is the latest. The reply may be [`Body::Confirmed`] only if
+    /// that is true at some moment after this call.
     fn confirm(&mut self, server: NodeId, epoch: Epoch, round: Round, out: &mut Self::Out);
 
     /// Sends a message to a server in the master's name.
     fn tell(&mut self, server: NodeId, message: ChainMessage<S>, out: &mut Self::Out);
 
-    /// Returns whether it is certain that no disk has taken part without a name, because the cluster has always run with
-    /// [`Config::rejoins`]. A server that was never welcomed has then lost nothing, however many disks it had.
+    /// Returns whether it is certain that no disk has taken part without a name, because the cluster has
+    /// always run with [`Config::rejoins`]. A server that was never welcomed has then lost nothing, however
+    /// many disks it had.
     fn names_every_disk(&self) -> bool {
         false
     }
 
-    /// Handles a heartbeat. The server is alive, but may not hear the master. One that missed a configuration gets it, and so does one that
-    /// heard nothing for a while: if it can hear, its next heartbeat says so. Only a master that decides answers, since a server must be
-    /// able to hear that one.
+    /// Handles a heartbeat. The server is alive, but may not hear the master. One that missed a configuration
+    /// gets it, and so does one that heard nothing for a while: if it can hear, its next heartbeat says so.
+    /// Only a master that decides answers, since a server must be able to hear that one.
     fn on_heartbeat(&mut self, from: NodeId, epoch: Epoch, unanswered: u32, out: &mut Self::Out) {
         let Some(detector) = self.detector() else { return };
         detector.heard(from, unanswered);
@@ -326,8 +344,8 @@ pub trait Master<S: StateMachine> {
         }
     }
 
-    /// A server has an empty disk without a name. A master that may be behind must first learn what was decided until now, or it might give
-    /// the name of a disk that was in use.
+    /// A server has an empty disk without a name. A master that may be behind must first learn what was
+    /// decided until now, or it might give the name of a disk that was in use.
     fn on_unnamed(&mut self, from: NodeId, clock: Time, out: &mut Self::Out) {
         self.name(from, clock, out);
     }
@@ -340,15 +358,16 @@ pub trait Master<S: StateMachine> {
         }
     }
 
-    /// A server has an empty disk of this name. If it is not the server's first disk, the chain may still rely on what
-    /// was lost: the server is welcomed only after it was taken out of the chain. It counts as alive when it has heard
-    /// the welcome, and sends heartbeats.
+    /// A server has an empty disk of this name. If it is not the server's first disk, the chain may still
+    /// rely on what was lost: the server is welcomed only after it was taken out of the chain. It counts as
+    /// alive when it has heard the welcome, and sends heartbeats.
     ///
     /// Names grow. An earlier one is that of a lost disk, whose hello is late.
     fn on_hello(&mut self, from: NodeId, disk: Time, out: &mut Self::Out) {
         let of = self.decided().disks.get(&from).copied();
         if of.is_none() && disk > FIRST_DISK && !self.names_every_disk() {
-            // The first disk may have taken part without a name. It gets one now, so that the next hello reports its loss.
+            // The first disk may have taken part without a name. It gets one now, so that the next hello
+            // reports its loss.
             self.decide(Change::Name { server: from, disk: FIRST_DISK, of }, out);
         } else if of < Some(disk) {
             self.decide(Change::Name { server: from, disk, of }, out);
@@ -407,7 +426,8 @@ impl<S: StateMachine> Master<S> for Chain<S> {
         self.on_configured(&next, out);
     }
 
-    /// Keeps promise 3: an epoch that is the latest when the request arrives was the latest after the request was sent.
+    /// Keeps promise 3: an epoch that is the latest when the request arrives was the latest after the request
+    /// was sent.
     ///
     /// Spec: ChainReplication!Confirm, Craq!Confirm
     fn confirm(&mut self, server: NodeId, epoch: Epoch, round: Round, out: &mut Effects<Self>) {
@@ -422,16 +442,17 @@ impl<S: StateMachine> Master<S> for Chain<S> {
         out.send(server, message);
     }
 
-    /// The disk does not say with which settings an earlier life ran, and a server may have run with others than its master. So this is
-    /// assumed only of a lone server, which could get its state from no other.
+    /// The disk does not say with which settings an earlier life ran, and a server may have run with others
+    /// than its master. So this is assumed only of a lone server, which could get its state from no other.
     fn names_every_disk(&self) -> bool {
         self.config.rejoins && self.persistent.life == 1 && self.config.servers.len() == 1
     }
 }
 
 impl<S: StateMachine> Chain<S> {
-    /// Returns the first change that a new master decides: the first configuration, as all nodes have it in their [`Config`]. A master with
-    /// a replaced disk does not begin again: it would confirm epochs that are over, and decide them again.
+    /// Returns the first change that a new master decides: the first configuration, as all nodes have it in
+    /// their [`Config`]. A master with a replaced disk does not begin again: it would confirm epochs that are
+    /// over, and decide them again.
     pub(crate) fn begin(&self) -> Option<Change> {
         let Config { servers, least, .. } = &self.config;
         let begin = Change::Begin { servers: servers.clone(), least: *least };

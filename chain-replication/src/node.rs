@@ -1,8 +1,10 @@
-//! One node: its state, dispatch by message, and the rule for all servers: messages of other epochs are ignored.
+//! One node: its state, dispatch by message, and the rule for all servers: messages of other epochs are
+//! ignored.
 //!
-//! An epoch numbers a configuration of the chain. `Hist` and `Sent` are the terms of van Renesse & Schneider (2004) for a server's
-//! updates and for the unacknowledged ones among them. A server with a replaced disk stays in epoch 0 until the master has numbered the
-//! disk (`Unnamed`, `Named`) and accepted it (`Hello`, `Welcome`). `life` counts a node's boots.
+//! An epoch numbers a configuration of the chain. `Hist` and `Sent` are the terms of van Renesse & Schneider
+//! (2004) for a server's updates and for the unacknowledged ones among them. A server with a replaced disk
+//! stays in epoch 0 until the master has numbered the disk (`Unnamed`, `Named`) and accepted it (`Hello`,
+//! `Welcome`). `life` counts a node's boots.
 use alloc::{
     boxed::Box,
     collections::{BTreeMap, VecDeque},
@@ -84,13 +86,14 @@ impl<S: StateMachine> Node for Chain<S> {
         ("waiting_reads", 2),
     ];
 
-    /// A server that restarts has the role and the epoch that it had before. If the master has excluded it since, the servers of the later
-    /// epoch ignore it, and it will hear of the new configuration.
+    /// A server that restarts has the role and the epoch that it had before. If the master has excluded it
+    /// since, the servers of the later epoch ignore it, and it will hear of the new configuration.
     ///
     /// Spec: ChainReplication!Restart
     fn boot(id: NodeId, config: &Config, durable: Self::Durable, out: &mut Effects<Self>) -> Self {
         config.validate().unwrap_or_else(|error| panic!("invalid configuration: {error}"));
-        // The first configuration is for first disks only: the chain may have answered updates that a later disk lacks.
+        // The first configuration is for first disks only: the chain may have answered updates that a later
+        // disk lacks.
         let disks_replaced = out.disk();
         let needs_welcome = disks_replaced > 0 || (config.rejoins && config.servers.contains(&id));
         let is_new = needs_welcome && durable.configuration.is_none();
@@ -155,8 +158,8 @@ impl<S: StateMachine> Node for Chain<S> {
             Body::Named { clock, disk } if by_master => self.on_named(*clock, *disk, out),
             Body::Welcome { disk, configuration } if by_master => self.on_welcome(*disk, configuration, out),
             Body::Configured(configuration) if by_master => {
-                // A server with an empty disk waits for its welcome: this configuration may be meant for the server as
-                // it was before it lost its disk.
+                // A server with an empty disk waits for its welcome: this configuration may be meant for the
+                // server as it was before it lost its disk.
                 if !self.is_nobody() {
                     self.on_configured(configuration, out);
                 }
@@ -217,7 +220,8 @@ impl<S: StateMachine> Chain<S> {
         self.configuration.role(self.id)
     }
 
-    /// Returns the master, who must confirm the epoch before a server answers a read; `None` if reads may be stale.
+    /// Returns the master, who must confirm the epoch before a server answers a read; `None` if reads may be
+    /// stale.
     pub fn confirms_reads(&self) -> Option<NodeId> {
         (self.config.reads != Reads::Eventual).then_some(self.config.master)
     }
@@ -267,7 +271,8 @@ impl<S: StateMachine> Chain<S> {
         self.epoch() == Epoch(0)
     }
 
-    /// Returns whether this server has everything that a member of the chain must have. Only a lost disk can make that false.
+    /// Returns whether this server has everything that a member of the chain must have. Only a lost disk can
+    /// make that false.
     pub fn is_whole(&self) -> bool {
         let loses_disks = self.config.rejoins || self.disks_replaced > 0;
         !loses_disks || !self.is_server() || self.configuration.is_member(self.id)
@@ -281,8 +286,8 @@ impl<S: StateMachine> Chain<S> {
 
 /// Helpers for all handlers.
 impl<S: StateMachine> Chain<S> {
-    /// Handles a message along the chain. The epoch is the fencing token: an excluded server's messages carry an old epoch, and a server
-    /// that missed a configuration accepts nothing until it has caught up.
+    /// Handles a message along the chain. The epoch is the fencing token: an excluded server's messages carry
+    /// an old epoch, and a server that missed a configuration accepts nothing until it has caught up.
     fn on_link(&mut self, from: NodeId, message: &ChainMessage<S>, out: &mut Effects<Self>) {
         let ChainMessage { epoch, body } = message;
         if !self.config.servers.contains(&from) || !self.is_server() {

@@ -1,17 +1,21 @@
-//! A large state goes to the joining server in pieces, so that neither server falls silent and is considered dead.
+//! A large state goes to the joining server in pieces, so that neither server falls silent and is considered
+//! dead.
 //!
-//! The tail freezes a copy of its state, and sends one piece for each receipt. The joining server builds the state in place of its own,
-//! unless that may still be needed:
+//! The tail freezes a copy of its state, and sends one piece for each receipt. The joining server builds the
+//! state in place of its own, unless that may still be needed:
 //!
-//! 1. If the chain of this epoch answers, the master can go back to no chain that has this server (`Configurations::base`).
-//! 2. Otherwise it can, but only if the server has every update that was answered, and so can compute the state of the pieces itself. The
-//!    server therefore first compares the pieces with its own state. If all match, it keeps that state, and one record replaces the updates
-//!    after it. If one differs, the server lacks an answered update, and the transfer begins again.
-//! 3. The server has no copy of this epoch, or one that ends before the state of the pieces. So all that it has acknowledged is less
-//!    than the tail has answered, and the tail neither has reported it as joined nor will for those acknowledgements.
+//! 1. If the chain of this epoch answers, the master can go back to no chain that has this server
+//!    (`Configurations::base`).
+//! 2. Otherwise it can, but only if the server has every update that was answered, and so can compute the
+//!    state of the pieces itself. The server therefore first compares the pieces with its own state. If all
+//!    match, it keeps that state, and one record replaces the updates after it. If one differs, the server
+//!    lacks an answered update, and the transfer begins again.
+//! 3. The server has no copy of this epoch, or one that ends before the state of the pieces. So all that it
+//!    has acknowledged is less than the tail has answered, and the tail neither has reported it as joined nor
+//!    will for those acknowledgements.
 //!
-//! A chain "answers" if it is long enough to serve clients. A "copy" is a complete state that the joining server received in this epoch,
-//! and `link.has` the last update that this server has acknowledged.
+//! A chain "answers" if it is long enough to serve clients. A "copy" is a complete state that the joining
+//! server received in this epoch, and `link.has` the last update that this server has acknowledged.
 use alloc::{boxed::Box, sync::Arc, vec, vec::Vec};
 
 use serde::{Deserialize, Serialize};
@@ -23,7 +27,8 @@ use crate::{Body, Chain, ChainEvent, Entry, Index, Record};
 const LARGE: usize = 8 << 20;
 const PIECE_BYTES: usize = 1 << 20;
 
-/// A part of the state after the update `index`. All pieces but the last are the same whenever that state is cut.
+/// A part of the state after the update `index`. All pieces but the last are the same whenever that state is
+/// cut.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub struct StatePiece<S: StateMachine> {
@@ -51,7 +56,8 @@ pub(crate) struct Transfer<S: StateMachine> {
 }
 
 impl<S: StateMachine> Transfer<S> {
-    /// Builds piece `number` from the frozen state, and makes it the current piece. `starts` must have an entry for it.
+    /// Builds piece `number` from the frozen state, and makes it the current piece. `starts` must have an
+    /// entry for it.
     fn cut(&mut self, number: u64, out: &Effects<Chain<S>>) {
         let bytes = out.threshold("piece_bytes", PIECE_BYTES);
         let (command, client) = self.starts[number as usize].clone();
@@ -107,8 +113,9 @@ impl<S: StateMachine> Chain<S> {
         self.transfer = Some(transfer);
     }
 
-    /// Sends the piece that the receipt asks for. That may be any earlier piece, because a server that restarts begins again, and late
-    /// pieces may advance it. If the receipt itself was late, the next one corrects it.
+    /// Sends the piece that the receipt asks for. That may be any earlier piece, because a server that
+    /// restarts begins again, and late pieces may advance it. If the receipt itself was late, the next one
+    /// corrects it.
     pub(crate) fn on_received(&mut self, from: NodeId, index: Index, pieces: u64, out: &mut Effects<Self>) {
         let is_joining = self.configuration.is_joining(from);
         let Some(transfer) = self.transfer.as_mut().filter(|it| is_joining && it.piece.index == index) else {
@@ -148,7 +155,8 @@ enum OwnState<S: StateMachine> {
     Dispensable,
     /// The server knows that the updates of the pieces are committed, and has applied them.
     Committed,
-    /// The server's uncommitted updates lead to `state`, which has matched the pieces up to this command and this client.
+    /// The server's uncommitted updates lead to `state`, which has matched the pieces up to this command and
+    /// this client.
     Matching { state: Replicated<S>, command: Option<S::Command>, client: Option<ClientId> },
 }
 
@@ -171,7 +179,8 @@ impl<S: StateMachine> OwnState<S> {
 
 /// The side of the joining server.
 impl<S: StateMachine> Chain<S> {
-    /// A tail that has restarted sends a later state, which takes the place of the pieces so far, or of a copy that ends before it.
+    /// A tail that has restarted sends a later state, which takes the place of the pieces so far, or of a
+    /// copy that ends before it.
     ///
     /// Spec: ChainReplication!HandleState · §3.5
     pub(crate) fn on_piece(&mut self, from: NodeId, piece: &Arc<StatePiece<S>>, out: &mut Effects<Self>) {

@@ -1,17 +1,21 @@
 //! Reads: at the tail (van Renesse & Schneider §2), or at every server (CRAQ, Terrace & Freedman §2.3).
 //!
-//! A tail's state is never older than any earlier response, *if it is still the tail*. An excluded server may not know that it is excluded,
-//! and a later tail may have answered more. So after reads arrive, a server asks the master whether its epoch is the latest. Reads that
-//! arrive meanwhile share the next request. If the epoch is the latest, no later epoch had answered anything when the reads began. The
-//! server then answers them, even if the epoch ends before the responses are sent. There is no lease, because clocks may jump.
+//! A tail's state is never older than any earlier response, *if it is still the tail*. An excluded server may
+//! not know that it is excluded, and a later tail may have answered more. So after reads arrive, a server
+//! asks the master whether its epoch is the latest. Reads that arrive meanwhile share the next request. If
+//! the epoch is the latest, no later epoch had answered anything when the reads began. The server then
+//! answers them, even if the epoch ends before the responses are sent. There is no lease, because clocks may
+//! jump.
 //!
-//! With CRAQ, every server answers reads in this way. An object is *clean* there if no update of it waits in `Sent`: then everything that
-//! was answered about it is in the server's state. If it is *dirty*, the server asks the tail how much it has committed. The papers' tail
-//! answers with the version of the object. Here versions are indexes in the history of all objects, so the reply is an acknowledgement that
-//! bypasses the chain: everything up to it is clean now, and the state has the version asked for.
+//! With CRAQ, every server answers reads in this way. An object is *clean* there if no update of it waits in
+//! `Sent`: then everything that was answered about it is in the server's state. If it is *dirty*, the server
+//! asks the tail how much it has committed. The papers' tail answers with the version of the object. Here
+//! versions are indexes in the history of all objects, so the reply is an acknowledgement that bypasses the
+//! chain: everything up to it is clean now, and the state has the version asked for.
 //!
-//! The old tail cannot be asked to agree before an epoch ends, because a dead one never does. Each request has a number that no earlier
-//! incarnation of its server used, because a reply from before a restart says nothing about the present.
+//! The old tail cannot be asked to agree before an epoch ends, because a dead one never does. Each request
+//! has a number that no earlier incarnation of its server used, because a reply from before a restart says
+//! nothing about the present.
 use alloc::{collections::BTreeMap, vec::Vec};
 use core::mem;
 
@@ -36,8 +40,8 @@ pub(crate) struct WaitingReads<C> {
     answered: BTreeMap<ClientId, u64>,
 }
 
-/// The maximum number of reads that wait at a server. Further ones are redirected: a server that is cut off from the master would keep them
-/// forever.
+/// The maximum number of reads that wait at a server. Further ones are redirected: a server that is cut off
+/// from the master would keep them forever.
 const MAX_WAITING: usize = 1024;
 
 /// A derive would require `C: Default`.
@@ -160,8 +164,8 @@ impl<S: StateMachine> Chain<S> {
 
     /// A new tail can answer at once: it committed all the updates that it had when it became the tail.
     ///
-    /// A client that used the number of its read for a write as well is told only the result of the write. No correct
-    /// client does that.
+    /// A client that used the number of its read for a write as well is told only the result of the write. No
+    /// correct client does that.
     ///
     /// Spec: ChainReplication!AnswerReads, Craq!AnswerReads
     fn answer(&mut self, mut reads: Vec<(Caller, S::Command)>, were_dirty: bool, out: &mut Effects<Self>) {
@@ -225,8 +229,8 @@ impl<S: StateMachine> Chain<S> {
         }
     }
 
-    /// The configuration changed: the master is asked again for all reads that wait, or they are sent to the server
-    /// that answers now.
+    /// The configuration changed: the master is asked again for all reads that wait, or they are sent to the
+    /// server that answers now.
     pub(crate) fn ask_anew(&mut self, out: &mut Effects<Self>) {
         let all = self.reads.take_all();
         if self.answers_reads() {

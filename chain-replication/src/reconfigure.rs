@@ -1,8 +1,8 @@
 //! The chain changes: servers fail (§3.2–3.4), and a new one becomes the tail (§3.5).
 //!
-//! **A failure** leaves the other servers in order, and each has all that its successor has. The head is replaced by its successor, the
-//! tail by its predecessor, and the neighbours of a middle server are linked. The updates that a new successor lacks are in `Sent`, and are
-//! resent.
+//! **A failure** leaves the other servers in order, and each has all that its successor has. The head is
+//! replaced by its successor, the tail by its predecessor, and the neighbours of a middle server are linked.
+//! The updates that a new successor lacks are in `Sent`, and are resent.
 //!
 //! **A new tail** must have everything that was ever answered before it answers anything:
 //!
@@ -17,17 +17,18 @@
 //!   epoch 8: chain n1 n2 n3                    n3 answers
 //! ```
 //!
-//! It does no harm if n2 has not heard of epoch 8, or if it crashes and keeps only its disk. Without the handover, n2 would still answer
-//! updates that n3 lacks while n3 answers reads already.
+//! It does no harm if n2 has not heard of epoch 8, or if it crashes and keeps only its disk. Without the
+//! handover, n2 would still answer updates that n3 lacks while n3 answers reads already.
 //!
-//! **Near enough** is decided in rounds, because under steady writes n3 always lacks the updates of the last round trip. The first round
-//! transfers the state, and each later one the updates that arrived during the round before. Rounds continue while each at least halves the
-//! backlog. After that, waiting gains nothing: n2 hands over, and clients wait only for the remaining backlog. So there are few rounds,
-//! however many clients write and however slow n3 is.
+//! **Near enough** is decided in rounds, because under steady writes n3 always lacks the updates of the last
+//! round trip. The first round transfers the state, and each later one the updates that arrived during the
+//! round before. Rounds continue while each at least halves the backlog. After that, waiting gains nothing:
+//! n2 hands over, and clients wait only for the remaining backlog. So there are few rounds, however many
+//! clients write and however slow n3 is.
 //!
-//! Sections refer to van Renesse & Schneider (2004), whose `Sent` holds a server's unacknowledged updates. `link.has` is the last update
-//! that the successor has reported. A disk's "name" is a counter by which the master detects a replaced disk, and a server `is_nobody`
-//! until the master has accepted its new disk.
+//! Sections refer to van Renesse & Schneider (2004), whose `Sent` holds a server's unacknowledged updates.
+//! `link.has` is the last update that the successor has reported. A disk's "name" is a counter by which the
+//! master detects a replaced disk, and a server `is_nobody` until the master has accepted its new disk.
 use alloc::{collections::VecDeque, sync::Arc};
 use core::cmp::Ordering;
 
@@ -42,7 +43,8 @@ use crate::{
 pub(crate) struct CatchUp {
     /// The round ends when the server has everything up to here, the end of the history when the round began.
     up_to: Index,
-    /// How many updates were missing when the round began; `None` in the first round, in which the state itself is missing.
+    /// How many updates were missing when the round began; `None` in the first round, in which the state
+    /// itself is missing.
     lacked: Option<usize>,
 }
 
@@ -91,7 +93,8 @@ impl<S: StateMachine> Chain<S> {
 
     /// The master names this empty disk. A second name would make it look like another disk.
     ///
-    /// The message may be a late one for a lost disk. The names of n lost disks are at most n, so this disk takes a later one.
+    /// The message may be a late one for a lost disk. The names of n lost disks are at most n, so this disk
+    /// takes a later one.
     pub(crate) fn on_named(&mut self, clock: Time, disk: Time, out: &mut Effects<Self>) {
         if self.is_nobody() && self.persistent.disk.is_none() && clock == self.booted_at {
             let disk = disk.max(Time(self.disks_replaced.saturating_add(1)));
@@ -100,9 +103,9 @@ impl<S: StateMachine> Chain<S> {
         }
     }
 
-    /// The disk of this name may take part in this configuration. The name guards against a late
-    /// welcome for an earlier disk, which is lost: in that configuration, the server may be a member of the chain.
-    /// The name also keeps an earlier disk that boots again from taking the place of a later one.
+    /// The disk of this name may take part in this configuration. The name guards against a late welcome for
+    /// an earlier disk, which is lost: in that configuration, the server may be a member of the chain. The
+    /// name also keeps an earlier disk that boots again from taking the place of a later one.
     ///
     /// Spec: ChainReplication!Configure
     pub(crate) fn on_welcome(&mut self, disk: Time, configuration: &Configuration, out: &mut Effects<Self>) {
@@ -127,8 +130,8 @@ impl<S: StateMachine> Chain<S> {
         self.acked().since(has) <= self.kept.len()
     }
 
-    /// Sends the state to the joining server. The state is large, and a server that does not answer may be receiving it still, or never
-    /// take it: so the pauses before it is sent again grow.
+    /// Sends the state to the joining server. The state is large, and a server that does not answer may be
+    /// receiving it still, or never take it: so the pauses before it is sent again grow.
     ///
     /// Spec: ChainReplication!SendState · §3.5
     fn send_state(&mut self, joining: NodeId, out: &mut Effects<Self>) {
@@ -185,8 +188,8 @@ impl<S: StateMachine> Chain<S> {
         self.acknowledge(out);
     }
 
-    /// Called when the joining server was heard. If it is near enough, this tail hands over to it. Once that is done, and the server has
-    /// everything that was answered, the master is told that it may be the tail.
+    /// Called when the joining server was heard. If it is near enough, this tail hands over to it. Once that
+    /// is done, and the server has everything that was answered, the master is told that it may be the tail.
     ///
     /// Spec: ChainReplication!HandOver, ChainReplication!SendJoined · §3.5
     pub(crate) fn hand_over(&mut self, out: &mut Effects<Self>) {
@@ -206,7 +209,8 @@ impl<S: StateMachine> Chain<S> {
         }
     }
 
-    /// Returns whether another round would gain little for the joining server. If it would gain much, the next round begins.
+    /// Returns whether another round would gain little for the joining server. If it would gain much, the
+    /// next round begins.
     fn is_near(&mut self, has: Index) -> bool {
         let last = self.last();
         let lacks = last.since(has);

@@ -9,13 +9,15 @@ use synod_protocol::{ClientId, Durable, Garbage, Image, Replicated, StateMachine
 
 use crate::{Configuration, Configurations, Entry, Epoch, Index, StatePiece, master::Change};
 
-/// A server's disk. `Hist`, the papers' history of updates, consists of the updates applied to `replicated`, followed by `sent`.
+/// A server's disk. `Hist`, the papers' history of updates, consists of the updates applied to `replicated`,
+/// followed by `sent`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub struct Persistent<S: StateMachine> {
     /// How often the server booted.
     pub life: u64,
-    /// The name that the master gave to this disk. A first disk has one only with [`Config::rejoins`](crate::Config::rejoins).
+    /// The name that the master gave to this disk. A first disk has one only with
+    /// [`Config::rejoins`](crate::Config::rejoins).
     pub disk: Option<Time>,
     /// The latest configuration that the server heard of; `None` before the first change.
     pub configuration: Option<Configuration>,
@@ -95,8 +97,8 @@ pub enum Record<S: StateMachine> {
         /// A name that no earlier disk of this server has had.
         disk: Time,
     },
-    /// The server was given a part of a large state. The first piece drops all that it had, and it has no update until the last.
-    /// A server that has this state already writes only the last piece.
+    /// The server was given a part of a large state. The first piece drops all that it had, and it has no
+    /// update until the last. A server that has this state already writes only the last piece.
     Piece(Arc<StatePiece<S>>),
 }
 
@@ -128,7 +130,8 @@ impl<S: StateMachine> Durable for Persistent<S> {
     }
 
     fn apply_without_freeing(&mut self, record: &Record<S>) -> Option<Garbage> {
-        // The first piece of a transfer discards the old state. Freeing that may be slow, so it is left to the caller.
+        // The first piece of a transfer discards the old state. Freeing that may be slow, so it is left to
+        // the caller.
         let begins = matches!(record, Record::Piece(piece) if piece.number == 0);
         let replaced = begins.then(|| Arc::new(core::mem::take(&mut self.replicated)) as Garbage);
         self.apply(record);
@@ -156,7 +159,8 @@ impl<S: StateMachine> Persistent<S> {
         }
     }
 
-    /// Applies one piece of a state transfer. The first piece discards the old state, and the last one brings the uncommitted updates.
+    /// Applies one piece of a state transfer. The first piece discards the old state, and the last one brings
+    /// the uncommitted updates.
     fn add(&mut self, piece: &StatePiece<S>) {
         if piece.number == 0 {
             self.replicated = Replicated::default();

@@ -4,8 +4,8 @@ use core::fmt;
 use serde::{Deserialize, Serialize};
 use synod_protocol::{Caller, Data, Shared};
 
-/// The number of a configuration of the chain; the first is 1. Servers ignore what other servers say in an earlier
-/// epoch, except for clients' calls that they pass on.
+/// The number of a configuration of the chain; the first is 1. Servers ignore what other servers say in an
+/// earlier epoch, except for clients' calls that they pass on.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Epoch(pub u64);
@@ -23,7 +23,8 @@ impl fmt::Display for Epoch {
     }
 }
 
-/// A position in the history of updates (the papers' sequence and version numbers). The first update has 1; 0 is the empty history.
+/// A position in the history of updates (the papers' sequence and version numbers). The first update has 1; 0
+/// is the empty history.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Index(pub u64);
@@ -69,8 +70,8 @@ pub struct Entry<C> {
     pub command: Shared<C>,
 }
 
-/// Identifies a request. A server never reuses a round on one disk, even after a restart, so it cannot mistake an earlier reply for the
-/// reply to this request.
+/// Identifies a request. A server never reuses a round on one disk, even after a restart, so it cannot
+/// mistake an earlier reply for the reply to this request.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Round {
     /// The server's incarnation number, which counts its boots.

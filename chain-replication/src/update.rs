@@ -7,13 +7,14 @@
 //!             ack                 ack
 //! ```
 //!
-//! Links lose and reorder messages, so updates carry their index. Each server takes them in order, and buffers early ones until the gap is
-//! filled. Unacknowledged updates are resent.
+//! Links lose and reorder messages, so updates carry their index. Each server takes them in order, and
+//! buffers early ones until the gap is filled. Unacknowledged updates are resent.
 //!
-//! A tail answers updates without asking the master, also when its epoch is over and it does not know. Its predecessors sent it these
-//! updates in the same epoch, and had written them down before. The servers of every later chain are some of these, or were given the state
-//! by one of them, so what an old tail answers is in every history that counts. Only a joining server may lack it, and therefore the old
-//! tail hands over (`reconfigure`).
+//! A tail answers updates without asking the master, also when its epoch is over and it does not know. Its
+//! predecessors sent it these updates in the same epoch, and had written them down before. The servers of
+//! every later chain are some of these, or were given the state by one of them, so what an old tail answers
+//! is in every history that counts. Only a joining server may lack it, and therefore the old tail hands over
+//! (`reconfigure`).
 //!
 //! `kept` holds committed updates that a joining server may still lack.
 use alloc::{sync::Arc, vec::Vec};
@@ -31,24 +32,27 @@ pub(crate) struct Link {
     pub(crate) has: Option<Index>,
     /// The last update that was sent to the successor.
     pub(crate) sent: Index,
-    /// Whether the successor or the tail has advanced since the last `Timer::Resend`. A reply alone is not enough: the successor may lack
-    /// an update, and report that again and again.
+    /// Whether the successor or the tail has advanced since the last `Timer::Resend`. A reply alone is not
+    /// enough: the successor may lack an update, and report that again and again.
     pub(crate) moved: bool,
-    /// Set if the successor is joining and was sent the state: updates that are answered from then on are kept for it.
+    /// Set if the successor is joining and was sent the state: updates that are answered from then on are
+    /// kept for it.
     pub(crate) catch_up: Option<CatchUp>,
     /// How often it was time to send the state to the successor, which is joining. It is not sent each time.
     pub(crate) lacked_state: u32,
-    /// How often the successor, which is joining, has needed a large state again. Twice as many updates are kept for it each time.
+    /// How often the successor, which is joining, has needed a large state again. Twice as many updates are
+    /// kept for it each time.
     pub(crate) fell_behind: u32,
     /// The successor is joining and has everything. The master is told so until it changes the configuration.
     pub(crate) has_joined: bool,
 }
 
-/// The maximum number of updates that are kept while one before them is missing. Updates further ahead are dropped, and sent again later.
+/// The maximum number of updates that are kept while one before them is missing. Updates further ahead are
+/// dropped, and sent again later.
 const MAX_EARLY: usize = 1024;
 
-/// The maximum number of updates that are kept for a joining server, counted in full messages. A server that lacks more is given the state
-/// again.
+/// The maximum number of updates that are kept for a joining server, counted in full messages. A server that
+/// lacks more is given the state again.
 const MAX_KEPT: usize = 1024;
 
 impl<S: StateMachine> Chain<S> {
@@ -86,7 +90,8 @@ impl<S: StateMachine> Chain<S> {
             self.send_on(out);
             self.settle(out);
         }
-        // A joining server always reports its progress; the others do when they are asked, and when the tail has it.
+        // A joining server always reports its progress; the others do when they are asked, and when the tail
+        // has it.
         if is_joining || (!news && first <= next) {
             self.acknowledge(out);
         }
@@ -116,7 +121,8 @@ impl<S: StateMachine> Chain<S> {
         self.send(to, Body::Update { first: from.next(), entries }, out);
     }
 
-    /// Returns the updates after `index`, as many as one message carries; `None` if some are no longer here one by one.
+    /// Returns the updates after `index`, as many as one message carries; `None` if some are no longer here
+    /// one by one.
     fn entries_after(&self, index: Index) -> Option<Arc<[Entry<S::Command>]>> {
         let begin = Index(self.acked().0.checked_sub(self.kept.len() as u64)?);
         if index < begin {
@@ -135,11 +141,13 @@ impl<S: StateMachine> Chain<S> {
         }
     }
 
-    /// "When the tail has processed it, …": applies, answers and acknowledges the updates that can no longer be lost.
+    /// "When the tail has processed it, …": applies, answers and acknowledges the updates that can no longer
+    /// be lost.
     ///
-    /// Every server of the chain has what its tail has, so that is committed. It holds in an epoch that is over as well: the chains after
-    /// it are made of servers of this one, and of servers that got the state from one that had these updates. A tail that has handed over
-    /// no longer decides alone: it commits only what the joining server has as well. And a chain that is too short commits nothing.
+    /// Every server of the chain has what its tail has, so that is committed. It holds in an epoch that is
+    /// over as well: the chains after it are made of servers of this one, and of servers that got the state
+    /// from one that had these updates. A tail that has handed over no longer decides alone: it commits only
+    /// what the joining server has as well. And a chain that is too short commits nothing.
     ///
     /// Spec: ChainReplication!Commit · §2
     pub(crate) fn settle(&mut self, out: &mut Effects<Self>) {
@@ -155,7 +163,8 @@ impl<S: StateMachine> Chain<S> {
         }
         out.note(ChainEvent::Committed { epoch: self.epoch(), index });
         let answered = self.commit(index, out);
-        // Each call number gets one answer. A client that was told the result of a read under this number is told nothing else.
+        // Each call number gets one answer. A client that was told the result of a read under this number is
+        // told nothing else.
         for Entry { caller, .. } in answered.iter().filter(|entry| !self.reads.has_answered(entry.caller)) {
             if let Seen::Latest(output) = self.replicated().seen(caller.client, caller.number) {
                 out.reply(*caller, output.clone());
@@ -196,7 +205,8 @@ impl<S: StateMachine> Chain<S> {
             return;
         }
         if self.link.has.is_none() {
-            // This is the successor's first message in this epoch. Updates that were sent before it may be lost (§3.4.2).
+            // This is the successor's first message in this epoch. Updates that were sent before it may be
+            // lost (§3.4.2).
             self.link.sent = has;
             self.end_transfer(out);
         }
@@ -231,8 +241,8 @@ impl<S: StateMachine> Chain<S> {
         let Some(to) = self.successor() else { return };
         let joins = self.configuration.joining == Some(to);
         if joins && self.link.has_joined {
-            // The master has not heard this yet, or there would be a later epoch. It is told again, whether or not the joining server got
-            // further.
+            // The master has not heard this yet, or there would be a later epoch. It is told again, whether
+            // or not the joining server got further.
             self.send(self.config.master, Body::Joined, out);
         }
         if moved {

@@ -1,7 +1,7 @@
 //! Checks the invariants over a whole run, with a memory of what was answered.
 //!
-//! If the chain's servers are part of a larger system, report their steps to [`Watch`] through [`Watch::booted`], [`Watch::wrote`],
-//! [`Watch::synced`] and [`Watch::wiped`].
+//! If the chain's servers are part of a larger system, report their steps to [`Watch`] through
+//! [`Watch::booted`], [`Watch::wrote`], [`Watch::synced`] and [`Watch::wiped`].
 use alloc::{
     collections::{BTreeMap, BTreeSet, VecDeque},
     format,
@@ -31,8 +31,8 @@ pub struct Watch<S: StateMachine> {
     configurations: BTreeMap<Epoch, Configuration>,
     /// How many records each server has written.
     written: BTreeMap<NodeId, u64>,
-    /// Each tail's commits that are not durable yet. They do not count until then: no other node hears of them, and a crash may undo
-    /// them.
+    /// Each tail's commits that are not durable yet. They do not count until then: no other node hears of
+    /// them, and a crash may undo them.
     unsynced: BTreeMap<NodeId, VecDeque<Commit<S::Command>>>,
     /// Servers that lost their disks and have not been readmitted. They are not expected to have any updates.
     blank: BTreeSet<NodeId>,
@@ -98,7 +98,8 @@ impl<C: Data> History<C> {
 
 /// The number of node steps between two full checks.
 const MOMENT_EVERY: u64 = 256;
-/// After each of the first steps, up to this number, everything is compared, so that short runs are checked as well.
+/// After each of the first steps, up to this number, everything is compared, so that short runs are checked
+/// as well.
 const ONE_BY_ONE: u64 = 64;
 
 /// A derive would require `S: Default`.
@@ -135,7 +136,8 @@ impl<S: StateMachine> Observer<Chain<S>> for Watch<S> {
             StepKind::Handled { .. } => {}
             _ => return Ok(()),
         }
-        // Every server writes `Record::Committed`, but only a tail emits the event `Committed` right before it.
+        // Every server writes `Record::Committed`, but only a tail emits the event `Committed` right before
+        // it.
         let mut is_tail = false;
         for effect in step.what.effects() {
             match effect {
@@ -166,7 +168,8 @@ impl<S: StateMachine> Watch<S> {
         self.blank.insert(id);
     }
 
-    /// Checks a record that a server wrote, as the tail if it noted [`ChainEvent::Committed`] before. `at` finds the other servers.
+    /// Checks a record that a server wrote, as the tail if it noted [`ChainEvent::Committed`] before. `at`
+    /// finds the other servers.
     ///
     /// # Errors
     /// The property that does not hold.
@@ -244,7 +247,8 @@ impl<S: StateMachine> Watch<S> {
         Ok(())
     }
 
-    /// Checks that every server of the tail's chain has the updates that the tail answers, at the same indexes.
+    /// Checks that every server of the tail's chain has the updates that the tail answers, at the same
+    /// indexes.
     fn tail_has(&mut self, node: &Chain<S>, index: Index) -> Checked {
         let of = |id: NodeId, position: usize| {
             self.histories.get(&id).and_then(|history| history.entries.get(position))
@@ -267,8 +271,8 @@ impl<S: StateMachine> Watch<S> {
         Ok(())
     }
 
-    /// Notes that this many records of a server are durable. The updates that it committed with them, as the tail, are
-    /// final now.
+    /// Notes that this many records of a server are durable. The updates that it committed with them, as the
+    /// tail, are final now.
     ///
     /// # Errors
     /// The property that does not hold.
@@ -305,8 +309,8 @@ impl<S: StateMachine> Watch<S> {
         Ok(())
     }
 
-    /// From now on the server has the committed updates up to `acked`, and then these. What is verified of its history stays:
-    /// to copy it all again would cost more, the longer the run is.
+    /// From now on the server has the committed updates up to `acked`, and then these. What is verified of
+    /// its history stays: to copy it all again would cost more, the longer the run is.
     fn begins_with<'a>(
         &mut self,
         id: NodeId,
@@ -315,7 +319,8 @@ impl<S: StateMachine> Watch<S> {
     ) {
         let end = usize::try_from(acked.0).unwrap_or(usize::MAX).min(self.committed.len());
         let history = self.histories.entry(id).or_default();
-        // A commit that still awaits its fsync refers to the history that is about to be replaced, so it gets a copy.
+        // A commit that still awaits its fsync refers to the history that is about to be replaced, so it gets
+        // a copy.
         for commit in self.unsynced.entry(id).or_default() {
             commit.dropped.get_or_insert_with(|| history.clone());
         }

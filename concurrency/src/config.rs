@@ -39,7 +39,8 @@ pub struct Spec {
     pub parent: Option<NodeId>,
     /// The exits after which the supervisor starts this process again.
     pub restart: Restart,
-    /// How long the parent waits for this process to stop before it kills it. `None` is OTP's `infinity`, and zero is `brutal_kill`.
+    /// How long the parent waits for this process to stop before it kills it. `None` is OTP's `infinity`, and
+    /// zero is `brutal_kill`.
     pub shutdown: Option<Duration>,
     /// How long a worker takes to stop, as in its callback `terminate`.
     pub cleanup: Duration,
@@ -74,7 +75,8 @@ pub struct Config {
 }
 
 impl Config {
-    /// Builds a tree from the parents of n2, n3 and so on, with OTP's defaults: a supervisor may take any time to stop.
+    /// Builds a tree from the parents of n2, n3 and so on, with OTP's defaults: a supervisor may take any
+    /// time to stop.
     pub fn with_parents(parents: &[u32]) -> Config {
         let mut tree = BTreeMap::new();
         for (id, parent) in (1..).zip([None].into_iter().chain(parents.iter().copied().map(Some))) {

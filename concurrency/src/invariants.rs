@@ -1,7 +1,8 @@
-//! The guarantees of a tree. The checks compare a supervisor's events with the processes that really run, and not with its own list.
+//! The guarantees of a tree. The checks compare a supervisor's events with the processes that really run, and
+//! not with its own list.
 //!
-//! A *life* is the incarnation number of such a process, and `link` is the life of the supervisor that started it. Siblings start in the
-//! order of their places, and a child's place is higher than its parent's.
+//! A *life* is the incarnation number of such a process, and `link` is the life of the supervisor that
+//! started it. Siblings start in the order of their places, and a child's place is higher than its parent's.
 use alloc::{format, string::String, vec::Vec};
 
 use synod_protocol::{Effect, NodeId, Nodes, Observer, Place, Step, Violation};
@@ -108,7 +109,8 @@ impl Observer<Process> for Watch {
     }
 }
 
-/// Checks that a tree is at rest. At rest no process waits, each permanent child of a running supervisor runs, and no orphan is left.
+/// Checks that a tree is at rest. At rest no process waits, each permanent child of a running supervisor
+/// runs, and no orphan is left.
 pub fn at_rest(all: &[&Process]) -> Result<(), String> {
     for process in all {
         let pid = process.pid;

@@ -9,7 +9,8 @@ use crate::{
     supervisor::Job,
 };
 
-/// One place of the tree, and the process that runs there. The end of a process is a state of this node, and not a crash of it.
+/// One place of the tree, and the process that runs there. The end of a process is a state of this node, and
+/// not a crash of it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Process {
     /// The current or last process of this place. Its life is 0 before the first start.
@@ -67,7 +68,8 @@ pub enum Timer {
     Expire(u32),
 }
 
-/// A client's request. A retried call is executed again. The answer is the process that ran at the place when the request came.
+/// A client's request. A retried call is executed again. The answer is the process that ran at the place when
+/// the request came.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Request {
     /// The action to take on the target's process.
@@ -133,7 +135,8 @@ impl Process {
         self.plan.extend((0..self.children.len()).map(Job::Start));
     }
 
-    /// Runs the process until it has to wait. The plan comes before the mailbox, because OTP's starts and stops are blocking calls.
+    /// Runs the process until it has to wait. The plan comes before the mailbox, because OTP's starts and
+    /// stops are blocking calls.
     ///
     /// Spec: Supervisor!Ack, Supervisor!Exit
     fn run(&mut self, out: &mut Effects<Self>) {
@@ -181,7 +184,8 @@ impl Process {
         self.end(reason, out);
     }
 
-    /// Ends the process, and sends an exit signal over each of its links. Only a supervisor that is killed still has children.
+    /// Ends the process, and sends an exit signal over each of its links. Only a supervisor that is killed
+    /// still has children.
     fn end(&mut self, reason: Reason, out: &mut Effects<Self>) {
         let exit = Signal::Exit(self.pid.life, reason);
         for index in 0..self.children.len() {

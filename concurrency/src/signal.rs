@@ -54,7 +54,8 @@ pub enum Signal {
     Started(u32),
     /// An earlier process still runs at the child's place.
     AlreadyStarted,
-    /// The sender with this life has ended. A supervisor also sends this with the reason `shutdown` to ask a child to stop.
+    /// The sender with this life has ended. A supervisor also sends this with the reason `shutdown` to ask a
+    /// child to stop.
     Exit(u32, Reason),
     /// `exit(Child, kill)`: the child ends at once, whatever it is doing.
     Kill,
@@ -72,8 +73,9 @@ pub struct Packet {
     pub signal: Signal,
 }
 
-/// One end of the channel between two places. Erlang delivers the signals of one sender once and in order, and Synod's network does
-/// not. Erlang also loses no signal within one VM, so the channel sends nothing again.
+/// One end of the channel between two places. Erlang delivers the signals of one sender once and in order,
+/// and Synod's network does not. Erlang also loses no signal within one VM, so the channel sends nothing
+/// again.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Channel {
     sent: u64,

@@ -1,6 +1,7 @@
 //! The supervisor: which children it restarts, how it starts and stops them, and when it gives up.
 //!
-//! The supervisor's `plan` is its queue of stops and starts, and `waits` is set while the first of them is under way.
+//! The supervisor's `plan` is its queue of stops and starts, and `waits` is set while the first of them is
+//! under way.
 use core::{ops::Range, time::Duration};
 
 use synod_protocol::{Effects, NodeId};
@@ -81,14 +82,16 @@ impl Process {
         }
     }
 
-    /// Tries a failed start again, unless the restart of a sibling has done that since. The new try counts as another restart.
+    /// Tries a failed start again, unless the restart of a sibling has done that since. The new try counts as
+    /// another restart.
     pub(crate) fn retry(&mut self, index: usize, out: &mut Effects<Self>) {
         if self.children[index].state == ChildState::Restarting {
             self.restart(index, out);
         }
     }
 
-    /// Restarts a child with the siblings that the strategy names. That counts once, however many children it involves.
+    /// Restarts a child with the siblings that the strategy names. That counts once, however many children it
+    /// involves.
     ///
     /// Spec: Supervisor!RestartChild, Supervisor!GiveUp
     fn restart(&mut self, index: usize, out: &mut Effects<Self>) {
@@ -98,7 +101,8 @@ impl Process {
             return self.shut_down(Reason::Shutdown);
         }
         out.note(ProcessEvent::Restarts { child, strategy: self.spec.strategy });
-        // Deviation: OTP compares whole seconds of its clock. A timer lets the model checker end a period at any moment.
+        // Deviation: OTP compares whole seconds of its clock. A timer lets the model checker end a period at
+        // any moment.
         let restart = self.restarts.last().map_or(0, |last| last + 1);
         self.restarts.push(restart);
         out.set_timer(Timer::Expire(restart), self.spec.period..self.spec.period);
@@ -166,7 +170,8 @@ impl Process {
         }
     }
 
-    /// Kills the child that has reached its time limit. If that child is a supervisor, no process waits for its children any more.
+    /// Kills the child that has reached its time limit. If that child is a supervisor, no process waits for
+    /// its children any more.
     ///
     /// Spec: Supervisor!KillChild
     pub(crate) fn kill_child(&mut self, out: &mut Effects<Self>) {
@@ -176,7 +181,8 @@ impl Process {
         }
     }
 
-    /// Handles a signal from a child's place. Only the answer for which the supervisor waits passes the mailbox.
+    /// Handles a signal from a child's place. Only the answer for which the supervisor waits passes the
+    /// mailbox.
     ///
     /// Spec: Supervisor!ChildStarted
     pub(crate) fn on_child(&mut self, index: usize, packet: Packet, out: &mut Effects<Self>) {
@@ -204,7 +210,8 @@ impl Process {
         }
     }
 
-    /// A failed start ends a supervisor that is itself starting. During a restart, the later children stay down until the next try.
+    /// A failed start ends a supervisor that is itself starting. During a restart, the later children stay
+    /// down until the next try.
     ///
     /// Spec: Supervisor!StartFailed
     fn start_failed(&mut self, index: usize, out: &mut Effects<Self>) {

@@ -1,7 +1,8 @@
-//! A shared board, which shows how an application combines the types: a composite state is joined field by field.
+//! A shared board, which shows how an application combines the types: a composite state is joined field by
+//! field.
 //!
-//! `prepare` returns the delta of a change, which is itself a small `Board`; `carry_out` also applies it. `news_in` extracts what another
-//! board has and this one lacks.
+//! `prepare` returns the delta of a change, which is itself a small `Board`; `carry_out` also applies it.
+//! `news_in` extracts what another board has and this one lacks.
 use alloc::{string::String, vec::Vec};
 
 use serde::{Deserialize, Serialize};
@@ -98,8 +99,8 @@ impl Board {
         self.topics.read().get(&topic).is_some_and(|tags| tags.contains(&tag))
     }
 
-    /// Returns whether joining `one` gives the same board as joining `other`. The text and the folders grow with each change, so it copies
-    /// only the parts that the two mention.
+    /// Returns whether joining `one` gives the same board as joining `other`. The text and the folders grow
+    /// with each change, so it copies only the parts that the two mention.
     pub fn joins_alike(&self, one: &Board, other: &Board) -> bool {
         let joined = |mut board: Board, part: &Board| {
             board.join(part);

@@ -1,13 +1,15 @@
 //! A store with its context: how dot stores are changed, sent and joined.
 //!
-//! A dot identifies an update by its replica and a counter. A dot store tags each piece of data with the dot of the update that added it.
-//! A causal context is the set of dots that a replica has seen. So a dot that is in the context but not in the store was removed.
+//! A dot identifies an update by its replica and a counter. A dot store tags each piece of data with the dot
+//! of the update that added it. A causal context is the set of dots that a replica has seen. So a dot that is
+//! in the context but not in the store was removed.
 use serde::{Deserialize, Serialize};
 use synod_vector_clock::{ClockError, Dot, ProcessId};
 
 use crate::{CausalContext, CrdtError, DotStore, Lattice};
 
-/// The maximum number of new dots of one replica that are listed. A state that is further ahead is treated as entirely new.
+/// The maximum number of new dots of one replica that are listed. A state that is further ahead is treated as
+/// entirely new.
 const MAX_LISTED: u64 = 1 << 16;
 
 /// A store with its context: the state that a replica holds, and the form in which it sends updates.
@@ -43,7 +45,8 @@ struct Written<S> {
     context: CausalContext,
 }
 
-/// Refuses a state whose context lacks the dot of an element: the next update would get that dot, and take the element's place.
+/// Refuses a state whose context lacks the dot of an element: the next update would get that dot, and take
+/// the element's place.
 impl<S: DotStore> TryFrom<Written<S>> for Causal<S> {
     type Error = &'static str;
 
@@ -51,35 +54,40 @@ impl<S: DotStore> TryFrom<Written<S>> for Causal<S> {
         if !store.dots().into_iter().all(|dot| context.contains(dot)) {
             return Err("the state has an element that its context does not know: it was altered");
         }
-        // Joining an empty store changes nothing, but builds the indexes of large maps. Otherwise the first message would pay for that.
+        // Joining an empty store changes nothing, but builds the indexes of large maps. Otherwise the first
+        // message would pay for that.
         store.join(&context, &S::default(), &CausalContext::default());
         Ok(Causal { store, context })
     }
 }
 
 impl<S: DotStore> Causal<S> {
-    /// Returns the delta of an update that adds the data in `store`, and removes what was stored under the dots in `replaces`.
+    /// Returns the delta of an update that adds the data in `store`, and removes what was stored under the
+    /// dots in `replaces`.
     #[must_use = "this only returns a delta: call it inside `Causal::update`, or `join` the delta"]
     pub fn delta(store: S, replaces: impl IntoIterator<Item = Dot>) -> Causal<S> {
         let context = store.dots().into_iter().chain(replaces).collect();
         Causal { store, context }
     }
 
-    /// Returns the data, for queries. Its operations only return deltas: to apply one, call it inside [`update`](Causal::update).
+    /// Returns the data, for queries. Its operations only return deltas: to apply one, call it inside
+    /// [`update`](Causal::update).
     pub fn read(&self) -> &S {
         &self.store
     }
 
-    /// Returns the dots of all updates that this state has seen, including those whose data was removed since.
+    /// Returns the dots of all updates that this state has seen, including those whose data was removed
+    /// since.
     pub fn context(&self) -> &CausalContext {
         &self.context
     }
 
-    /// Makes an update as this replica, and returns its delta for the others. `change` gets the state and a dot for what it adds.
+    /// Makes an update as this replica, and returns its delta for the others. `change` gets the state and a
+    /// dot for what it adds.
     ///
     /// # Errors
-    /// [`ClockError::Exhausted`]; [`ClockError::UsedTwice`], if `change` adds two things under the one dot, which would undo each other:
-    /// [`update_all`](Causal::update_all) has a dot for each.
+    /// [`ClockError::Exhausted`]; [`ClockError::UsedTwice`], if `change` adds two things under the one dot,
+    /// which would undo each other: [`update_all`](Causal::update_all) has a dot for each.
     pub fn update(
         &mut self,
         replica: ProcessId,
@@ -104,8 +112,8 @@ impl<S: DotStore> Causal<S> {
         Ok(self.checked(change(&self.store, dot), dot)?)
     }
 
-    /// Makes a change for each item, as one update: all of them or none, with one delta. Each change gets a dot of its own, and the state as
-    /// it was before the update.
+    /// Makes a change for each item, as one update: all of them or none, with one delta. Each change gets a
+    /// dot of its own, and the state as it was before the update.
     ///
     /// ```
     /// use synod_crdt::{AddWinsSet, Causal, ProcessId};
@@ -143,7 +151,8 @@ impl<S: DotStore> Causal<S> {
         let added = delta.store.dots();
         // A join discards data whose dot this state has seen and no longer stores.
         let is_lost = |dot: &&Dot| self.context.contains(**dot) && !self.store.has(**dot);
-        // If the delta knows the new dot but stores nothing under it, two additions have shared the dot and cancelled each other.
+        // If the delta knows the new dot but stores nothing under it, two additions have shared the dot and
+        // cancelled each other.
         let lost = match delta.context.contains(new) && !added.contains(&new) {
             true => Some(new),
             false => added.iter().find(is_lost).copied(),
@@ -159,7 +168,8 @@ impl<S: DotStore> Causal<S> {
         if other.context.up_to().iter().any(is_far_ahead) {
             return other.clone();
         }
-        // Joining into an empty store under this context keeps only the additions that this state has never seen.
+        // Joining into an empty store under this context keeps only the additions that this state has never
+        // seen.
         let mut store = S::default();
         store.join(&self.context, &other.store, &other.context);
         let unseen = other.context.runs().flat_map(|(process, counters)| {
@@ -171,9 +181,9 @@ impl<S: DotStore> Causal<S> {
         Causal { store, context: unseen.filter(|dot| !self.context.contains(*dot)).chain(removed).collect() }
     }
 
-    /// Turns the delta of a field into the delta of its struct. `field` selects the field that the delta was made from, which may be
-    /// nested. With another field, the delta would remove data from the first and add it to the other.
-    /// [`dot_store!`](crate::dot_store) has an example.
+    /// Turns the delta of a field into the delta of its struct. `field` selects the field that the delta was
+    /// made from, which may be nested. With another field, the delta would remove data from the first and add
+    /// it to the other. [`dot_store!`](crate::dot_store) has an example.
     #[must_use = "this only returns a delta: call it inside `Causal::update`, or `join` the delta"]
     pub fn in_field<T: DotStore>(self, field: impl FnOnce(&mut T) -> &mut S) -> Causal<T> {
         self.within(|store| {

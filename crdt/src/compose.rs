@@ -1,10 +1,12 @@
 //! Macros that make a CRDT of a struct of CRDTs, by joining it field by field.
 
-/// Implements [`DotStore`](crate::DotStore) and `Default` for a struct of dot stores. The struct can then be the value of an
-/// [`ObservedRemoveMap`](crate::ObservedRemoveMap), the store of a [`Causal`](crate::Causal), or a field of another such struct.
+/// Implements [`DotStore`](crate::DotStore) and `Default` for a struct of dot stores. The struct can then be
+/// the value of an [`ObservedRemoveMap`](crate::ObservedRemoveMap), the store of a [`Causal`](crate::Causal),
+/// or a field of another such struct.
 ///
-/// A field is an add-wins or remove-wins set, a flag, a map, a [`MultiValueRegister`](crate::MultiValueRegister), a
-/// [`LastWrite`](crate::LastWrite) or another such struct. Counters, sequences and trees have no dots: see [`lattice!`](crate::lattice!).
+/// A field is an add-wins or remove-wins set, a flag, a map, a
+/// [`MultiValueRegister`](crate::MultiValueRegister), a [`LastWrite`](crate::LastWrite) or another such
+/// struct. Counters, sequences and trees have no dots: see [`lattice!`](crate::lattice!).
 /// [`in_field`](crate::Causal::in_field) turns the delta of a field into that of the struct.
 ///
 /// ```
@@ -32,7 +34,8 @@
 /// # Ok::<(), synod_crdt::CrdtError>(())
 /// ```
 ///
-/// Each addition needs its own dot. To change two fields, make two updates, and `join` their deltas if they must arrive together.
+/// Each addition needs its own dot. To change two fields, make two updates, and `join` their deltas if they
+/// must arrive together.
 ///
 /// The fields of a tuple struct are numbers, as in `dot_store!(Pair { 0, 1 })`. The list must be complete:
 ///
@@ -70,11 +73,11 @@ macro_rules! dot_store {
     };
 }
 
-/// Implements [`Lattice`](crate::Lattice) and `Default` for a struct of lattices, such as a whole document. The syntax is that of
-/// [`dot_store!`]. The struct cannot be the value of a map.
+/// Implements [`Lattice`](crate::Lattice) and `Default` for a struct of lattices, such as a whole document.
+/// The syntax is that of [`dot_store!`]. The struct cannot be the value of a map.
 ///
-/// A field is a counter, a sequence, a tree, a [`Causal`](crate::Causal) or any other lattice. A delta is a struct whose other fields
-/// are empty.
+/// A field is a counter, a sequence, a tree, a [`Causal`](crate::Causal) or any other lattice. A delta is a
+/// struct whose other fields are empty.
 ///
 /// ```
 /// use synod_crdt::{Fugue, Lattice, PnCounter, ProcessId, lattice};
@@ -118,7 +121,8 @@ macro_rules! lattice {
     };
 }
 
-/// Implements `Default` without the derive's bounds on type parameters. The compiler refuses a list that lacks a field.
+/// Implements `Default` without the derive's bounds on type parameters. The compiler refuses a list that
+/// lacks a field.
 #[doc(hidden)]
 #[macro_export]
 macro_rules! __default_by_fields {
@@ -146,7 +150,8 @@ pub mod __private {
         dots
     }
 
-    /// Looks for a dot of `theirs` that has other data in `ours`, or is in another part of `whole`. A dot never moves between parts.
+    /// Looks for a dot of `theirs` that has other data in `ours`, or is in another part of `whole`. A dot
+    /// never moves between parts.
     pub fn used_twice_in<S: DotStore>(whole: &impl DotStore, ours: &S, theirs: &S) -> Option<Dot> {
         let is_elsewhere = |dot: &Dot| !ours.has(*dot) && whole.has(*dot);
         theirs.dots().into_iter().find(is_elsewhere).or_else(|| ours.used_twice(theirs))

@@ -2,8 +2,9 @@
 //!
 //! A delta lists the removed dots, but not their keys. Without the index, a join would have to scan all keys.
 //!
-//! A store (`DotStore`) tags its data with dots. In a join, `seen` and `seen_by_other` are the sets of dots that each side has seen; a
-//! run is a range of consecutive dots in such a set. A dot survives if both sides store it, or if the side without it has never seen it.
+//! A store (`DotStore`) tags its data with dots. In a join, `seen` and `seen_by_other` are the sets of dots
+//! that each side has seen; a run is a range of consecutive dots in such a set. A dot survives if both sides
+//! store it, or if the side without it has never seen it.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     vec::Vec,
@@ -28,7 +29,8 @@ pub struct DotMap<K: Ord, S> {
     stores: Vec<Option<S>>,
     /// How many stores are `None`.
     removed: usize,
-    /// Each dot with the position of its store. A map is scanned instead, until it has two keys and more than [`MAX_UNINDEXED_DOTS`].
+    /// Each dot with the position of its store. A map is scanned instead, until it has two keys and more than
+    /// [`MAX_UNINDEXED_DOTS`].
     index: BTreeSet<(Dot, u32)>,
 }
 
@@ -58,8 +60,8 @@ impl<K: Ord, S> DotMap<K, S> {
         position
     }
 
-    /// Removes the keys whose stores became empty, and frees their positions. Each scan waits until the removals are a quarter of what it
-    /// visits, so the amortized cost is a few steps for each.
+    /// Removes the keys whose stores became empty, and frees their positions. Each scan waits until the
+    /// removals are a quarter of what it visits, so the amortized cost is a few steps for each.
     fn compact(&mut self) {
         // In a map that is used as a queue, each look at the first key would otherwise pass all hidden ones.
         while let Some(first) = self.positions.first_entry()
@@ -75,7 +77,8 @@ impl<K: Ord, S> DotMap<K, S> {
         }
     }
 
-    /// Closes the gaps between the stores. Renumbering rewrites the index, which may have far more dots than the map has keys.
+    /// Closes the gaps between the stores. Renumbering rewrites the index, which may have far more dots than
+    /// the map has keys.
     fn renumber(&mut self) {
         let mut old = mem::take(&mut self.stores);
         // Maps each old position to the new one.
@@ -142,7 +145,8 @@ impl<K: Clone + Ord, S: DotStore> DotStore for DotMap<K, S> {
     }
 
     fn join(&mut self, seen: &CausalContext, other: &Self, seen_by_other: &CausalContext) {
-        // Only these stores can change: those of the other side's keys, and those with dots that the other side has seen.
+        // Only these stores can change: those of the other side's keys, and those with dots that the other
+        // side has seen.
         let known = self.known_to(seen, seen_by_other);
         let mut joined = Vec::new();
         for (key, theirs) in other.iter() {
@@ -265,7 +269,8 @@ impl<'de, K: Ord + Deserialize<'de>, S: Deserialize<'de>> Deserialize<'de> for D
         let entries = Vec::<(K, S)>::deserialize(deserializer)?;
         let written = entries.len();
         let map = DotMap::from_iter(entries);
-        // Without the bound `S: DotStore`, two stores cannot be merged, and dropping one would remove its data at all replicas.
+        // Without the bound `S: DotStore`, two stores cannot be merged, and dropping one would remove its
+        // data at all replicas.
         if map.len() < written {
             return Err(D::Error::custom(
                 "two keys of a map read back as equal: use a format that tells them apart",
@@ -276,7 +281,8 @@ impl<'de, K: Ord + Deserialize<'de>, S: Deserialize<'de>> Deserialize<'de> for D
 }
 
 impl<K: Ord, S: DotStore> DotMap<K, S> {
-    /// Collects entries, and merges the stores of equal keys. Different keys can read back as equal, as `None` and `Some(None)` do in JSON.
+    /// Collects entries, and merges the stores of equal keys. Different keys can read back as equal, as
+    /// `None` and `Some(None)` do in JSON.
     pub(crate) fn merging(entries: impl IntoIterator<Item = (K, S)>) -> Self {
         let mut map = Self::default();
         let nothing = CausalContext::default();

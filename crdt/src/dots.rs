@@ -2,13 +2,15 @@
 //!
 //! Almeida, Shoker, Baquero, *Delta State Replicated Data Types*, 2018.
 //!
-//! A removed element needs no tombstone. A replica that has an update in its context, and not in its store, knows that the effect of
-//! the update was removed; one that does not have it in its context has not heard of it yet. The join keeps a dot if
+//! A removed element needs no tombstone. A replica that has an update in its context, and not in its store,
+//! knows that the effect of the update was removed; one that does not have it in its context has not heard of
+//! it yet. The join keeps a dot if
 //!
 //! 1. both stores have it, or
 //! 2. one store has it, and the other side has never heard of it.
 //!
-//! That name is a dot: a replica's ID and a counter. A causal context is the set of dots that a replica has seen.
+//! That name is a dot: a replica's ID and a counter. A causal context is the set of dots that a replica has
+//! seen.
 use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
@@ -19,10 +21,12 @@ use crate::{
     dotted::{Dotted, compares_its_values, is_same},
 };
 
-/// A collection of data in which each piece has a dot. Two stores are joined with the help of both sides' contexts.
+/// A collection of data in which each piece has a dot. Two stores are joined with the help of both sides'
+/// contexts.
 ///
-/// [`dot_store!`](crate::dot_store) implements this trait for a struct of stores. Other implementations need only `dots` and `join`. The
-/// other methods scan all dots by default, and a map calls them for each update, so a store that can grow large must override them.
+/// [`dot_store!`](crate::dot_store) implements this trait for a struct of stores. Other implementations need
+/// only `dots` and `join`. The other methods scan all dots by default, and a map calls them for each update,
+/// so a store that can grow large must override them.
 #[diagnostic::on_unimplemented(
     note = "for a struct of dot stores, use `synod_crdt::dot_store!`; as a field, `LastWrite` replaces `LastWriterWins`",
     note = "counters, sequences and trees have no dots: keep them beside the map, with `synod_crdt::lattice!`"
@@ -31,7 +35,8 @@ pub trait DotStore: Clone + Default + Eq {
     /// Returns the dots of the updates whose data is in this store.
     fn dots(&self) -> Vec<Dot>;
 
-    /// Joins `other` into this store. `seen` and `seen_by_other` are the contexts of the two sides before the join.
+    /// Joins `other` into this store. `seen` and `seen_by_other` are the contexts of the two sides before the
+    /// join.
     fn join(&mut self, seen: &CausalContext, other: &Self, seen_by_other: &CausalContext);
 
     /// Returns whether the store holds no dot.
@@ -49,13 +54,15 @@ pub trait DotStore: Clone + Default + Eq {
         self.is_empty()
     }
 
-    /// Looks for a dot that has different data here and in `other`. Such a dot means that two replicas used the same ID.
+    /// Looks for a dot that has different data here and in `other`. Such a dot means that two replicas used
+    /// the same ID.
     fn used_twice(&self, _other: &Self) -> Option<Dot> {
         None
     }
 }
 
-/// Returns whether a dot that only one side has survives the join. It does if the other side has never seen it.
+/// Returns whether a dot that only one side has survives the join. It does if the other side has never seen
+/// it.
 pub(crate) fn is_news(dot: &Dot, seen_by_the_side_without: &CausalContext) -> bool {
     !seen_by_the_side_without.contains(*dot)
 }

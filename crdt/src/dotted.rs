@@ -1,10 +1,11 @@
 //! Values by their dots, in the order of the dots.
 //!
-//! There is nearly always one entry: only concurrent or reordered writes leave more. A single entry is therefore stored inline, with no
-//! allocation, because a set of a million elements has a million of these collections.
+//! There is nearly always one entry: only concurrent or reordered writes leave more. A single entry is
+//! therefore stored inline, with no allocation, because a set of a million elements has a million of these
+//! collections.
 //!
-//! In a join, `seen` and `seen_by_other` are the sets of dots that each side has seen. An entry survives if both sides have it, or if the
-//! side without it has never seen its dot.
+//! In a join, `seen` and `seen_by_other` are the sets of dots that each side has seen. An entry survives if
+//! both sides have it, or if the side without it has never seen its dot.
 use alloc::{collections::BTreeMap, vec::Vec};
 use core::{
     hash::{Hash, Hasher},
@@ -85,7 +86,8 @@ impl<V> Dotted<V> {
 }
 
 impl<V: Clone> Dotted<V> {
-    /// Joins as a [`DotStore`](crate::DotStore) does. The cost depends on what changes, even with thousands of concurrent writes.
+    /// Joins as a [`DotStore`](crate::DotStore) does. The cost depends on what changes, even with thousands
+    /// of concurrent writes.
     pub(crate) fn join(&mut self, seen: &CausalContext, other: &Self, seen_by_other: &CausalContext) {
         for dot in self.known_to(seen_by_other) {
             if other.get(dot).is_none() {
@@ -122,7 +124,8 @@ impl<V> FromIterator<(Dot, V)> for Dotted<V> {
     }
 }
 
-/// Compares two values, and treats `f64::NAN` as equal to itself. Otherwise a state with such a value would differ from its own copy.
+/// Compares two values, and treats `f64::NAN` as equal to itself. Otherwise a state with such a value would
+/// differ from its own copy.
 pub(crate) fn is_same<V: PartialEq>(one: &V, other: &V) -> bool {
     one == other || !is_itself(one) && !is_itself(other)
 }
@@ -160,7 +163,8 @@ impl<'de, V: Deserialize<'de>> Deserialize<'de> for Dotted<V> {
     }
 }
 
-/// Makes a newtype around [`Dotted`], or around another such type, equal to another one if their values are the same.
+/// Makes a newtype around [`Dotted`], or around another such type, equal to another one if their values are
+/// the same.
 macro_rules! compares_its_values {
     ($name:ident) => {
         impl<V: PartialEq> PartialEq for $name<V> {

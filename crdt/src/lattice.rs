@@ -19,39 +19,47 @@ use crate::CrdtError;
 ///
 /// Replicas that have the same updates are therefore equal, however the updates reached them.
 ///
-/// A **delta** is a state too, a small one: what an update adds (Almeida, Shoker, Baquero, *Delta State Replicated Data Types*, 2018).
-/// Every update here is applied where it is made, and returns its delta, to be joined everywhere else.
+/// A **delta** is a state too, a small one: what an update adds (Almeida, Shoker, Baquero, *Delta State
+/// Replicated Data Types*, 2018). Every update here is applied where it is made, and returns its delta, to be
+/// joined everywhere else.
 pub trait Lattice: Clone + Default + Eq {
-    /// Merges a state or a delta into this state, which becomes their least upper bound. Order and repetition do not matter.
+    /// Merges a state or a delta into this state, which becomes their least upper bound. Order and repetition
+    /// do not matter.
     fn join(&mut self, other: &Self);
 
-    /// Returns a number that grows with this replica's updates in the state. Returns 0 if the state does not record who made its updates.
+    /// Returns a number that grows with this replica's updates in the state. Returns 0 if the state does not
+    /// record who made its updates.
     fn latest_by(&self, replica: ProcessId) -> u64;
 
-    /// Looks for a dot that names different updates here and in `other`, if the two states still show one. The default finds none.
+    /// Looks for a dot that names different updates here and in `other`, if the two states still show one.
+    /// The default finds none.
     fn used_twice(&self, _other: &Self) -> Option<Dot> {
         None
     }
 
-    /// Looks for an update by `own` in `other` that is later than those here. `lattice!` overrides this to ask each field.
+    /// Looks for an update by `own` in `other` that is later than those here. `lattice!` overrides this to
+    /// ask each field.
     #[doc(hidden)]
     fn unknown_update_by(&self, own: ProcessId, other: &Self) -> Option<Dot> {
         let counter = other.latest_by(own);
-        // Most deltas have no update by this replica, and then this state, which may be large, need not be asked.
+        // Most deltas have no update by this replica, and then this state, which may be large, need not be
+        // asked.
         (counter > 0 && counter > self.latest_by(own)).then_some(Dot { process: own, counter })
     }
 
     /// Joins a state from another replica. `own` is the ID of this replica.
     ///
     /// # Errors
-    /// [`ClockError::UsedTwice`], if two replicas use the same ID, or one was restored from an older file. There are two symptoms: `other`
-    /// has later updates by `own` than this replica made, or a dot names two different updates. The state is then unchanged. One of the two
-    /// replicas must continue under a new ID, and repeat the updates that the other lacks.
+    /// [`ClockError::UsedTwice`], if two replicas use the same ID, or one was restored from an older file.
+    /// There are two symptoms: `other` has later updates by `own` than this replica made, or a dot names two
+    /// different updates. The state is then unchanged. One of the two replicas must continue under a new ID,
+    /// and repeat the updates that the other lacks.
     ///
-    /// Neither symptom shows in counters, or if one of the two updates has been removed or replaced. Updates are then lost, so IDs must be
-    /// unique: the README explains how to choose them.
+    /// Neither symptom shows in counters, or if one of the two updates has been removed or replaced. Updates
+    /// are then lost, so IDs must be unique: the README explains how to choose them.
     ///
-    /// A value that [its format has changed](crate#sending-your-own-types), as JSON does with `Some(None)`, also gives the second symptom.
+    /// A value that [its format has changed](crate#sending-your-own-types), as JSON does with `Some(None)`,
+    /// also gives the second symptom.
     fn receive(&mut self, own: ProcessId, other: &Self) -> Result<(), CrdtError> {
         let unknown = self.unknown_update_by(own, other);
         if let Some(dot) = unknown.or_else(|| self.used_twice(other)) {
@@ -62,7 +70,8 @@ pub trait Lattice: Clone + Default + Eq {
     }
 }
 
-/// Adds a stamp to a vector of each replica's latest time, which answers [`Lattice::latest_by`] without a scan.
+/// Adds a stamp to a vector of each replica's latest time, which answers [`Lattice::latest_by`] without a
+/// scan.
 pub(crate) fn record_latest(latest: &mut VersionVector, stamp: LamportStamp) {
     let dot = Dot { process: stamp.process, counter: stamp.time };
     latest.insert_up_to(dot).expect("a sparse vector has a place for every process");

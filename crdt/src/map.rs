@@ -3,9 +3,11 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Causal, DotMap, DotStore, dot_store};
 
-/// A map in which a removal deletes only what the remover has seen. Concurrent changes to the value survive, and so does the key.
+/// A map in which a removal deletes only what the remover has seen. Concurrent changes to the value survive,
+/// and so does the key.
 ///
-/// It shows only keys whose value differs from the default. So a list disappears with its last element, and so does a flag that is reset.
+/// It shows only keys whose value differs from the default. So a list disappears with its last element, and
+/// so does a flag that is reset.
 ///
 /// ```
 /// use synod_crdt::{AddWinsSet, Causal, Lattice, ObservedRemoveMap, ProcessId};
@@ -55,7 +57,8 @@ impl<K: Clone + Ord, V: MapValue> ObservedRemoveMap<K, V> {
         delta.within(|value| ObservedRemoveMap(DotMap::of(key, value)))
     }
 
-    /// Returns the delta that removes what this replica has seen under the key. Concurrent updates of the key survive.
+    /// Returns the delta that removes what this replica has seen under the key. Concurrent updates of the key
+    /// survive.
     #[must_use = "this only returns a delta: call it inside `Causal::update`, or `join` the delta"]
     pub fn remove(&self, key: &K) -> Causal<Self> {
         Causal::delta(Self::default(), self.0.dots_at(key))

@@ -12,8 +12,8 @@ use crate::{
 
 /// A register in which the write with the highest timestamp wins. The others are lost.
 ///
-/// With [`write`](LastWriterWins::write), a write follows those that its replica had seen, so the replica that wrote more often wins. With
-/// [`write_now`](LastWriterWins::write_now), the later write wins:
+/// With [`write`](LastWriterWins::write), a write follows those that its replica had seen, so the replica
+/// that wrote more often wins. With [`write_now`](LastWriterWins::write_now), the later write wins:
 ///
 /// ```
 /// use synod_crdt::{HybridClock, LastWriterWins, Lattice, ProcessId};
@@ -49,7 +49,8 @@ impl<V: Clone + PartialOrd> LastWriterWins<V> {
         self.write_now(replica, Timestamp::default(), value)
     }
 
-    /// Writes at this wall-clock time. If clock skew gave the current value a later time, writes just after that.
+    /// Writes at this wall-clock time. If clock skew gave the current value a later time, writes just after
+    /// that.
     ///
     /// # Errors
     /// [`ClockError::Exhausted`]
@@ -71,8 +72,9 @@ impl<V: Clone + PartialOrd> LastWriterWins<V> {
         self.written.as_ref().map(|(_, value)| value)
     }
 
-    /// Returns the time and the writer of the current value. After [`write_now`](LastWriterWins::write_now), the time is a [`Timestamp`]:
-    /// [`HybridClock::receive`](synod_vector_clock::HybridClock::receive) says whether it can be right.
+    /// Returns the time and the writer of the current value. After [`write_now`](LastWriterWins::write_now),
+    /// the time is a [`Timestamp`]: [`HybridClock::receive`](synod_vector_clock::HybridClock::receive) says
+    /// whether it can be right.
     pub fn stamp(&self) -> Option<LamportStamp> {
         self.written.as_ref().map(|(stamp, _)| *stamp)
     }
@@ -81,8 +83,8 @@ impl<V: Clone + PartialOrd> LastWriterWins<V> {
         let (Some((our_stamp, ours)), Some((their_stamp, theirs))) = (&self.written, &other.written) else {
             return self.written.is_none() && other.written.is_some();
         };
-        // No two writes should have the same stamp. If two do, the greater value wins, so that the replicas still converge. `is_itself`
-        // is false for a value such as NaN, which loses to any ordinary value.
+        // No two writes should have the same stamp. If two do, the greater value wins, so that the replicas
+        // still converge. `is_itself` is false for a value such as NaN, which loses to any ordinary value.
         let is_greater = ours < theirs || !is_itself(ours) && is_itself(theirs);
         our_stamp < their_stamp || our_stamp == their_stamp && is_greater
     }
@@ -111,7 +113,8 @@ impl<V: Clone + PartialOrd> Lattice for LastWriterWins<V> {
             self.written.clone_from(&other.written);
         }
     }
-    /// Returns 0: a write is forgotten when another replaces it, so the state does not know every replica's latest one.
+    /// Returns 0: a write is forgotten when another replaces it, so the state does not know every replica's
+    /// latest one.
     fn latest_by(&self, _: ProcessId) -> u64 {
         0
     }
@@ -122,10 +125,11 @@ impl<V: Clone + PartialOrd> Lattice for LastWriterWins<V> {
     }
 }
 
-/// The form that [`LastWriterWins`] takes as the value of a map, or as a field of a [struct with dots](crate::dot_store).
+/// The form that [`LastWriterWins`] takes as the value of a map, or as a field of a [struct with
+/// dots](crate::dot_store).
 ///
-/// A replica may remove the winning write without having seen a concurrent one. So all concurrent writes are kept until a write that has
-/// seen them replaces them.
+/// A replica may remove the winning write without having seen a concurrent one. So all concurrent writes are
+/// kept until a write that has seen them replaces them.
 ///
 /// ```
 /// use synod_crdt::{Causal, LastWriterWins, ObservedRemoveMap, ProcessId};
@@ -154,7 +158,8 @@ impl<V: Clone + PartialOrd> LastWrite<V> {
     /// Writes at this wall-clock time, or just after the current value, whichever is later.
     #[must_use = "this only returns a delta: call it inside `Causal::update`, or `join` the delta"]
     pub fn write_now(&self, value: V, dot: Dot, now: Timestamp) -> Causal<Self> {
-        // This replaces all local values, whatever their timestamps. The timestamp decides only between concurrent writes.
+        // This replaces all local values, whatever their timestamps. The timestamp decides only between
+        // concurrent writes.
         let latest = self.last().and_then(LastWriterWins::stamp).map_or(0, |stamp| stamp.time);
         let stamp = LamportStamp { time: latest.saturating_add(1).max(now.0), process: dot.process };
         let written = LastWriterWins { written: Some((stamp, value)) };
@@ -179,10 +184,12 @@ compares_its_values!(MultiValueRegister);
 dot_store!(MultiValueRegister<V> { 0 } where V: Clone + PartialEq);
 
 impl<V: Clone + PartialEq> MultiValueRegister<V> {
-    /// Returns the delta that replaces all values that this replica has seen. Concurrent writes stay beside the new value.
+    /// Returns the delta that replaces all values that this replica has seen. Concurrent writes stay beside
+    /// the new value.
     #[must_use = "this only returns a delta: call it inside `Causal::update`, or `join` the delta"]
     pub fn write(&self, value: V, dot: Dot) -> Causal<Self> {
-        // The delta stores the value under `dot`, the unique ID of this update, and removes the values under all current dots.
+        // The delta stores the value under `dot`, the unique ID of this update, and removes the values under
+        // all current dots.
         Causal::delta(MultiValueRegister(DotFun::of(dot, value)), self.dots())
     }
 

@@ -1,7 +1,8 @@
 //! The remove-wins set.
 //!
-//! Each addition and removal is stored under its dot, a unique update ID. `Causal::delta(store, dots)` builds a delta that adds `store`
-//! and removes `dots`. `used_twice` finds a dot that two replicas use for different operations.
+//! Each addition and removal is stored under its dot, a unique update ID. `Causal::delta(store, dots)` builds
+//! a delta that adds `store` and removes `dots`. `used_twice` finds a dot that two replicas use for different
+//! operations.
 use alloc::{collections::BTreeMap, vec::Vec};
 
 use serde::{Deserialize, Serialize, Serializer};
@@ -9,11 +10,13 @@ use synod_vector_clock::Dot;
 
 use crate::{Causal, CausalContext, DotMap, DotSet, DotStore};
 
-/// A set in which a removal wins over a concurrent addition. Removals are remembered until the element is added again.
+/// A set in which a removal wins over a concurrent addition. Removals are remembered until the element is
+/// added again.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Deserialize)]
 #[serde(from = "Vec<(E, Vec<(Said, DotSet)>)>", bound(deserialize = "E: Clone + Deserialize<'de>"))]
 pub struct RemoveWinsSet<E: Ord> {
-    /// The latest operation on an element is in one of the two maps. Only concurrent operations put it in both.
+    /// The latest operation on an element is in one of the two maps. Only concurrent operations put it in
+    /// both.
     added: DotMap<E, DotSet>,
     removed: DotMap<E, DotSet>,
 }
@@ -33,7 +36,8 @@ impl<E: Clone + Ord> RemoveWinsSet<E> {
         Causal::delta(RemoveWinsSet { added, ..Self::default() }, replaces)
     }
 
-    /// Returns the delta that removes the element. It leaves a tombstone, which wins over concurrent additions.
+    /// Returns the delta that removes the element. It leaves a tombstone, which wins over concurrent
+    /// additions.
     #[must_use = "this only returns a delta: call it inside `Causal::update`, or `join` the delta"]
     pub fn remove(&self, element: E, dot: Dot) -> Causal<Self> {
         let replaces = self.dots_of(&element);

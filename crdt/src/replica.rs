@@ -1,7 +1,8 @@
-//! A server with a replica of a document. An update takes effect locally at once, and reaches the other replicas later.
+//! A server with a replica of a document. An update takes effect locally at once, and reaches the other
+//! replicas later.
 //!
-//! There are three modes of [`Replication`]. All give causal consistency: a replica never has an update without those that its author had
-//! seen. So a version vector describes which updates a replica has.
+//! There are three modes of [`Replication`]. All give causal consistency: a replica never has an update
+//! without those that its author had seen. So a version vector describes which updates a replica has.
 //!
 //! | | what is sent | what is remembered for it |
 //! |---|---|---|
@@ -9,8 +10,8 @@
 //! | `Delta` | what was joined since the member's last acknowledgement | also the latest deltas |
 //! | `Op` | each update, once | each update until every member has it, on disk |
 //!
-//! `intervals.rs` is the anti-entropy of Almeida, Shoker, Baquero, *Delta State Replicated Data Types*, 2018; whole states are the case in
-//! which no deltas are kept. `operations.rs` delivers updates in causal order.
+//! `intervals.rs` is the anti-entropy of Almeida, Shoker, Baquero, *Delta State Replicated Data Types*, 2018;
+//! whole states are the case in which no deltas are kept. `operations.rs` delivers updates in causal order.
 use alloc::{format, string::String, vec::Vec};
 use core::time::Duration;
 
@@ -51,8 +52,9 @@ pub trait Document: Lattice + Data {
         self.clone().carry_out(replica, change)
     }
 
-    /// Returns the part of `other` that is new here: joining it has the same effect as joining `other`. A replica keeps and relays only
-    /// that part. The default returns all of `other`, so delta-intervals grow to whole states.
+    /// Returns the part of `other` that is new here: joining it has the same effect as joining `other`. A
+    /// replica keeps and relays only that part. The default returns all of `other`, so delta-intervals grow
+    /// to whole states.
     fn news_in(&self, other: &Self) -> Self {
         other.clone()
     }
@@ -135,8 +137,8 @@ pub struct Persistent<T> {
     pub known: Known<T>,
     /// Counts the joins, so that others can acknowledge a state by its number.
     pub version: u64,
-    /// Updates that some member may lack, in the order in which they were delivered: each after its causes. Only with
-    /// [`Replication::Op`].
+    /// Updates that some member may lack, in the order in which they were delivered: each after its causes.
+    /// Only with [`Replication::Op`].
     pub log: Vec<CausalMessage<T>>,
 }
 
@@ -175,8 +177,8 @@ impl<T: Document> Durable for Persistent<T> {
 /// A message between replicas.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum CrdtMessage<T> {
-    /// All that the sender joined after what the receiver has acknowledged, up to this version. An empty interval, up to the
-    /// acknowledged version, asks a silent member whether it is back.
+    /// All that the sender joined after what the receiver has acknowledged, up to this version. An empty
+    /// interval, up to the acknowledged version, asks a silent member whether it is back.
     Interval {
         /// The sender's [version](Persistent::version) at the end of the interval.
         up_to: u64,
@@ -185,17 +187,18 @@ pub enum CrdtMessage<T> {
     },
     /// The interval up to this version was joined.
     ///
-    /// Only the version identifies the interval, and a delayed acknowledgement is still true. An interval is sent after its version is
-    /// durable, so no crash gives that number to another state. The acknowledgement is sent after the join is durable. A replica does not
-    /// survive a lost disk: it would reuse its versions and dots, and others would rely on updates that it no longer has.
+    /// Only the version identifies the interval, and a delayed acknowledgement is still true. An interval is
+    /// sent after its version is durable, so no crash gives that number to another state. The acknowledgement
+    /// is sent after the join is durable. A replica does not survive a lost disk: it would reuse its versions
+    /// and dots, and others would rely on updates that it no longer has.
     Joined {
         /// Echoes the version of the interval.
         up_to: u64,
     },
     /// Updates, each with a version vector of those that come before it.
     Updates(Vec<CausalMessage<T>>),
-    /// The sender has these updates. It answers no particular request: it leaves after the updates are durable, and so stays true as
-    /// long as no disk is lost.
+    /// The sender has these updates. It answers no particular request: it leaves after the updates are
+    /// durable, and so stays true as long as no disk is lost.
     Has(VersionVector),
 }
 

@@ -1,6 +1,7 @@
 //! Sequences for text and lists: RGA and Fugue, which differ in one rule.
 //!
-//! Every element is a left or right child of another one, and the sequence is the in-order traversal of this tree:
+//! Every element is a left or right child of another one, and the sequence is the in-order traversal of this
+//! tree:
 //!
 //! ```text
 //!       a ─╮            "a" was typed first, "c" to the right of it.
@@ -8,20 +9,20 @@
 //!      b                One reads a b c.
 //! ```
 //!
-//! An element never moves, so any two have the same order at all replicas and at all times. A deleted one stays in the tree as a tombstone,
-//! because it may have children.
+//! An element never moves, so any two have the same order at all replicas and at all times. A deleted one
+//! stays in the tree as a tombstone, because it may have children.
 //!
 //! # The one rule: which parent does a new element get?
 //!
-//! [`Rga`] (Roh, Jeon, Kim, Lee, *Replicated Abstract Data Types*, 2011) always makes it a right child of its left neighbour. Existing
-//! children were typed earlier, and come after it.
+//! [`Rga`] (Roh, Jeon, Kim, Lee, *Replicated Abstract Data Types*, 2011) always makes it a right child of its
+//! left neighbour. Existing children were typed earlier, and come after it.
 //!
-//! [`Fugue`] (Weidner & Kleppmann, *The Art of the Fugue*, 2023) does so only if that neighbour has no right child yet. Otherwise the
-//! element becomes a left child of its right neighbour.
+//! [`Fugue`] (Weidner & Kleppmann, *The Art of the Fugue*, 2023) does so only if that neighbour has no right
+//! child yet. Otherwise the element becomes a left child of its right neighbour.
 //!
-//! The difference shows when two users type concurrently at one position, each from back to front (for example, by prepending lines to a
-//! list). In RGA, all their elements have the same parent and are ordered by timestamp, so they interleave. In Fugue, each user's second
-//! element is a child of their first.
+//! The difference shows when two users type concurrently at one position, each from back to front (for
+//! example, by prepending lines to a list). In RGA, all their elements have the same parent and are ordered
+//! by timestamp, so they interleave. In Fugue, each user's second element is a child of their first.
 use alloc::{
     collections::{BTreeMap, BTreeSet, btree_map::Entry},
     vec::Vec,
@@ -49,7 +50,8 @@ pub type Rga<V> = Sequence<V, RgaRule>;
 /// A sequence that keeps a user's consecutive insertions together, even if they are typed back to front.
 pub type Fugue<V> = Sequence<V, FugueRule>;
 
-/// The name of an element. It is later than the names of all elements that its replica had seen, which RGA needs.
+/// The name of an element. It is later than the names of all elements that its replica had seen, which RGA
+/// needs.
 pub type ElementId = LamportStamp;
 
 /// An element's parent and side. The parent `None` is the root, which has only right children.
@@ -69,7 +71,8 @@ const ROOT: Place = Place { parent: None, side: Side::Right };
 
 /// Chooses the parent of a new element.
 pub trait Rule: Clone + Debug + Default + Eq {
-    /// Places an element between `left` and `right`, which may be tombstones. `hangs_right_of_left` is true if `left` has a right child.
+    /// Places an element between `left` and `right`, which may be tombstones. `hangs_right_of_left` is true
+    /// if `left` has a right child.
     fn place(left: Option<ElementId>, right: Option<ElementId>, hangs_right_of_left: bool) -> Place;
 }
 
@@ -83,8 +86,8 @@ impl Rule for RgaRule {
     }
 }
 
-/// The rule of Fugue: a new element is the right child of its left neighbour if that has none, and else the left child of its right
-/// neighbour.
+/// The rule of Fugue: a new element is the right child of its left neighbour if that has none, and else the
+/// left child of its right neighbour.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct FugueRule;
 
@@ -129,7 +132,8 @@ pub struct Sequence<V, R> {
     elements: BTreeMap<ElementId, Element<V>>,
     /// The elements sorted by parent and side, for the in-order traversal.
     hanging: BTreeSet<(Place, ElementId)>,
-    /// The elements that are reachable from the root, from left to right. It caches the traversal, so that finding an index is cheap.
+    /// The elements that are reachable from the root, from left to right. It caches the traversal, so that
+    /// finding an index is cheap.
     order: Order,
     /// The time of each replica's latest element.
     latest: VersionVector,
@@ -294,14 +298,16 @@ impl<V: Clone + PartialEq, R: Rule> Sequence<V, R> {
 }
 
 impl<V, R> Sequence<V, R> {
-    /// Adds a new element and its descendants to `order`. If its parent has not arrived yet, it is added later, with that parent.
+    /// Adds a new element and its descendants to `order`. If its parent has not arrived yet, it is added
+    /// later, with that parent.
     fn arrange(&mut self, id: ElementId, place: Place) {
         let depth_of_parent = match place.parent {
             Some(parent) => self.order.depth(parent),
             None => (place == ROOT).then(Depth::default),
         };
         let Some(depth) = depth_of_parent.map(|depth| depth.of_child(place.side)) else { return };
-        // The element stands next to the tree of the sibling that is nearer to the parent, or next to the parent itself.
+        // The element stands next to the tree of the sibling that is nearer to the parent, or next to the
+        // parent itself.
         let Place { parent, side } = place;
         let nearer = match side {
             Side::Left => self.hanging.range(..(place, id)).next_back(),
@@ -313,8 +319,8 @@ impl<V, R> Sequence<V, R> {
         self.lay_out(beside, self.walk([id], depth).collect());
     }
 
-    /// Inserts these elements into `order`, one after the other. The first goes on the given side of `beside`, or at the front if that is
-    /// `None`.
+    /// Inserts these elements into `order`, one after the other. The first goes on the given side of
+    /// `beside`, or at the front if that is `None`.
     fn lay_out(&mut self, mut beside: Option<(ElementId, Side)>, elements: Vec<(ElementId, Depth)>) {
         for (id, depth) in elements {
             self.order.insert(beside, id, depth, self.elements[&id].value.is_some());
@@ -322,7 +328,8 @@ impl<V, R> Sequence<V, R> {
         }
     }
 
-    /// Traverses subtrees from left to right, including tombstones. Their roots have this depth, and are given from right to left.
+    /// Traverses subtrees from left to right, including tombstones. Their roots have this depth, and are
+    /// given from right to left.
     fn walk(
         &self,
         trees: impl IntoIterator<Item = ElementId>,
@@ -333,7 +340,8 @@ impl<V, R> Sequence<V, R> {
             Tree(ElementId, Depth),
             Element(ElementId, Depth),
         }
-        // The last entry is read next. A stack instead of recursion, because a text that was typed in one go is as deep as it is long.
+        // The last entry is read next. A stack instead of recursion, because a text that was typed in one go
+        // is as deep as it is long.
         let mut stack: Vec<Next> = trees.into_iter().map(|id| Next::Tree(id, depth)).collect();
         iter::from_fn(move || {
             loop {

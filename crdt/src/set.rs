@@ -1,4 +1,5 @@
-//! Sets, which differ in how they resolve a concurrent addition and removal. `remove_wins.rs` has the third one.
+//! Sets, which differ in how they resolve a concurrent addition and removal. `remove_wins.rs` has the third
+//! one.
 //!
 //! The grow-only set is the standard library's `BTreeSet`: its join is the union.
 use alloc::{collections::BTreeSet, vec::Vec};
@@ -8,7 +9,8 @@ use synod_vector_clock::{Dot, ProcessId};
 
 use crate::{Causal, DotMap, DotSet, DotStore, Lattice, dot_store};
 
-/// A set to which a removed element can never be added again. It needs no dots, because elements identify themselves.
+/// A set to which a removed element can never be added again. It needs no dots, because elements identify
+/// themselves.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct TwoPhaseSet<E: Ord> {
     added: BTreeSet<E>,
@@ -22,7 +24,8 @@ impl<E: Ord> Default for TwoPhaseSet<E> {
 }
 
 impl<E: Clone + Ord> TwoPhaseSet<E> {
-    /// Adds the element here, and returns the delta for the other replicas. An element that was ever removed stays removed.
+    /// Adds the element here, and returns the delta for the other replicas. An element that was ever removed
+    /// stays removed.
     pub fn add(&mut self, element: E) -> TwoPhaseSet<E> {
         let delta = TwoPhaseSet { added: BTreeSet::from([element]), ..Self::default() };
         self.join(&delta);
@@ -53,7 +56,8 @@ impl<E: Clone + Ord> Lattice for TwoPhaseSet<E> {
     }
 }
 
-/// A set in which an addition wins over a concurrent removal. Also called observed-remove set: a removal undoes only the additions it saw.
+/// A set in which an addition wins over a concurrent removal. Also called observed-remove set: a removal
+/// undoes only the additions it saw.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound(deserialize = "E: Deserialize<'de>"))]
 pub struct AddWinsSet<E: Ord>(#[serde(deserialize_with = "DotMap::deserialize_merging")] DotMap<E, DotSet>);
@@ -63,13 +67,14 @@ impl<E: Clone + Ord> AddWinsSet<E> {
     /// Returns the delta that adds the element. It wins over a concurrent removal.
     #[must_use = "this only returns a delta: call it inside `Causal::update`, or `join` the delta"]
     pub fn add(&self, element: E, dot: Dot) -> Causal<Self> {
-        // A dot is the unique ID of an update. The delta stores the element under a new dot, which a concurrent removal cannot have seen,
-        // and removes its old dots.
+        // A dot is the unique ID of an update. The delta stores the element under a new dot, which a
+        // concurrent removal cannot have seen, and removes its old dots.
         let replaces = self.0.dots_at(&element);
         Causal::delta(AddWinsSet(DotMap::of(element, DotSet::of(dot))), replaces)
     }
 
-    /// Returns the delta that undoes the additions of the element that this replica has seen. Concurrent additions survive.
+    /// Returns the delta that undoes the additions of the element that this replica has seen. Concurrent
+    /// additions survive.
     #[must_use = "this only returns a delta: call it inside `Causal::update`, or `join` the delta"]
     pub fn remove(&self, element: &E) -> Causal<Self> {
         Causal::delta(Self::default(), self.0.dots_at(element))

@@ -2,13 +2,14 @@
 //!
 //! Kleppmann, Mulligan, Gomes, Beresford, *A Highly-Available Move Operation for Replicated Trees*, 2021.
 //!
-//! If Anna moves `a` into `b` while Ben moves `b` into `a`, both moves together would make a cycle that is detached from the root. So all
-//! moves have one order, that of their stamps, and a move that would put a folder into itself is skipped. A move that arrives late can
-//! change these decisions for those after it: one that was skipped may become possible, or the other way round.
+//! If Anna moves `a` into `b` while Ben moves `b` into `a`, both moves together would make a cycle that is
+//! detached from the root. So all moves have one order, that of their stamps, and a move that would put a
+//! folder into itself is skipped. A move that arrives late can change these decisions for those after it: one
+//! that was skipped may become possible, or the other way round.
 //!
-//! Deviation: the paper undoes and redoes all later moves, so receiving the moves of an offline replica one by one takes quadratic time.
-//! Here each node keeps its own moves, which give its parent at any time, and `late.rs` finds the moves that must be decided again. The
-//! resulting tree is the same.
+//! Deviation: the paper undoes and redoes all later moves, so receiving the moves of an offline replica one
+//! by one takes quadratic time. Here each node keeps its own moves, which give its parent at any time, and
+//! `late.rs` finds the moves that must be decided again. The resulting tree is the same.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     vec::Vec,
@@ -26,8 +27,8 @@ mod hash;
 /// Deciding a move costs about as much as visiting this many nodes.
 const VISITS_PER_MOVE: u64 = 4;
 
-/// Puts a child under a parent, with a label such as its name. The first move of a node creates it. To delete a node, move it under one
-/// that represents the trash.
+/// Puts a child under a parent, with a label such as its name. The first move of a node creates it. To delete
+/// a node, move it under one that represents the trash.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Move<N, L> {
     /// The node that moves, with its subtree.
@@ -40,8 +41,9 @@ pub struct Move<N, L> {
 
 /// A tree of nodes `N` with labels `L`, in which concurrent moves never make a cycle.
 ///
-/// Creating a node takes logarithmic time, however late its delta arrives. Moving a node that has had children walks up to the root. If
-/// that move is late, the walk is repeated for each later move of the node's ancestors.
+/// Creating a node takes logarithmic time, however late its delta arrives. Moving a node that has had
+/// children walks up to the root. If that move is late, the walk is repeated for each later move of the
+/// node's ancestors.
 ///
 /// ```
 /// use synod_crdt::{Lattice, MovableTree, ProcessId};
@@ -97,7 +99,8 @@ impl<N: Ord, L> Default for MovableTree<N, L> {
 }
 
 impl<N: Clone + Ord, L: Clone + Eq> MovableTree<N, L> {
-    /// Moves `child` under `parent`, or creates it there. Nothing happens to the tree if `parent` is the child itself or below it.
+    /// Moves `child` under `parent`, or creates it there. Nothing happens to the tree if `parent` is the
+    /// child itself or below it.
     ///
     /// # Errors
     /// [`ClockError::Exhausted`]
@@ -215,7 +218,8 @@ impl<N: Clone + Ord, L: Clone + Eq> Lattice for MovableTree<N, L> {
     fn join(&mut self, other: &Self) {
         let news = Vec::from_iter(other.log.iter().filter(|(stamp, _)| !self.log.contains_key(stamp)));
         let Some((first, _)) = news.first() else { return };
-        // The search for affected moves stops once it has cost as much as deciding all later moves. Their times estimate their number.
+        // The search for affected moves stops once it has cost as much as deciding all later moves. Their
+        // times estimate their number.
         let later = self.log.last_key_value().map_or(0, |(last, _)| last.time.saturating_sub(first.time));
         let mut budget = later.min(self.log.len() as u64) * VISITS_PER_MOVE;
         let mut undecided = None;

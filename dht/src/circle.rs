@@ -14,7 +14,8 @@ pub fn point_of(key: Key) -> Point {
     mix64(key)
 }
 
-/// Returns whether `x` lies clockwise after `from` and before `to`. Equal ends stand for the whole circle but that point.
+/// Returns whether `x` lies clockwise after `from` and before `to`. Equal ends stand for the whole circle but
+/// that point.
 pub(crate) fn between(from: Point, x: Point, to: Point) -> bool {
     if from < to { from < x && x < to } else { from < x || x < to }
 }

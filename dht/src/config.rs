@@ -90,7 +90,8 @@ impl Config {
         self.ids[node.0 as usize - 1]
     }
 
-    /// Returns whether `node` lies strictly between two others, clockwise. Equal ends stand for the whole circle.
+    /// Returns whether `node` lies strictly between two others, clockwise. Equal ends stand for the whole
+    /// circle.
     pub fn between(&self, from: NodeId, node: NodeId, to: NodeId) -> bool {
         between(self.id(from), self.id(node), self.id(to))
     }

@@ -1,7 +1,7 @@
 //! The durable state: the keys, and who holds them. A crash loses the pointers of the ring.
 //!
-//! Keys hash to points on Chord's identifier circle, and a span is a range of points. The base is the set of nodes that form the initial
-//! ring.
+//! Keys hash to points on Chord's identifier circle, and a span is a range of points. The base is the set of
+//! nodes that form the initial ring.
 use alloc::{collections::BTreeMap, vec::Vec};
 
 use serde::{Deserialize, Serialize};
@@ -20,7 +20,8 @@ pub struct Disk {
     pub held: Spans,
     /// The written keys in `held`, indexed by point so that a span is one range.
     pub values: BTreeMap<Point, (Key, Value)>,
-    /// The number of each client's last call that is known to have taken effect, here or at a node that sent a parcel.
+    /// The number of each client's last call that is known to have taken effect, here or at a node that sent
+    /// a parcel.
     pub sessions: BTreeMap<ClientId, u64>,
     /// The unconfirmed parcel, with its receiver.
     pub outbox: Option<(NodeId, Parcel)>,

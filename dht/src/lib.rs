@@ -1,7 +1,8 @@
 //! Chord (Stoica et al. 2001) as Zave corrected it (2017), with a key–value store on top.
 //!
-//! Nodes and keys are points on a circle, and a key belongs to the first member at or after its point. The ring finds that member.
-//! The store does not trust the ring: a node serves a key only while its disk says that it holds the key's part of the circle.
+//! Nodes and keys are points on a circle, and a key belongs to the first member at or after its point. The
+//! ring finds that member. The store does not trust the ring: a node serves a key only while its disk says
+//! that it holds the key's part of the circle.
 //!
 //! | file | contents |
 //! |---|---|
@@ -17,7 +18,8 @@
 //!
 //! # Terms
 //!
-//! * A parcel is a message that hands a range of the identifier circle (a span), with its data, to another node.
+//! * A parcel is a message that hands a range of the identifier circle (a span), with its data, to another
+//!   node.
 //! * The base is the set of nodes that form the initial ring and never leave.
 #![no_std]
 #![warn(missing_docs)]

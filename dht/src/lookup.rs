@@ -1,8 +1,9 @@
-//! Lookups and fingers. Each hop goes to the known member that is closest before the point, so a lookup never passes its point.
-//! Only first successors decide the answer: fingers change the speed.
+//! Lookups and fingers. Each hop goes to the known member that is closest before the point, so a lookup never
+//! passes its point. Only first successors decide the answer: fingers change the speed.
 //!
-//! A point is a position on Chord's 64-bit identifier circle, and `ring.head()` is the first successor. `Find` forwards a lookup, and
-//! `Yours` delivers it to the point's owner. Finger `bit` is the first member that is at least `2^bit` ahead.
+//! A point is a position on Chord's 64-bit identifier circle, and `ring.head()` is the first successor.
+//! `Find` forwards a lookup, and `Yours` delivers it to the point's owner. Finger `bit` is the first member
+//! that is at least `2^bit` ahead.
 use synod_protocol::NodeId;
 
 use crate::{Chord, ChordEvent, ChordMessage, Lookup, Point, Purpose, Request, circle::between, node::Out};
@@ -12,7 +13,8 @@ impl Chord {
         Lookup { point, origin: self.me, purpose, hops: 0 }
     }
 
-    /// Forwards a lookup. If the next node is dead, the lookup is lost, and its origin or the client tries again.
+    /// Forwards a lookup. If the next node is dead, the lookup is lost, and its origin or the client tries
+    /// again.
     pub(crate) fn route(&self, lookup: Lookup, out: &mut Out) {
         let Some(ring) = &self.ring else { return };
         let Lookup { point, origin, purpose, hops } = lookup;
@@ -49,13 +51,14 @@ impl Chord {
         }
     }
 
-    /// Refreshes one finger, from near to far, so that each lookup can use the fingers before it. The old finger is removed first:
-    /// a dead one is gone after one pass, even if the lookup is lost.
+    /// Refreshes one finger, from near to far, so that each lookup can use the fingers before it. The old
+    /// finger is removed first: a dead one is gone after one pass, even if the lookup is lost.
     pub(crate) fn fix_finger(&mut self, out: &mut Out) {
         let Some(ring) = &mut self.ring else { return };
         let id = self.config.id(self.me);
         let to_head = self.config.id(ring.head()).wrapping_sub(id);
-        // Lower fingers would equal the first successor, and are not kept. A node that is its own successor keeps none.
+        // Lower fingers would equal the first successor, and are not kept. A node that is its own successor
+        // keeps none.
         let nearest = if to_head == 0 { 64 } else { 64 - to_head.leading_zeros() as u8 };
         let bit = ring.next_finger.max(nearest);
         ring.fingers.retain(|other, _| *other >= nearest && *other != bit);

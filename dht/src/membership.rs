@@ -1,14 +1,15 @@
-//! Joining and leaving. To the ring, a node that leaves is one that fails; the difference is that it hands over its keys.
+//! Joining and leaving. To the ring, a node that leaves is one that fails; the difference is that it hands
+//! over its keys.
 //!
-//! `disk.held` has the spans that this node serves, and `disk.outbox` its unconfirmed parcel. The heir of a node that leaves is its
-//! successor.
+//! `disk.held` has the spans that this node serves, and `disk.outbox` its unconfirmed parcel. The heir of a
+//! node that leaves is its successor.
 use synod_protocol::{Caller, NodeId};
 
 use crate::{Chord, ChordEvent, ChordMessage, Lookup, Pointers, Purpose, Record, Response, Spans, node::Out};
 
 impl Chord {
-    /// Looks up the node's own place: to join there, or to leave its keys there. The members of the base take turns as the first hop, so
-    /// that one that is down delays no node for long.
+    /// Looks up the node's own place: to join there, or to leave its keys there. The members of the base take
+    /// turns as the first hop, so that one that is down delays no node for long.
     pub(crate) fn look_for_neighbour(&mut self, out: &mut Out) {
         if self.disk.has_left && self.disk.held.is_empty() {
             return;
@@ -18,10 +19,11 @@ impl Chord {
         self.contact = self.config.base_before(self.contact);
     }
 
-    /// Takes the whole list of the member before this node. In the original Chord, a node joins with one successor, and is cut off if
-    /// that one fails.
+    /// Takes the whole list of the member before this node. In the original Chord, a node joins with one
+    /// successor, and is cut off if that one fails.
     ///
-    /// The list may still name this node from before its crash. Then the node waits until the member has dropped it.
+    /// The list may still name this node from before its crash. Then the node waits until the member has
+    /// dropped it.
     ///
     /// Spec: Chord!Join
     pub(crate) fn join(&mut self, from: NodeId, successors: &[NodeId], out: &mut Out) {
@@ -33,7 +35,8 @@ impl Chord {
         self.begin_round(out);
     }
 
-    /// Handles a request to leave or to join. The client of a leave is told to ask again until the node is gone.
+    /// Handles a request to leave or to join. The client of a leave is told to ask again until the node is
+    /// gone.
     ///
     /// Spec: Chord!Leave, Chord!Return
     pub(crate) fn change_membership(&mut self, caller: Caller, node: NodeId, leaves: bool, out: &mut Out) {
@@ -66,7 +69,8 @@ impl Chord {
         }
     }
 
-    /// Hands keys to the member that follows this node. The lookup finds that member once the ring has dropped this node.
+    /// Hands keys to the member that follows this node. The lookup finds that member once the ring has
+    /// dropped this node.
     pub(crate) fn hand_keys_to_heir(&mut self, heir: NodeId, out: &mut Out) {
         if self.disk.has_left {
             // An arc with equal ends is the whole circle.
@@ -81,9 +85,9 @@ impl Chord {
         }
     }
 
-    /// Returns how many rounds a node that has left must stay without keys before it counts as gone. Another node may still have an
-    /// unconfirmed parcel for it, and resends that once in each period. So the wait covers the longest period and a round trip, even if
-    /// this node's own rounds are the shortest.
+    /// Returns how many rounds a node that has left must stay without keys before it counts as gone. Another
+    /// node may still have an unconfirmed parcel for it, and resends that once in each period. So the wait
+    /// covers the longest period and a round trip, even if this node's own rounds are the shortest.
     fn rounds_until_gone(&self) -> u32 {
         let period = &self.config.period;
         let wait = period.end.as_nanos() + self.config.timeout.as_nanos();

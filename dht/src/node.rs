@@ -29,7 +29,8 @@ pub struct Pointers {
     pub predecessor: NodeId,
     /// The list always has [`Config::successors`] entries.
     pub successors: Vec<NodeId>,
-    /// Finger i is the first member that is at least 2ⁱ points ahead. The fingers that equal the first successor are left out.
+    /// Finger i is the first member that is at least 2ⁱ points ahead. The fingers that equal the first
+    /// successor are left out.
     pub fingers: BTreeMap<u8, NodeId>,
     pub(crate) next_finger: u8,
     /// The node whose state this round of stabilization waits for.
@@ -118,7 +119,8 @@ impl Node for Chord {
     /// Some simulated runs use this low limit, so that small handovers need several parcels.
     const THRESHOLDS: &'static [(&'static str, usize)] = &[("keys_per_parcel", 1)];
 
-    /// The base begins as an ideal ring, and its members share the whole circle. Every other node has to join.
+    /// The base begins as an ideal ring, and its members share the whole circle. Every other node has to
+    /// join.
     ///
     /// Spec: Chord!Restart
     fn boot(me: NodeId, config: &Config, disk: Disk, out: &mut Out) -> Chord {
@@ -139,7 +141,8 @@ impl Node for Chord {
             return out.note(ChordEvent::Ignored { from });
         }
         match message {
-            // The first three messages move keys, which a node also does while it is not a member. `Taken` confirms a parcel.
+            // The first three messages move keys, which a node also does while it is not a member. `Taken`
+            // confirms a parcel.
             ChordMessage::Handover(parcel) => self.take(from, parcel, out),
             ChordMessage::Taken(number) => self.forget(from, *number, out),
             ChordMessage::Found(Purpose::Heir) => self.hand_keys_to_heir(from, out),

@@ -1,14 +1,15 @@
 //! Stabilize and rectify, which repair the ring after joins and failures.
 //!
-//! The base is the set of nodes that form the initial ring and are assumed never to fail. A successor list has r entries, of which the
-//! first is the head.
+//! The base is the set of nodes that form the initial ring and are assumed never to fail. A successor list
+//! has r entries, of which the first is the head.
 //!
-//! The invariant of Zave (2017) needs r + 1 *principal* members, which no successor list skips. Here these are the members of the base, and
-//! every change of a list keeps them principal:
+//! The invariant of Zave (2017) needs r + 1 *principal* members, which no successor list skips. Here these
+//! are the members of the base, and every change of a list keeps them principal:
 //!
 //! 1. A copied list is the head and the head's list, and neither skips one.
 //! 2. An adopted head lies before the old one, and brings its own list.
-//! 3. A dropped head is dead, so it is not in the base. The entry that fills the list is the next member of the base.
+//! 3. A dropped head is dead, so it is not in the base. The entry that fills the list is the next member of
+//!    the base.
 use core::iter;
 
 use synod_protocol::NodeId;
@@ -39,8 +40,8 @@ impl Chord {
         );
     }
 
-    /// Takes the list of the node that was asked, which is the head or a closer node. If the answer names a still closer node, that one
-    /// is asked next. The original adopts it unasked, although it may be dead.
+    /// Takes the list of the node that was asked, which is the head or a closer node. If the answer names a
+    /// still closer node, that one is asked next. The original adopts it unasked, although it may be dead.
     ///
     /// Spec: Chord!StabilizeFromSuccessor, Chord!StabilizeFromPredecessor
     pub(crate) fn stabilize(
@@ -69,8 +70,9 @@ impl Chord {
 
     /// Drops a silent head and asks the next one, or ends the round if the silent node was only a candidate.
     ///
-    /// Deviation: Zave fills the list with the identifier after its last entry, which need not be a node. The next member of the base
-    /// skips no principal either, and it answers, so the ring survives even if all entries of a list fail at once.
+    /// Deviation: Zave fills the list with the identifier after its last entry, which need not be a node. The
+    /// next member of the base skips no principal either, and it answers, so the ring survives even if all
+    /// entries of a list fail at once.
     ///
     /// Spec: Chord!DropSuccessor
     pub(crate) fn give_up_on_state(&mut self, out: &mut Out) {
@@ -87,10 +89,12 @@ impl Chord {
         self.begin_round(out);
     }
 
-    /// Takes a closer notifier as predecessor at once, and any other one only if the predecessor turns out to be dead. The predecessor
-    /// gets the keys that are not this node's, because its notification shows that it is a member.
+    /// Takes a closer notifier as predecessor at once, and any other one only if the predecessor turns out to
+    /// be dead. The predecessor gets the keys that are not this node's, because its notification shows that
+    /// it is a member.
     ///
-    /// Deviation: the old predecessor is told to stabilize now. Otherwise, n nodes that join at once need on the order of n rounds.
+    /// Deviation: the old predecessor is told to stabilize now. Otherwise, n nodes that join at once need on
+    /// the order of n rounds.
     ///
     /// Spec: Chord!Rectify
     pub(crate) fn rectify(&mut self, from: NodeId, out: &mut Out) {
@@ -103,8 +107,8 @@ impl Chord {
             out.cancel_timer(Timer::PongOverdue);
         }
         if from != ring.predecessor {
-            // The notifier becomes the `rival`, which replaces the predecessor unless that answers a ping. If there was a rival already,
-            // the ping has been sent.
+            // The notifier becomes the `rival`, which replaces the predecessor unless that answers a ping. If
+            // there was a rival already, the ping has been sent.
             if ring.rival.replace(from).is_none() {
                 out.send(ring.predecessor, ChordMessage::Ping);
                 out.set_timer(Timer::PongOverdue, self.config.timeout..self.config.timeout);
@@ -123,7 +127,8 @@ impl Chord {
         }
     }
 
-    /// Acts as if a node that says it is not a member had been silent. A first successor is asked once more, in case it has joined since.
+    /// Acts as if a node that says it is not a member had been silent. A first successor is asked once more,
+    /// in case it has joined since.
     pub(crate) fn on_absent(&mut self, absent: NodeId, out: &mut Out) {
         let Some(ring) = &mut self.ring else { return };
         ring.fingers.retain(|_, finger| *finger != absent);

@@ -1,11 +1,15 @@
-//! The store. Each point of the circle is held by one disk, or is in one parcel that its receiver has not taken yet.
+//! The store. Each point of the circle is held by one disk, or is in one parcel that its receiver has not
+//! taken yet.
 //!
 //! 1. A node serves only the keys that it holds, whatever the ring says.
-//! 2. A node stops holding a span with the same record that puts the span into its outbox, and sends the parcel until it is confirmed.
+//! 2. A node stops holding a span with the same record that puts the span into its outbox, and sends the
+//!    parcel until it is confirmed.
 //! 3. A receiver takes each parcel once, because senders number their parcels.
-//! 4. A parcel carries the numbers of the clients' last calls, so a put that is tried again after its key has moved changes nothing.
+//! 4. A parcel carries the numbers of the clients' last calls, so a put that is tried again after its key has
+//!    moved changes nothing.
 //!
-//! None of these rules has a timeout. So the store stays linearizable when the ring is wrong, even when it has split in two.
+//! None of these rules has a timeout. So the store stays linearizable when the ring is wrong, even when it
+//! has split in two.
 use synod_protocol::{Caller, NodeId};
 
 use crate::{Chord, ChordEvent, ChordMessage, Parcel, Record, Request, Response, Spans, node::Out, point_of};
@@ -65,7 +69,8 @@ impl Chord {
         }
     }
 
-    /// A node takes a parcel even if it is not a member, because the sender cannot take the parcel back. The node passes it on later.
+    /// A node takes a parcel even if it is not a member, because the sender cannot take the parcel back. The
+    /// node passes it on later.
     ///
     /// Spec: Chord!Take
     pub(crate) fn take(&mut self, from: NodeId, parcel: &Parcel, out: &mut Out) {
@@ -94,8 +99,9 @@ impl Chord {
             .unwrap_or_default()
     }
 
-    /// If this node holds keys to pass on, asks the predecessor to stabilize now. The resulting `Notify` shows that the predecessor is
-    /// alive, and starts the handover. A parcel is not sent directly, because one for a dead node would block the outbox.
+    /// If this node holds keys to pass on, asks the predecessor to stabilize now. The resulting `Notify`
+    /// shows that the predecessor is alive, and starts the handover. A parcel is not sent directly, because
+    /// one for a dead node would block the outbox.
     fn offer_keys(&self, out: &mut Out) {
         if let Some(ring) =
             self.pointers().filter(|_| self.disk.held.first_common(&self.not_mine()).is_some())

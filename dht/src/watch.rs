@@ -1,8 +1,8 @@
 //! The invariants of the ring and of the store, and the ideal ring to which stabilization leads.
 //!
-//! The ring's invariants are those of Zave (2017), where r is the length of a successor list. The base is the set of nodes that form the
-//! initial ring and never leave. Its members are the principals, which no successor list may skip. A node holds a point if it serves the
-//! keys there.
+//! The ring's invariants are those of Zave (2017), where r is the length of a successor list. The base is the
+//! set of nodes that form the initial ring and never leave. Its members are the principals, which no
+//! successor list may skip. A node holds a point if it serves the keys there.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     format,
@@ -15,7 +15,8 @@ use synod_protocol::{Effect, Loss, NodeId, Nodes, Observer, Place, Step, StepKin
 
 use crate::{Chord, ChordEvent, Spans, display::names};
 
-/// The assumption that only dead nodes time out. It has its own name, so that a late message is not taken for a bug of the algorithm.
+/// The assumption that only dead nodes time out. It has its own name, so that a late message is not taken for
+/// a bug of the algorithm.
 pub const SILENCE: &str = "Silence Means Death";
 /// No successor list skips a member of the base.
 pub const PRINCIPALS: &str = "Sufficient Principals";
@@ -26,13 +27,14 @@ pub const ONE_RING: &str = "One Ordered Ring";
 /// No two nodes serve the same point.
 pub const SINGLE_HOLDER: &str = "Single Holder";
 
-/// Checks the node of each step. It leaves [`one_ring`] to the model checker, because that looks at all nodes and follows from
-/// [`list_is_sound`].
+/// Checks the node of each step. It leaves [`one_ring`] to the model checker, because that looks at all nodes
+/// and follows from [`list_is_sound`].
 #[derive(Clone, Debug, Default)]
 pub struct Watch {
     /// The size of the base.
     base: u32,
-    /// The first fault that the ring does not tolerate, and its time. From then on, only the store still promises anything.
+    /// The first fault that the ring does not tolerate, and its time. From then on, only the store still
+    /// promises anything.
     ring_excused: Option<(&'static str, Time)>,
 }
 
@@ -82,7 +84,8 @@ fn sets_list(event: &ChordEvent) -> bool {
     matches!(event, Joined { .. } | Stabilized { .. } | Adopted { .. } | Dropped { .. })
 }
 
-/// Checks that a member's list has r different nodes in the order of the circle, and skips no member of the base.
+/// Checks that a member's list has r different nodes in the order of the circle, and skips no member of the
+/// base.
 ///
 /// # Errors
 /// Names the list, and what is wrong with it.
@@ -119,8 +122,8 @@ pub fn single_holder(node: &Chord, all: &mut dyn Iterator<Item = &Chord>) -> Res
     Ok(())
 }
 
-/// Returns the cycles that the members form when each points to its first live successor. Members that only lead into a cycle
-/// are *appendages*, and are left out.
+/// Returns the cycles that the members form when each points to its first live successor. Members that only
+/// lead into a cycle are *appendages*, and are left out.
 pub fn rings(up: &[&Chord]) -> Vec<Vec<NodeId>> {
     let members: BTreeMap<_, _> =
         up.iter().filter_map(|node| Some((node.me, (*node, node.pointers()?)))).collect();
@@ -170,8 +173,8 @@ pub fn one_ring(up: &[&Chord]) -> Result<(), Violation> {
     Err(Violation::new(ONE_RING, message))
 }
 
-/// Explains why the nodes are not the *ideal* ring, in which all that have not left are members, all pointers but fingers are right, and
-/// each member holds exactly the points between its predecessor and itself.
+/// Explains why the nodes are not the *ideal* ring, in which all that have not left are members, all pointers
+/// but fingers are right, and each member holds exactly the points between its predecessor and itself.
 pub fn not_ideal(up: &[&Chord]) -> Option<String> {
     if let Err(violation) = one_ring(up) {
         return Some(violation.story);

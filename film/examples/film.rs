@@ -1,4 +1,5 @@
-//! Builds the HTML timeline of a trace without the algorithms: `cargo run -p synod-film --example film -- trace.jsonl film.html`.
+//! Builds the HTML timeline of a trace without the algorithms:
+//! `cargo run -p synod-film --example film -- trace.jsonl film.html`.
 use std::{
     env,
     error::Error,

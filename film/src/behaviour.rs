@@ -1,8 +1,9 @@
-//! The timeline of a behaviour of a specification: states of the whole system, and the actions between them. There is no network and no
-//! clock.
+//! The timeline of a behaviour of a specification: states of the whole system, and the actions between them.
+//! There is no network and no clock.
 //!
-//! A lane is one horizontal line of the timeline: each node has one, and the last is for the shared variables. An action becomes one
-//! `Kind::Action` step, followed by a `Kind::Changed` step for each other lane whose state it changed.
+//! A lane is one horizontal line of the timeline: each node has one, and the last is for the shared
+//! variables. An action becomes one `Kind::Action` step, followed by a `Kind::Changed` step for each other
+//! lane whose state it changed.
 use serde_json::{Value, value::to_raw_value};
 use synod_telemetry::trace_file::Header;
 
@@ -42,7 +43,8 @@ pub struct Handled {
 }
 
 impl Film {
-    /// Builds the timeline of a behaviour. The first act leads to the initial state, and `model` is the page's title.
+    /// Builds the timeline of a behaviour. The first act leads to the initial state, and `model` is the
+    /// page's title.
     pub fn of_behaviour(model: &str, nodes: &[String], acts: &[Act]) -> Film {
         let shared = nodes.len() as u32;
         let header = Header::new(model, 0, shared + 1, Value::Null);
@@ -64,7 +66,8 @@ impl Film {
             let before = &acts[(number as usize).saturating_sub(2)].states;
             let has_changed = |index: usize| number == 1 || before[index] != act.states[index];
             let at = number * STEP_INTERVAL_NS;
-            // The lane of the acting node comes first. The page shows the changes of other lanes as part of the same action.
+            // The lane of the acting node comes first. The page shows the changes of other lanes as part of
+            // the same action.
             let others = (0..=shared).filter(|other| *other != lane && has_changed(*other as usize));
             for (index, of) in [lane].into_iter().chain(others).enumerate() {
                 let kind = if index == 0 { Kind::Action } else { Kind::Changed };
@@ -96,7 +99,8 @@ impl Recording {
     /// Stores a lane's state with the role that its variables suggest, and returns its index in `views`.
     fn spec_view(&mut self, state: &Value) -> u32 {
         let (role, epoch) = names::role_and_epoch_of_spec(state);
-        // The role is given even if its name is empty. Otherwise `view` would look for one in the state, and the shared state has none.
+        // The role is given even if its name is empty. Otherwise `view` would look for one in the state, and
+        // the shared state has none.
         let name = role.unwrap_or_default();
         let role = Role { rank: names::rank(&name), name, of: epoch };
         self.view(&to_raw_value(state).expect("a value is JSON"), Some(role))

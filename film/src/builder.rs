@@ -39,7 +39,8 @@ impl FilmBuilder {
         FilmBuilder { reading: Reading::new(find), ..FilmBuilder::default() }
     }
 
-    /// Returns the timeline of the complete lines so far, or `None` if they are not a trace. Writing can continue afterwards.
+    /// Returns the timeline of the complete lines so far, or `None` if they are not a trace. Writing can
+    /// continue afterwards.
     #[doc(hidden)]
     pub fn so_far(&mut self) -> Option<Film> {
         self.reading.so_far().filter(|_| self.error.is_none())

@@ -1,11 +1,12 @@
 //! Selects the notable steps of a run, and writes their captions.
 //!
-//! A caption has a short form, such as `n1: LEADS TERM 2`. Lesson files quote that, so it must not change. Readers see whole sentences in
-//! its place wherever a step has some.
+//! A caption has a short form, such as `n1: LEADS TERM 2`. Lesson files quote that, so it must not change.
+//! Readers see whole sentences in its place wherever a step has some.
 //!
-//! Lanes number the nodes from 0, and then the clients. A node's rows are its data as the timeline draws it, such as its log. The
-//! `Interpreter` is the algorithm's own code that supplies rows and labels. A `Kind::Gap` step stands for `detail` steps that the trace
-//! omits, and the `Kind::Restated` pseudo-steps after it give the state at its end.
+//! Lanes number the nodes from 0, and then the clients. A node's rows are its data as the timeline draws it,
+//! such as its log. The `Interpreter` is the algorithm's own code that supplies rows and labels. A
+//! `Kind::Gap` step stands for `detail` steps that the trace omits, and the `Kind::Restated` pseudo-steps
+//! after it give the state at its end.
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
@@ -18,7 +19,8 @@ use crate::{
     rows::Row,
 };
 
-/// The algorithm's labels for requests and responses, by the index of their values. `None` means that it has no label.
+/// The algorithm's labels for requests and responses, by the index of their values. `None` means that it has
+/// no label.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Calls {
     pub requests: BTreeMap<u32, Option<String>>,
@@ -53,7 +55,8 @@ impl Recording {
     pub(crate) fn add_rows(&mut self, index: usize, rows: Vec<Row>) {
         let step = self.steps[index];
         let Some(lane) = step.lane else { return };
-        // `holdings` keeps the history of all rows. It returns a sentence on an overwritten cell and one on a new cell, if there are any.
+        // `holdings` keeps the history of all rows. It returns a sentence on an overwritten cell and one on a
+        // new cell, if there are any.
         let news = self.holdings.add(index as u32, lane, rows, step.kind == Kind::Booted);
         let node = &self.lanes[lane as usize];
         let short = match (news.overwritten, news.written) {
@@ -92,7 +95,8 @@ impl Recording {
         caption.push_str(sentence);
     }
 
-    /// Gives an empty caption to each crash, restart, fault and answer. The page generates the text for these steps.
+    /// Gives an empty caption to each crash, restart, fault and answer. The page generates the text for these
+    /// steps.
     pub(crate) fn caption_faults_and_answers(&mut self) {
         let name = |name: u64| &*self.names.texts[name as usize];
         for (index, step) in self.steps.iter().enumerate() {
@@ -113,8 +117,8 @@ impl Recording {
         }
     }
 
-    /// Adds the nodes' rows from the first gap on. The interpreter cannot track nodes through missing steps, so it is asked for all later
-    /// rows at once. Rows that it does not report are marked as unknown.
+    /// Adds the nodes' rows from the first gap on. The interpreter cannot track nodes through missing steps,
+    /// so it is asked for all later rows at once. Rows that it does not report are marked as unknown.
     pub(crate) fn add_rows_after_gaps(&mut self, interpreter: &mut dyn Interpreter) {
         let Some(first) = self.steps.iter().position(|step| step.kind == Kind::Gap) else { return };
         let mut step_indices = Vec::new();

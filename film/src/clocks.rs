@@ -23,7 +23,8 @@ impl Clocks {
         }
     }
 
-    /// Returns the changes in a range of steps, counted from its start. Each node's last change before the range is at -1.
+    /// Returns the changes in a range of steps, counted from its start. Each node's last change before the
+    /// range is at -1.
     pub(crate) fn within(&self, range: &Range<usize>) -> Vec<(i64, u32, i64)> {
         let [start, end] =
             [range.start, range.end].map(|step| self.changes.partition_point(|it| it.0 < step));

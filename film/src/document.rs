@@ -1,12 +1,12 @@
 //! The data of the page: a range of a recording as rows of numbers in JSON.
 //!
-//! `page/data.js` reads it. It is an array of the head, the names, the values, the views, the steps, the packets, the slots and changes of
-//! the nodes' rows, the captions, and the labels of requests and responses; `-1` stands for "none". A caption is its step, its short
-//! form, and its whole sentences if it has some.
+//! `page/data.js` reads it. It is an array of the head, the names, the values, the views, the steps, the
+//! packets, the slots and changes of the nodes' rows, the captions, and the labels of requests and responses;
+//! `-1` stands for "none". A caption is its step, its short form, and its whole sentences if it has some.
 //!
-//! A step's row is its index within the range. Lanes number the nodes from 0, and then the clients. A view is a node's state with its
-//! role. `Holdings` has the nodes' data, such as logs, which the page draws as cells in slots. The `Opening` is the step that the page
-//! selects first.
+//! A step's row is its index within the range. Lanes number the nodes from 0, and then the clients. A view is
+//! a node's state with its role. `Holdings` has the nodes' data, such as logs, which the page draws as cells
+//! in slots. The `Opening` is the step that the page selects first.
 use std::{collections::BTreeMap, io, ops::Range};
 
 use serde::Serialize;
@@ -25,7 +25,8 @@ use crate::{
     teaching::Teaching,
 };
 
-/// The version of the document's format. The page reads this one only, because both are written by one program.
+/// The version of the document's format. The page reads this one only, because both are written by one
+/// program.
 const SCHEMA: &str = "synod.film/1";
 
 #[derive(Serialize)]
@@ -64,19 +65,21 @@ struct Head<'a> {
     lecture: bool,
     legend: Legend,
     fault_rows: Vec<FaultRow>,
-    /// The partitions made in the debugger: the first row, the row at which it ended if it did, and the nodes.
+    /// The partitions made in the debugger: the first row, the row at which it ended if it did, and the
+    /// nodes.
     cuts: Vec<(i64, Option<i64>, &'a [NodeId])>,
     snapshots: Vec<SnapshotRows<'a>>,
     /// The names of messages whose arrows are not plain, each with its look.
     looks: Vec<(i64, u8)>,
-    /// The settings of the nodes, the plan of the liars and the offsets of the clocks, for the algorithm's picture.
+    /// The settings of the nodes, the plan of the liars and the offsets of the clocks, for the algorithm's
+    /// picture.
     settings: &'a Value,
     liars: &'a Liars,
     clocks: Vec<(i64, u32, i64)>,
 }
 
-/// The name of a snapshot, the lanes that its line crosses with the row of each, the rows that handle the messages which it keeps, and
-/// its last row.
+/// The name of a snapshot, the lanes that its line crosses with the row of each, the rows that handle the
+/// messages which it keeps, and its last row.
 type SnapshotRows<'a> = (&'a str, Vec<(u32, i64)>, Vec<i64>, i64);
 
 /// The entries of a pool that the document needs, with new numbers from 0.
@@ -104,7 +107,8 @@ impl Renumbered {
     }
 }
 
-/// The parts of a film's page that describe the run as a whole: its header, its verdict, and a note on steps that are left out.
+/// The parts of a film's page that describe the run as a whole: its header, its verdict, and a note on steps
+/// that are left out.
 pub(crate) struct About<'a> {
     pub header: &'a Header,
     pub verdict: &'a Verdict,
@@ -129,7 +133,8 @@ pub(crate) fn document(
         views: Renumbered::new(recording.views.len()),
         packets: Renumbered::new(recording.packets.len()),
     };
-    // Find each node's last view before the range. `is_end` means that the node went down, and then it has none.
+    // Find each node's last view before the range. `is_end` means that the node went down, and then it has
+    // none.
     let mut before = vec![None; recording.nodes as usize];
     for step in &recording.steps[..range.start] {
         match (step.lane.and_then(|lane| before.get_mut(lane as usize)), step.is_end()) {
@@ -187,7 +192,8 @@ pub(crate) fn document(
         // In an edited trace, time may go back.
         at = at.max(step.at);
     }
-    // In runs without a network, some packets are in no step: answers, which reach the client at once, and messages that never arrive.
+    // In runs without a network, some packets are in no step: answers, which reach the client at once, and
+    // messages that never arrive.
     for (index, packet) in (0..).zip(&recording.packets) {
         if packet.sent.is_some_and(|sent| range.contains(&(sent as usize))) {
             cut.packets.intern(Some(index));
@@ -228,7 +234,8 @@ pub(crate) fn document(
     Ok(format!("[{}]", parts.join(",")).into_bytes())
 }
 
-/// Returns two lists as JSON: the slots, and the changes of rows in this stretch. The last change of each node before the stretch is at row -1.
+/// Returns two lists as JSON: the slots, and the changes of rows in this stretch. The last change of each
+/// node before the stretch is at row -1.
 fn holdings(holdings: &Holdings, range: &Range<usize>) -> io::Result<[String; 2]> {
     let changes = &holdings.changes;
     let [start, end] =
@@ -267,7 +274,8 @@ struct RangeEncoder {
 }
 
 impl RangeEncoder {
-    /// Encodes a step: kind, time since the previous step, lane, packet, detail, view, other effects, and spec actions.
+    /// Encodes a step: kind, time since the previous step, lane, packet, detail, view, other effects, and
+    /// spec actions.
     fn step(&mut self, step: &Step, since: u64) -> Vec<i64> {
         let detail = match step.kind {
             Kind::Restated if step.lane.is_some() => -1,
@@ -294,8 +302,8 @@ impl RangeEncoder {
         row
     }
 
-    /// Encodes a packet: sender, receiver, value, name, the steps that sent, caused and ended it, its outcome, and the packet it
-    /// duplicates.
+    /// Encodes a packet: sender, receiver, value, name, the steps that sent, caused and ended it, its
+    /// outcome, and the packet it duplicates.
     fn packet(&mut self, packet: &Packet) -> [i64; 9] {
         let Range { start, end } = self.range;
         let row = |step: Option<u32>| match step {

@@ -32,7 +32,8 @@ pub(crate) struct FaultRow {
 impl Recording {
     /// Stores the event of the step that is added next, and returns the index of its label among the names.
     ///
-    /// An older trace has only the `text`. So has, in effect, a newer one with an event that this version does not know.
+    /// An older trace has only the `text`. So has, in effect, a newer one with an event that this version
+    /// does not know.
     pub(crate) fn add_fault(&mut self, text: &str, event: Option<&RawValue>) -> u64 {
         let names = &self.lanes[..self.nodes as usize];
         let members = compat::Members { count: self.nodes, byzantine: self.byzantine, names };

@@ -1,6 +1,8 @@
-//! Follows the rows of each replica through a run: keeps each change, and finds the cells that were overwritten.
+//! Follows the rows of each replica through a run: keeps each change, and finds the cells that were
+//! overwritten.
 //!
-//! A `Row` is one collection in a replica's state, such as its log, and a `Cell` is one entry of it. A lane is a node's index, from 0.
+//! A `Row` is one collection in a replica's state, such as its log, and a `Cell` is one entry of it. A lane
+//! is a node's index, from 0.
 use std::{collections::HashMap, sync::Arc};
 
 use serde_json::Value;
@@ -65,8 +67,8 @@ pub(crate) struct Holdings {
 }
 
 impl Holdings {
-    /// Records a node's rows after a step, and returns captions for what changed. Steps come in order. A cell that disappears in a boot
-    /// counts as lost in the crash.
+    /// Records a node's rows after a step, and returns captions for what changed. Steps come in order. A cell
+    /// that disappears in a boot counts as lost in the crash.
     pub(crate) fn add(&mut self, step: u32, lane: u32, rows: Vec<Row>, is_boot: bool) -> News {
         let mut news = News::default();
         if self.latest.get(&lane).map_or(rows.is_empty(), |(latest, _)| *latest == rows) {
@@ -108,12 +110,14 @@ impl Slot {
     }
 }
 
-/// Computes the slots of a row from its previous slots. A replaced cell stays in its slot as long as the slot is in the row.
+/// Computes the slots of a row from its previous slots. A replaced cell stays in its slot as long as the slot
+/// is in the row.
 fn next_slots(old: &[&Slot], row: &Row, is_lost: bool, news: &mut News) -> Vec<Slot> {
     let can_be_replaced = |cell: &&Cell| matches!(cell.status, Status::Pending | Status::Committed);
     let mut slots = Vec::new();
     for cell in &row.cells {
-        // `has_place_of` compares the positions of two cells, and `is_same` their contents, whatever their status.
+        // `has_place_of` compares the positions of two cells, and `is_same` their contents, whatever their
+        // status.
         let former = old.iter().find(|slot| slot.any().is_some_and(|it| it.has_place_of(cell)));
         let was = former.and_then(|slot| slot.cell.as_ref());
         let replaced = was.filter(can_be_replaced).filter(|was| !was.is_same(cell));
@@ -128,7 +132,8 @@ fn next_slots(old: &[&Slot], row: &Row, is_lost: bool, news: &mut News) -> Vec<S
         let earlier = earlier.filter(|gone| !gone.cell.is_same(cell));
         slots.push(Slot { cell: Some(cell.clone()), gone: gone.or(earlier) });
     }
-    // `row.last` is the number of a log's last entry. If the log was truncated, the entries after it stay in their slots, marked as gone.
+    // `row.last` is the number of a log's last entry. If the log was truncated, the entries after it stay in
+    // their slots, marked as gone.
     let is_past_end = |slot: &&&Slot| row.last.is_some() && slot.any().is_some_and(|it| it.number > row.last);
     for slot in old.iter().filter(is_past_end) {
         let gone = slot.cell.as_ref().map(|was| {
@@ -166,7 +171,8 @@ fn overwritten(row: &Row, was: &Cell, by: Option<&Cell>, is_lost: bool) -> Wordi
     Wording { short: format!("{old} in {} is {how}", position_label(row, was)), phrase }
 }
 
-/// Says where a cell is, for a sentence. The name of a row that is no log is quoted, because it need not be a noun: `has`, `from n1`.
+/// Says where a cell is, for a sentence. The name of a row that is no log is quoted, because it need not be a
+/// noun: `has`, `from n1`.
 fn place(row: &Row, cell: &Cell) -> String {
     match (cell.number, &cell.name) {
         (Some(number), _) => format!("at position {number} of its {}", row.name),

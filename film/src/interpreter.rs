@@ -1,9 +1,12 @@
-//! The interface through which an algorithm explains its run: which role each node has, and which actions of a spec the steps were.
+//! The interface through which an algorithm explains its run: which role each node has, and which actions of
+//! a spec the steps were.
 //!
-//! An interpreter is optional. Without one, the timeline reads roles and terms from the states of the nodes (`names.rs`).
+//! An interpreter is optional. Without one, the timeline reads roles and terms from the states of the nodes
+//! (`names.rs`).
 //!
-//! The timeline draws each role as a coloured band along the node's lane. A node's rows are its data, such as its log, drawn as cells. A
-//! lecture is a timeline prepared for teaching, and a gap is a range of steps that a long trace omits.
+//! The timeline draws each role as a coloured band along the node's lane. A node's rows are its data, such as
+//! its log, drawn as cells. A lecture is a timeline prepared for teaching, and a gap is a range of steps that
+//! a long trace omits.
 use std::fmt::Debug;
 
 use serde::Serialize;
@@ -19,7 +22,8 @@ pub trait Interpreter: Debug {
     /// Interprets a step of a node, given its line in the trace file. Steps come in order.
     fn step(&mut self, line: &[u8]) -> Interpretation;
 
-    /// Returns a caption for the last interpreted step, as a phrase that follows the node's name, or `None` if the step is not notable.
+    /// Returns a caption for the last interpreted step, as a phrase that follows the node's name, or `None`
+    /// if the step is not notable.
     fn caption(&mut self) -> Option<String> {
         None
     }
@@ -42,8 +46,8 @@ pub trait Interpreter: Debug {
         None
     }
 
-    /// Returns the name and the look of a message between nodes, given its JSON. With `None`, the message is named after its variant.
-    /// Messages with the same name share one look.
+    /// Returns the name and the look of a message between nodes, given its JSON. With `None`, the message is
+    /// named after its variant. Messages with the same name share one look.
     fn message(&mut self, json: &str) -> Option<(String, Look)> {
         let _ = json;
         None
@@ -54,20 +58,20 @@ pub trait Interpreter: Debug {
         Vec::new()
     }
 
-    /// Says whether the step that was interpreted last shows what a lecture is about. The timeline of a lecture opens at the first such
-    /// step that has a caption.
+    /// Says whether the step that was interpreted last shows what a lecture is about. The timeline of a
+    /// lecture opens at the first such step that has a caption.
     fn opens_lecture(&mut self) -> bool {
         false
     }
 
-    /// Returns the node's rows after the last interpreted step, which are empty if unknown. With `None`, the timeline draws the lists in
-    /// the node's view.
+    /// Returns the node's rows after the last interpreted step, which are empty if unknown. With `None`, the
+    /// timeline draws the lists in the node's view.
     fn holds(&mut self) -> Option<Vec<Row>> {
         None
     }
 
-    /// Reports the nodes' rows at moments after a gap in the trace. The moments are in the order of their steps, and `found` takes the
-    /// index of a moment with its rows, in the same order.
+    /// Reports the nodes' rows at moments after a gap in the trace. The moments are in the order of their
+    /// steps, and `found` takes the index of a moment with its rows, in the same order.
     fn holds_at(&mut self, moments: &[Moment], found: &mut dyn FnMut(usize, Vec<Row>)) {
         let _ = (moments, found);
     }
@@ -78,7 +82,8 @@ pub trait Interpreter: Debug {
 #[non_exhaustive]
 pub struct Moment {
     pub step: u64,
-    /// The time of the step in nanoseconds, if the trace has the step. A different time shows that a re-run has diverged.
+    /// The time of the step in nanoseconds, if the trace has the step. A different time shows that a re-run
+    /// has diverged.
     pub at: Option<u64>,
     pub node: u32,
 }
@@ -93,7 +98,8 @@ pub struct Interpretation {
     pub role: Option<Role>,
     /// The spec actions that correspond to the step.
     pub actions: Vec<String>,
-    /// The events that the timeline renames because their own names say too little, as pairs of the old and the new name.
+    /// The events that the timeline renames because their own names say too little, as pairs of the old and
+    /// the new name.
     pub renamed: &'static [(&'static str, &'static str)],
 }
 

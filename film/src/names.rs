@@ -1,4 +1,5 @@
-//! Guesses the names of messages, roles and terms from the JSON of an algorithm's values, so that algorithms need no code for drawing.
+//! Guesses the names of messages, roles and terms from the JSON of an algorithm's values, so that algorithms
+//! need no code for drawing.
 //!
 //! The rules hold for plain types with derived `Serialize`; where they fail, the page shows the value itself.
 use serde_json::Value;
@@ -18,8 +19,9 @@ const LEADERS: [&str; 6] = ["leader", "primary", "master", "coordinator", "head"
 /// Parts of the names of roles that lead to another one.
 const ON_THE_WAY: [&str; 6] = ["candidate", "prepar", "propos", "elect", "recover", "joining"];
 
-/// Returns the name of a message, timer, request or event: its `type`, or the first name of a variant in it, which begins with a
-/// capital. A message whose variants are renamed has them in its `body`, or is nothing but the variant.
+/// Returns the name of a message, timer, request or event: its `type`, or the first name of a variant in it,
+/// which begins with a capital. A message whose variants are renamed has them in its `body`, or is nothing
+/// but the variant.
 pub fn kind(value: &Value) -> Option<&str> {
     value["type"].as_str().or_else(|| variant_name(value)).or_else(|| match value {
         Value::String(name) => Some(name.as_str()),
@@ -69,8 +71,8 @@ pub(crate) fn role_and_epoch(view: &Value) -> (Option<String>, Option<String>) {
     (role, epoch)
 }
 
-/// Returns the role and the epoch of a node, from the variables of a specification. Its authors name these as they like: `rmState`,
-/// `currentTerm`.
+/// Returns the role and the epoch of a node, from the variables of a specification. Its authors name these as
+/// they like: `rmState`, `currentTerm`.
 pub(crate) fn role_and_epoch_of_spec(state: &Value) -> (Option<String>, Option<String>) {
     let fields =
         state.as_object().into_iter().flatten().filter(|(_, value)| value.is_string() || value.is_number());
@@ -106,7 +108,8 @@ fn epoch_in(value: &Value) -> Option<String> {
         Value::Number(number) => Some(number.to_string()),
         Value::Object(fields) => {
             let mut numbers: Vec<(&String, &Value)> = fields.iter().collect();
-            // The round comes first, although it may come later in the alphabet, because it decides which ballot is higher.
+            // The round comes first, although it may come later in the alphabet, because it decides which
+            // ballot is higher.
             numbers.sort_by_key(|(name, _)| !["round", "number", "counter", "term"].contains(&name.as_str()));
             let numbers: Option<Vec<String>> =
                 numbers.into_iter().map(|(_, value)| value.as_u64().map(|it| it.to_string())).collect();

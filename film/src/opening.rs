@@ -1,8 +1,8 @@
 //! Chooses the step at which a timeline opens: the one that a reader new to the run should see first.
 //!
-//! A lecture is a timeline prepared for teaching. In a step, `lane` is the index of its node, `view` indexes the node's role and epoch
-//! afterwards, and `did` indexes its effects. A `Kind::Restated` step only repeats a state after omitted steps, so it is no change of
-//! role.
+//! A lecture is a timeline prepared for teaching. In a step, `lane` is the index of its node, `view` indexes
+//! the node's role and epoch afterwards, and `did` indexes its effects. A `Kind::Restated` step only repeats
+//! a state after omitted steps, so it is no change of role.
 use std::collections::HashMap;
 
 use serde_json::Value;
@@ -22,8 +22,9 @@ pub(crate) struct Opening {
     pub why: String,
 }
 
-/// Returns the first of these that exists: the violating step; a lecture's subject; a global snapshot; a lecture's first fault; the first change
-/// of leader or of a transaction's coordinator; the first node that is blocked on another; the rarest event.
+/// Returns the first of these that exists: the violating step; a lecture's subject; a global snapshot; a
+/// lecture's first fault; the first change of leader or of a transaction's coordinator; the first node that
+/// is blocked on another; the rarest event.
 pub(crate) fn opening(recording: &Recording, broken_at: Option<usize>, is_lecture: bool) -> Opening {
     if let Some(step) = broken_at {
         return Opening { step, why: "the violation".to_owned() };
@@ -96,8 +97,8 @@ fn cause(recording: &Recording) -> Option<Opening> {
     })
 }
 
-/// Returns the first step at which a node comes to lead what another one led, such as a transaction. One whose former leader is down is
-/// preferred.
+/// Returns the first step at which a node comes to lead what another one led, such as a transaction. One
+/// whose former leader is down is preferred.
 fn takeover(recording: &Recording) -> Option<Opening> {
     let mut is_down = vec![false; recording.lanes.len()];
     let mut ranks = vec![Rank::Plain; recording.lanes.len()];
@@ -114,8 +115,9 @@ fn takeover(recording: &Recording) -> Option<Opening> {
         let former = leaders.insert(led, lane);
         let takes_over = match former {
             Some(former) => former != lane && step.kind != Kind::Restated,
-            // The trace may not show the former leader, if that node led several things or steps are missing. A first leader starts on a
-            // client's request, so a node that starts to lead on a timer is taking over.
+            // The trace may not show the former leader, if that node led several things or steps are missing.
+            // A first leader starts on a client's request, so a node that starts to lead on a timer is taking
+            // over.
             None => step.kind == Kind::Timer && rank_before != Rank::Leads,
         };
         if !takes_over {
@@ -144,7 +146,8 @@ fn first_who_waits(recording: &Recording) -> Option<Opening> {
     Some(Opening { step: index, why: format!("the first node that is “{role}”") })
 }
 
-/// Returns the first event of the kind that the nodes noted least often. Among equals, one that names a leader is preferred.
+/// Returns the first event of the kind that the nodes noted least often. Among equals, one that names a
+/// leader is preferred.
 fn rarest_event(recording: &Recording) -> Option<Opening> {
     let mut names: HashMap<u32, Vec<String>> = HashMap::new();
     // For each event, this has its count and the index of its first step.
@@ -156,7 +159,8 @@ fn rarest_event(recording: &Recording) -> Option<Opening> {
             match seen.get_mut(name) {
                 Some((count, _)) => *count += 1,
                 None => {
-                    // Every node emits the same events when it boots, so the first such event counts for all nodes.
+                    // Every node emits the same events when it boots, so the first such event counts for all
+                    // nodes.
                     let count = if step.kind == Kind::Booted { recording.nodes as usize } else { 1 };
                     seen.insert(name.clone(), (count, index));
                 }
@@ -178,7 +182,8 @@ fn first_fault(recording: &Recording) -> Option<Opening> {
     Some(Opening { step, why: "the first fault".to_owned() })
 }
 
-/// Returns the names of a step's events. `did` is a JSON list of `[verb, value]` pairs, in which events have the verb `notes`.
+/// Returns the names of a step's events. `did` is a JSON list of `[verb, value]` pairs, in which events have
+/// the verb `notes`.
 pub(crate) fn events(did: &str) -> Vec<String> {
     let did: Vec<(String, Value)> = serde_json::from_str(did).unwrap_or_default();
     let noted = did.iter().filter(|(what, _)| what == "notes");

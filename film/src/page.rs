@@ -95,8 +95,9 @@ pub(crate) fn write(
     out.write_all(after.as_bytes())
 }
 
-/// Joins the shared modules and these into one script, because a page that was opened from a disk may not load modules beside it. Each
-/// import and export is written on one line, and names are unique among all modules.
+/// Joins the shared modules and these into one script, because a page that was opened from a disk may not
+/// load modules beside it. Each import and export is written on one line, and names are unique among all
+/// modules.
 pub fn script(modules: &[&str]) -> String {
     let mut script = String::new();
     for line in SHARED.iter().chain(modules).flat_map(|module| module.lines()) {

@@ -1,7 +1,9 @@
-//! Reads the lines of a trace file into a recording, with the same errors as every other reader of such files.
+//! Reads the lines of a trace file into a recording, with the same errors as every other reader of such
+//! files.
 //!
-//! A `Recording` is the run in memory, and a `Film` is the finished timeline. An optional `Interpreter` knows the algorithm's types. It
-//! supplies roles, captions and, through `holds`, each node's rows: its log or other data, drawn as cells.
+//! A `Recording` is the run in memory, and a `Film` is the finished timeline. An optional `Interpreter` knows
+//! the algorithm's types. It supplies roles, captions and, through `holds`, each node's rows: its log or
+//! other data, drawn as cells.
 use std::io::BufRead;
 
 use serde::Deserialize;
@@ -43,7 +45,8 @@ impl Reading {
     /// Reads the next line, including its newline.
     ///
     /// # Errors
-    /// Fails if the line is invalid or skips step numbers. The declared gaps of a long run are not errors, and the timeline marks them.
+    /// Fails if the line is invalid or skips step numbers. The declared gaps of a long run are not errors,
+    /// and the timeline marks them.
     pub(crate) fn line(&mut self, text: &[u8]) -> Result<(), TraceFileError> {
         self.lines += 1;
         let line = self.lines;
@@ -100,7 +103,8 @@ impl Reading {
             recording.snapshots.add(index, node.0 - 1, part);
         }
         let caption = self.interpreter.as_mut().and_then(|interpreter| interpreter.caption());
-        // All nodes emit the same events when the run begins. A request in the debugger may come at that moment too.
+        // All nodes emit the same events when the run begins. A request in the debugger may come at that
+        // moment too.
         let is_notable = step.at.0 > 0 || recording.steps[index].kind == Kind::Request;
         let sentences = self.interpreter.as_mut().and_then(|interpreter| interpreter.sentences());
         recording.sentences.extend(sentences.filter(|_| is_notable).map(|text| (index, text)));
@@ -110,7 +114,8 @@ impl Reading {
                 recording.subject.get_or_insert(index);
             }
         }
-        // The interpreter cannot track a node through missing steps. `add_rows_after_gaps` adds these rows at the end.
+        // The interpreter cannot track a node through missing steps. `add_rows_after_gaps` adds these rows at
+        // the end.
         if self.has_rows && self.has_gap {
             return Ok(());
         }

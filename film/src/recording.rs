@@ -1,9 +1,10 @@
 //! A run in memory: its steps, the packets between them, and each value of the algorithm once.
 //!
-//! Most steps of a run repeat what others say (a heartbeat, the state of an idle follower), so that a hundred thousand of them take little
-//! memory.
+//! Most steps of a run repeat what others say (a heartbeat, the state of an idle follower), so that a hundred
+//! thousand of them take little memory.
 //!
-//! Values and names are interned in pools, and steps refer to them by index. A lane is the index of a node or client on the timeline.
+//! Values and names are interned in pools, and steps refer to them by index. A lane is the index of a node or
+//! client on the timeline.
 use std::{
     borrow::Cow,
     collections::{BTreeMap, HashMap},
@@ -91,12 +92,14 @@ pub(crate) struct Step {
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Packet {
-    /// The lanes of sender and receiver. The sender may be unknown if the packet left in a part of the run that was left out.
+    /// The lanes of sender and receiver. The sender may be unknown if the packet left in a part of the run
+    /// that was left out.
     pub from: Option<u32>,
     pub to: Option<u32>,
     pub value: Option<u32>,
     pub name: u32,
-    /// The step in which the packet left, the step that caused it, and the step in which it arrived or was lost.
+    /// The step in which the packet left, the step that caused it, and the step in which it arrived or was
+    /// lost.
     pub sent: Option<u32>,
     pub cause: Option<u32>,
     pub end: Option<u32>,
@@ -119,7 +122,8 @@ pub(crate) struct Recording {
     pub nodes: u32,
     /// Whether the run is a list of actions, which have an order and no times.
     pub is_timeless: bool,
-    /// The recording is a behaviour of a specification, and its last lane has the state that belongs to no node.
+    /// The recording is a behaviour of a specification, and its last lane has the state that belongs to no
+    /// node.
     pub is_of_spec: bool,
     /// The nodes, and then the clients in the order in which they come.
     pub lanes: Vec<String>,
@@ -145,7 +149,8 @@ pub(crate) struct Recording {
     pub calls: Calls,
     pub snapshots: Snapshots,
     pub clocks: Clocks,
-    /// Caches: the index of each view, what each state of a node shows by itself, and the name of each message.
+    /// Caches: the index of each view, what each state of a node shows by itself, and the name of each
+    /// message.
     view_indices: HashMap<View, u32>,
     view_of: HashMap<u32, View>,
     pub name_of: HashMap<u32, u32>,
@@ -153,9 +158,11 @@ pub(crate) struct Recording {
     clients: HashMap<u32, u32>,
     /// The index in `packets` of each packet in flight.
     underway: HashMap<PacketId, u32>,
-    /// How many records each node has ever written, durable or not; `None`: unknown, because a part of the run was left out.
+    /// How many records each node has ever written, durable or not; `None`: unknown, because a part of the
+    /// run was left out.
     written: Vec<Option<u64>>,
-    /// Messages that a step asked to send and that have not left yet, by the step's number and the index of the effect.
+    /// Messages that a step asked to send and that have not left yet, by the step's number and the index of
+    /// the effect.
     outputs: HashMap<(u64, u32), Output>,
 }
 
@@ -165,7 +172,8 @@ impl Recording {
         Recording { nodes, lanes, written: vec![None; nodes as usize], ..Recording::default() }
     }
 
-    /// Counts the run's steps in this range. Gaps, and the further lanes that an action changed, do not count.
+    /// Counts the run's steps in this range. Gaps, and the further lanes that an action changed, do not
+    /// count.
     pub(crate) fn count(&self, range: Range<usize>) -> u64 {
         let is_step = |step: &&Step| !matches!(step.kind, Kind::Gap | Kind::Changed | Kind::Restated);
         self.steps[range].iter().filter(is_step).count() as u64
@@ -191,7 +199,8 @@ impl Recording {
         self.restate(Step { detail, ..Step::new(0, 0, Kind::Restated, None) });
     }
 
-    /// Adds the state of a node after the steps that [`leave_out`](Recording::leave_out) named last. Without a view, the node is down.
+    /// Adds the state of a node after the steps that [`leave_out`](Recording::leave_out) named last. Without
+    /// a view, the node is down.
     pub(crate) fn restate_node(&mut self, node: u32, view: Option<&RawValue>, role: Option<Role>) {
         let view = view.map(|view| self.view(view, role));
         self.restate(Step { view, ..Step::new(0, 0, Kind::Restated, Some(node - 1)) });
@@ -314,7 +323,8 @@ impl Recording {
         self.steps.push(Step { actions, ..step });
     }
 
-    /// Completes the recording after the last step. Only now is the usual travel time known, and so which messages were late.
+    /// Completes the recording after the last step. Only now is the usual travel time known, and so which
+    /// messages were late.
     pub(crate) fn finish(&mut self) {
         self.underway.clear();
         let outputs = std::mem::take(&mut self.outputs);
@@ -347,8 +357,9 @@ impl Recording {
         is_between.then_some(at(packet.end)?.saturating_sub(at(packet.sent)?))
     }
 
-    /// Completes a node's step with its new view and its effects. Sends and replies go to `outputs`, and the other effects to `did`, as a
-    /// JSON list of `[verb, value]` pairs. `renamed` has the old and new names of events.
+    /// Completes a node's step with its new view and its effects. Sends and replies go to `outputs`, and the
+    /// other effects to `did`, as a JSON list of `[verb, value]` pairs. `renamed` has the old and new names
+    /// of events.
     fn node(
         &mut self,
         step: Step,
@@ -393,7 +404,8 @@ impl Recording {
         self.outputs.insert(effect, output);
     }
 
-    /// Returns the index of the view of this state. Without a role from an interpreter, the role is read from the state.
+    /// Returns the index of the view of this state. Without a role from an interpreter, the role is read from
+    /// the state.
     pub(crate) fn view(&mut self, state: &RawValue, role: Option<Role>) -> u32 {
         let value = self.values.intern(state.get());
         let view = match (role, self.view_of.get(&value)) {

@@ -1,10 +1,12 @@
-//! A replica's state as rows of cells for the timeline: a log, the votes of a transaction, a register, the elements of a set.
+//! A replica's state as rows of cells for the timeline: a log, the votes of a transaction, a register, the
+//! elements of a set.
 use std::{
     fmt::{self, Display},
     ops::RangeInclusive,
 };
 
-/// A row keeps its last cells only, so that a step of a node with a long log costs no more than one with a short log.
+/// A row keeps its last cells only, so that a step of a node with a long log costs no more than one with a
+/// short log.
 pub const MOST_CELLS: usize = 24;
 
 /// A cell has room for a few words. A longer text is cut to this many characters.
@@ -41,7 +43,8 @@ pub struct Cell {
 /// How certain a cell is, as far as its replica knows.
 // The timeline's script identifies the variants by their numbers.
 ///
-/// There is no status "overwritten". The timeline detects that when another cell replaces a pending or committed one.
+/// There is no status "overwritten". The timeline detects that when another cell replaces a pending or
+/// committed one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum Status {
@@ -75,8 +78,9 @@ impl Row {
         Row::new(name, items.into_iter().map(|item| Cell::new(item, Status::Held)).collect())
     }
 
-    /// Creates the row of a log whose entries are numbered from 1. The replica still has those in `kept`. `entry` is called only for the
-    /// last `MOST_CELLS` (24), and returns `None` for a hole. The timeline aligns equal indexes of all replicas.
+    /// Creates the row of a log whose entries are numbered from 1. The replica still has those in `kept`.
+    /// `entry` is called only for the last `MOST_CELLS` (24), and returns `None` for a hole. The timeline
+    /// aligns equal indexes of all replicas.
     pub fn log(name: &str, kept: RangeInclusive<u64>, entry: &dyn Fn(u64) -> Option<Cell>) -> Row {
         let (first, last) = kept.into_inner();
         let first = first.max(last.saturating_sub(MOST_CELLS as u64 - 1));
@@ -143,8 +147,8 @@ impl Cell {
         }
     }
 
-    /// Names the term in which the cell was written: `term 2`. The cell gets the colour of the bands of that term, and the same text in
-    /// another term overwrites it.
+    /// Names the term in which the cell was written: `term 2`. The cell gets the colour of the bands of that
+    /// term, and the same text in another term overwrites it.
     #[must_use]
     pub fn of(self, term: impl Display) -> Cell {
         Cell { of: Some(term.to_string()), ..self }
@@ -162,7 +166,8 @@ impl Cell {
         Cell { name: Some(name.to_string()), ..self }
     }
 
-    /// Says what the node does when the cell appears, such as `locks x`. The caption of a step without events uses this phrase.
+    /// Says what the node does when the cell appears, such as `locks x`. The caption of a step without events
+    /// uses this phrase.
     #[doc(hidden)]
     #[must_use]
     pub fn announced(self, phrase: impl Display) -> Cell {

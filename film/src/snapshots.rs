@@ -1,6 +1,8 @@
-//! Snapshots of the whole system, which a timeline draws as lines across the lanes, and the names and looks of messages.
+//! Snapshots of the whole system, which a timeline draws as lines across the lanes, and the names and looks
+//! of messages.
 //!
-//! Only an algorithm knows where its nodes record their states, so a timeline without an [`Interpreter`] has no such lines.
+//! Only an algorithm knows where its nodes record their states, so a timeline without an [`Interpreter`] has
+//! no such lines.
 use std::collections::{BTreeMap, HashMap};
 
 use crate::{
@@ -13,7 +15,8 @@ use crate::{
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum InSnapshot {
-    /// The node records its state, so the line crosses its lane here. If it does so again, as after a crash, the later step counts.
+    /// The node records its state, so the line crosses its lane here. If it does so again, as after a crash,
+    /// the later step counts.
     State(String),
     /// The message that the step handles was in flight across the line, and the snapshot keeps it.
     Message(String),
@@ -100,7 +103,8 @@ impl Recording {
         }
     }
 
-    /// Returns the end of the first snapshot that crosses all lanes and keeps a message; else of the first one that crosses all lanes.
+    /// Returns the end of the first snapshot that crosses all lanes and keeps a message; else of the first
+    /// one that crosses all lanes.
     pub(crate) fn first_snapshot(&self) -> Option<Opening> {
         let is_whole = |line: &&Snapshot| {
             let (first, last) = line.span();

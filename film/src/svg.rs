@@ -1,8 +1,9 @@
 //! Draws part of a run as a space-time diagram in SVG, for a book, a slide or a paper.
 //!
-//! Each node and client has a vertical lane, and time goes down. Each event has a row of its own, with one label among the lanes and its
-//! captions beside or below it, so no text can cover another. `rows` chooses the events and their words, `layout` gives them places, and
-//! `drawing` writes them. `state` draws what the nodes hold before and after.
+//! Each node and client has a vertical lane, and time goes down. Each event has a row of its own, with one
+//! label among the lanes and its captions beside or below it, so no text can cover another. `rows` chooses
+//! the events and their words, `layout` gives them places, and `drawing` writes them. `state` draws what the
+//! nodes hold before and after.
 mod canvas;
 mod drawing;
 mod layout;
@@ -69,8 +70,9 @@ impl Diagram<'_> {
         Diagram { title: Some(title.into()), ..self }
     }
 
-    /// Leaves out the messages that a timer sets off, and their replies, unless they follow from or lead to a caption, a new role or an
-    /// answer to a client. [Faint](crate::Look::Faint) messages are left out too. The diagram names what it leaves out.
+    /// Leaves out the messages that a timer sets off, and their replies, unless they follow from or lead to a
+    /// caption, a new role or an answer to a client. [Faint](crate::Look::Faint) messages are left out too.
+    /// The diagram names what it leaves out.
     pub fn without_heartbeats(self) -> Self {
         Diagram { hides_heartbeats: true, ..self }
     }
@@ -87,7 +89,8 @@ impl Diagram<'_> {
         Diagram { is_narrow: true, ..self }
     }
 
-    /// Returns the name and the JSON of each message that the diagram shows. All that a client sends is named `request`.
+    /// Returns the name and the JSON of each message that the diagram shows. All that a client sends is named
+    /// `request`.
     #[doc(hidden)]
     pub fn messages(&self) -> BTreeSet<(String, String)> {
         let recording = &self.film.recording;
@@ -106,7 +109,8 @@ impl Diagram<'_> {
             .collect()
     }
 
-    /// Writes a text on the arrows of the message with this JSON. It follows a message's name, and replaces a request or an answer.
+    /// Writes a text on the arrows of the message with this JSON. It follows a message's name, and replaces a
+    /// request or an answer.
     #[doc(hidden)]
     pub fn with_content(mut self, json: String, text: String) -> Self {
         self.contents.insert(json, text);
@@ -127,7 +131,8 @@ impl Diagram<'_> {
         self
     }
 
-    /// Draws no lanes, but only the rows of [`with_state`](Diagram::with_state) after each of these steps, under its caption.
+    /// Draws no lanes, but only the rows of [`with_state`](Diagram::with_state) after each of these steps,
+    /// under its caption.
     #[doc(hidden)]
     pub fn stages(&self, stages: &[(u64, String)]) -> String {
         let mut drawn = Vec::new();
@@ -168,7 +173,8 @@ pub(crate) fn draw(
     drawing::draw(recording, &contents, &diagram.title.clone().unwrap_or_else(default_title))
 }
 
-/// Returns whether the picture shows this kind of step on its own. Sends and fsyncs belong to the step that requested them.
+/// Returns whether the picture shows this kind of step on its own. Sends and fsyncs belong to the step that
+/// requested them.
 pub(crate) fn has_own_column(kind: Kind) -> bool {
     !matches!(kind, Kind::Sent | Kind::Synced | Kind::Changed | Kind::Restated | Kind::Chose)
 }

@@ -1,4 +1,5 @@
-//! Timeline features for lectures and the debugger: the opening step, manual partitions, and the run to continue from.
+//! Timeline features for lectures and the debugger: the opening step, manual partitions, and the run to
+//! continue from.
 use synod_protocol::NodeId;
 
 use crate::{Film, document, opening::Opening, page};
@@ -22,16 +23,18 @@ pub(crate) struct Cut {
 }
 
 impl Film {
-    /// Prepares the timeline for a lecture: it opens at the step that [its interpreter names](crate::Interpreter::opens_lecture), or else
-    /// at the first crash or partition, and its captions and rows are large.
+    /// Prepares the timeline for a lecture: it opens at the step that [its interpreter
+    /// names](crate::Interpreter::opens_lecture), or else at the first crash or partition, and its captions
+    /// and rows are large.
     #[must_use]
     pub fn for_a_lecture(mut self) -> Film {
         self.teaching.is_lecture = true;
         self
     }
 
-    /// Records that exactly these nodes are cut off after this step, until the next call says otherwise. This is for runs without a
-    /// network, whose traces have no partitions. Calls come in the order of their steps.
+    /// Records that exactly these nodes are cut off after this step, until the next call says otherwise. This
+    /// is for runs without a network, whose traces have no partitions. Calls come in the order of their
+    /// steps.
     #[must_use]
     pub fn cut_off_after(mut self, step: u64, nodes: &[NodeId]) -> Film {
         let Some(start) = self.index_of(step) else { return self };
@@ -44,17 +47,18 @@ impl Film {
         self
     }
 
-    /// Embeds a text that reproduces the run, such as a replay file. The page then offers to continue from any step in the debugger, and
-    /// [`origin_in`] extracts the text.
+    /// Embeds a text that reproduces the run, such as a replay file. The page then offers to continue from
+    /// any step in the debugger, and [`origin_in`] extracts the text.
     #[must_use]
     pub fn with_origin(mut self, origin: String) -> Film {
         self.teaching.origin = Some(origin);
         self
     }
 
-    /// Adds a chart over the time of the whole run: above the picture if it `leads`, and otherwise folded away below it. The page takes
-    /// the SVG as it is, so escape any text in it. Its `<rect class="plot" data-seconds="60">` says where the time from 0 to 60 s is
-    /// drawn; the page marks the chosen step there.
+    /// Adds a chart over the time of the whole run: above the picture if it `leads`, and otherwise folded
+    /// away below it. The page takes the SVG as it is, so escape any text in it. Its
+    /// `<rect class="plot" data-seconds="60">` says where the time from 0 to 60 s is drawn; the page marks
+    /// the chosen step there.
     #[must_use]
     pub fn with_chart(mut self, svg: String, leads: bool) -> Film {
         self.teaching.chart = Some(page::Chart { svg, leads });
@@ -67,7 +71,8 @@ impl Film {
         Some(self.recording.steps[*index].number)
     }
 
-    /// Returns the last `max` steps as the JSON that the page's modules read. The debugger draws the running cluster from it.
+    /// Returns the last `max` steps as the JSON that the page's modules read. The debugger draws the running
+    /// cluster from it.
     #[doc(hidden)]
     pub fn latest(&self, max: usize) -> Vec<u8> {
         let Film { header, recording, verdict, teaching } = self;

@@ -1,7 +1,9 @@
-//! Finds the sender's step for messages of runs without a network. Such a run is a list of inputs, in which packets have no numbers.
+//! Finds the sender's step for messages of runs without a network. Such a run is a list of inputs, in which
+//! packets have no numbers.
 //!
-//! A send is therefore matched to a delivery by sender, receiver and value. Lanes number the nodes from 0, and then the clients. A
-//! packet's `sent` and `end` are the indices of the steps in which it left and arrived.
+//! A send is therefore matched to a delivery by sender, receiver and value. Lanes number the nodes from 0,
+//! and then the clients. A packet's `sent` and `end` are the indices of the steps in which it left and
+//! arrived.
 use std::collections::HashMap;
 
 use crate::recording::{Delivery, Kind, NOT_HERE, Packet, Recording};
@@ -9,8 +11,8 @@ use crate::recording::{Delivery, Kind, NOT_HERE, Packet, Recording};
 /// A message that a step asked to send: the lane of its receiver, and the index of its value.
 pub(crate) type Output = (Option<u32>, u32);
 
-/// Finds the step that sent each message. `outputs` are the messages that never left as packets, by the number of the step and their
-/// place in it.
+/// Finds the step that sent each message. `outputs` are the messages that never left as packets, by the
+/// number of the step and their place in it.
 pub(crate) fn link(recording: &mut Recording, outputs: HashMap<(u64, u32), Output>) {
     if outputs.is_empty() {
         return;
@@ -40,7 +42,8 @@ pub(crate) fn link(recording: &mut Recording, outputs: HashMap<(u64, u32), Outpu
     for packet in &mut recording.packets {
         let (None, Some(end), Some(value)) = (packet.sent, packet.end, packet.value) else { continue };
         let Some(sent) = sent.get_mut(&(packet.from, packet.to, value)) else { continue };
-        // This takes the latest of several equal messages that has not arrived yet, or else one that arrives again.
+        // This takes the latest of several equal messages that has not arrived yet, or else one that arrives
+        // again.
         let before = || sent.iter().rposition(|(step, _)| *step < end);
         let fresh = sent.iter().rposition(|(step, has_arrived)| *step < end && !has_arrived);
         if let Some(index) = fresh.or_else(before) {
@@ -70,7 +73,8 @@ pub(crate) fn redirect(recording: &mut Recording) {
     }
 }
 
-/// Adds messages that still wait for a disk when the run ends, as packets in flight. Those that were lost in a crash are left out.
+/// Adds messages that still wait for a disk when the run ends, as packets in flight. Those that were lost in
+/// a crash are left out.
 fn add_waiting(recording: &mut Recording, outputs: HashMap<(u64, u32), Output>) {
     // They may have left in a part of the run that is not there.
     if recording.steps.iter().any(|step| step.kind == Kind::Gap) {

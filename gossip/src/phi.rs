@@ -4,13 +4,16 @@ use core::{f64::consts::LOG10_E, time::Duration};
 /// An interval of more than this many expected ones was an outage, and says nothing about the next heartbeat.
 const OUTAGE: u32 = 10;
 
-/// Returns how suspicious a `silence` is: a live process is silent for this long with probability 10<sup>−φ</sup>.
+/// Returns how suspicious a `silence` is: a live process is silent for this long with probability
+/// 10<sup>−φ</sup>.
 ///
-/// `intervals` are the recent times between the process's heartbeats. `expected` is the time that it is configured to leave between
-/// them. That counts as one more interval, so a process that crashes after its first heartbeat is suspected too.
+/// `intervals` are the recent times between the process's heartbeats. `expected` is the time that it is
+/// configured to leave between them. That counts as one more interval, so a process that crashes after its
+/// first heartbeat is suspected too.
 ///
-/// Deviation: the paper assumes normally distributed intervals. This function assumes exponential ones, as Cassandra does for
-/// heartbeats that travel by gossip. Then φ is a quotient, and needs no logarithm, whose last bits differ between machines.
+/// Deviation: the paper assumes normally distributed intervals. This function assumes exponential ones, as
+/// Cassandra does for heartbeats that travel by gossip. Then φ is a quotient, and needs no logarithm, whose
+/// last bits differ between machines.
 ///
 /// ```
 /// # use core::time::Duration;

@@ -1,5 +1,6 @@
-//! Epidemic replication (Demers et al., *Epidemic Algorithms for Replicated Database Maintenance*, 1987). Every site has the whole
-//! database and accepts writes. When writes stop, all sites come to hold the same items.
+//! Epidemic replication (Demers et al., *Epidemic Algorithms for Replicated Database Maintenance*, 1987).
+//! Every site has the whole database and accepts writes. When writes stop, all sites come to hold the same
+//! items.
 //!
 //! ```text
 //!              hears the update              has told it k times in vain
@@ -8,12 +9,13 @@
 //!       └───────────────────────── anti-entropy ─────────────────────────────┘
 //! ```
 //!
-//! 1. **The higher version wins** (`database.rs`). A deletion is an item too, a *death certificate*. Without it, an old copy would
-//!    bring the item back (§2).
-//! 2. **Rumour mongering is cheap and may fail** (`mongering.rs`, §1.4). In each cycle a site tells its hot rumours to a random
-//!    partner, or asks for the partner's. It loses interest in a rumour that others already know, so some sites never hear it.
-//! 3. **Anti-entropy is expensive and reliable** (`anti_entropy.rs`, §1.3 and §1.5). Now and then a site compares its whole database with
-//!    that of a random partner.
+//! 1. **The higher version wins** (`database.rs`). A deletion is an item too, a *death certificate*. Without
+//!    it, an old copy would bring the item back (§2).
+//! 2. **Rumour mongering is cheap and may fail** (`mongering.rs`, §1.4). In each cycle a site tells its hot
+//!    rumours to a random partner, or asks for the partner's. It loses interest in a rumour that others
+//!    already know, so some sites never hear it.
+//! 3. **Anti-entropy is expensive and reliable** (`anti_entropy.rs`, §1.3 and §1.5). Now and then a site
+//!    compares its whole database with that of a random partner.
 //!
 //! Spatial distributions, connection limits and dormant death certificates are left out.
 //!

@@ -1,5 +1,6 @@
-//! SWIM (Das, Gupta & Motivala, *SWIM: Scalable Weakly-consistent Infection-style Process Group Membership Protocol*, 2002). Every
-//! member keeps a list of the group. When faults end, each list has the live members and no others.
+//! SWIM (Das, Gupta & Motivala, *SWIM: Scalable Weakly-consistent Infection-style Process Group Membership
+//! Protocol*, 2002). Every member keeps a list of the group. When faults end, each list has the live members
+//! and no others.
 //!
 //! ```text
 //!   n1             n2             n3
@@ -10,11 +11,15 @@
 //!    │◀─────────────┼───── Ack ────┤     without any Ack in the period, it suspects n2
 //! ```
 //!
-//! 1. **Probes detect failures** (`probe.rs`, §3.1 and §4.3), at a cost per member that does not grow with the group.
-//! 2. **A suspect has time to refute** (`suspicion.rs`, §4.2), by raising its incarnation. With Lifeguard (Dadgar, Phillips & Currey
-//!    2018), it has longer while only one member accuses it, because the accuser may be the slow one.
-//! 3. **Updates travel on the probes** (`dissemination.rs`, §4.1), and the greater [`Status`] wins (`members.rs`).
-//! 4. **Members join and leave** (`joining.rs`). They also keep calling the addresses that they do not list, which heals partitions.
+//! 1. **Probes detect failures** (`probe.rs`, §3.1 and §4.3), at a cost per member that does not grow with
+//!    the group.
+//! 2. **A suspect has time to refute** (`suspicion.rs`, §4.2), by raising its incarnation. With Lifeguard
+//!    (Dadgar, Phillips & Currey 2018), it has longer while only one member accuses it, because the accuser
+//!    may be the slow one.
+//! 3. **Updates travel on the probes** (`dissemination.rs`, §4.1), and the greater [`Status`] wins
+//!    (`members.rs`).
+//! 4. **Members join and leave** (`joining.rs`). They also keep calling the addresses that they do not list,
+//!    which heals partitions.
 //!
 //! Lifeguard's local health multiplier and its nacks are left out.
 //!

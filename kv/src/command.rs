@@ -67,7 +67,8 @@ pub enum Command {
         /// The value that replaces it in the same step.
         to: Value,
     },
-    /// Applies `op` to the key that the name stands for. A write also stores the name, so that a listing shows it.
+    /// Applies `op` to the key that the name stands for. A write also stores the name, so that a listing
+    /// shows it.
     Named {
         /// A name such as `7` stands for the key of that number.
         name: Name,
@@ -82,11 +83,13 @@ pub enum Command {
         /// The last name of the page before.
         #[serde(default)]
         after: Option<Box<str>>,
-        /// The page has at most this many names. 0 stands for [`Page::MOST_NAMES`], and so does any larger number.
+        /// The page has at most this many names. 0 stands for [`Page::MOST_NAMES`], and so does any larger
+        /// number.
         #[serde(default)]
         limit: u32,
     },
-    /// One entry of a snapshot in pieces. It shares its value and its name with the store. From a client, it is a put.
+    /// One entry of a snapshot in pieces. It shares its value and its name with the store. From a client, it
+    /// is a put.
     Load {
         /// The entry's number, which is a hash from 2⁶³ on.
         key: Key,
@@ -185,8 +188,8 @@ pub struct Page {
     pub names: Vec<String>,
     /// More names follow the last one.
     pub more: bool,
-    /// How many keys of the whole store cannot be listed. Keys from 2⁶³ on are hashes of names, and the store lacks the name of one that
-    /// was only ever written by its number.
+    /// How many keys of the whole store cannot be listed. Keys from 2⁶³ on are hashes of names, and the store
+    /// lacks the name of one that was only ever written by its number.
     pub unnamed: u64,
 }
 
@@ -211,6 +214,7 @@ pub enum Refusal {
         /// The limit for the whole value, and not for the appended text.
         limit: u64,
     },
-    /// Another name stands for the same key. Among ten million names, the chance of such a pair is 1 in 180,000.
+    /// Another name stands for the same key. Among ten million names, the chance of such a pair is 1 in
+    /// 180,000.
     NameCollides,
 }

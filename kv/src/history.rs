@@ -6,12 +6,15 @@ use synod_protocol::{ClientId, Time};
 
 use crate::{Command, Op, Output, Value};
 
-/// Returns the operation that a client saw; `returned` is `None` if no answer ever came. Times in nanoseconds.
+/// Returns the operation that a client saw; `returned` is `None` if no answer ever came. Times in
+/// nanoseconds.
 ///
-/// A refused write becomes a read of the key `"refused"`, so the checker confirms that the write has changed nothing.
+/// A refused write becomes a read of the key `"refused"`, so the checker confirms that the write has changed
+/// nothing.
 ///
-/// The checker's model cannot express an answered listing, a compare-and-set of an absent key that is not known to have succeeded, or a
-/// page or refusal that does not fit its command. Such a call becomes an operation that no store has, and the checker refuses the history.
+/// The checker's model cannot express an answered listing, a compare-and-set of an absent key that is not
+/// known to have succeeded, or a page or refusal that does not fit its command. Such a call becomes an
+/// operation that no store has, and the checker refuses the history.
 pub fn operation(
     client: ClientId,
     command: &Command,
@@ -32,7 +35,8 @@ pub fn operation(
         (Some(op), None) => Some((on_key(op), lin::Output::Null)),
         (Some(op), Some(output)) => output_of(output).map(|output| (on_key(op), output)),
     };
-    // No data type answers an `enq` with a list, so even a history of this operation alone is not linearizable.
+    // No data type answers an `enq` with a list, so even a history of this operation alone is not
+    // linearizable.
     let (operation, output) = result.unwrap_or_else(|| {
         let why = format!("the checker cannot model: {command}");
         (call(lin::Op::Enq(why.as_str().into())), lin::Output::Array(Vec::new()))

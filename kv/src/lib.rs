@@ -12,11 +12,12 @@
 //! assert_eq!(Store::restore(&store.snapshot()), store);
 //! ```
 //!
-//! * [`Store`] is the state machine: get, put, delete, append, compare-and-set, and a listing by prefix. A key is a
-//!   number, or a [`Name`].
+//! * [`Store`] is the state machine: get, put, delete, append, compare-and-set, and a listing by prefix. A
+//!   key is a number, or a [`Name`].
 //! * [`Workload`] makes the commands of clients: how skewed the keys are, how many reads, whether values
 //!   repeat.
-//! * [`operation`] turns a call and its answer into an operation of a history, which `synod-linearizability` checks.
+//! * [`operation`] turns a call and its answer into an operation of a history, which `synod-linearizability`
+//!   checks.
 #![no_std]
 #![warn(missing_docs)]
 extern crate alloc;

@@ -12,8 +12,8 @@ pub(crate) const FIRST_HASH: Key = 1 << 63;
 
 /// Any text, as the name of a [`Key`]. It is written and read as the text alone.
 ///
-/// A decimal number below 2⁶³ without leading zeros stands for itself. Any other text stands for 2⁶³ plus 63 bits of its SHA-256.
-/// Data folders hold these numbers, so the rule must never change.
+/// A decimal number below 2⁶³ without leading zeros stands for itself. Any other text stands for 2⁶³ plus 63
+/// bits of its SHA-256. Data folders hold these numbers, so the rule must never change.
 ///
 /// ```
 /// use synod_kv::Name;

@@ -1,7 +1,8 @@
 //! A sorted map whose copies share their pages.
 use alloc::{sync::Arc, vec, vec::Vec};
 
-/// A page splits at this many entries. A copy of the map costs a pointer for each page, and the first write to a shared page copies it.
+/// A page splits at this many entries. A copy of the map costs a pointer for each page, and the first write
+/// to a shared page copies it.
 const MAX_ENTRIES: usize = 128;
 
 /// Keys ascend within and across pages, and no page is empty.
@@ -26,7 +27,8 @@ impl<K: Ord + Clone, V: Clone> Paged<K, V> {
         self.pages.iter().flat_map(|page| page.iter())
     }
 
-    /// Returns the entries after those for which `is_before` holds. It must hold for no key after one for which it fails.
+    /// Returns the entries after those for which `is_before` holds. It must hold for no key after one for
+    /// which it fails.
     pub(crate) fn skipping(&self, is_before: impl Fn(&K) -> bool) -> impl Iterator<Item = &(K, V)> {
         let (page, at) = self.lower_bound(is_before);
         self.pages[page..].iter().flat_map(|page| page.iter()).skip(at)
@@ -82,8 +84,8 @@ impl<K: Ord + Clone, V: Clone> Paged<K, V> {
         if found.is_some_and(|(other, _)| other == key) { Ok((page, at)) } else { Err((page, at)) }
     }
 
-    /// Returns the page and the position of the first key for which `is_before` fails. The position is past the end of its page only in
-    /// the last page.
+    /// Returns the page and the position of the first key for which `is_before` fails. The position is past
+    /// the end of its page only in the last page.
     fn lower_bound(&self, is_before: impl Fn(&K) -> bool) -> (usize, usize) {
         let Some((_, others)) = self.pages.split_last() else { return (0, 0) };
         let page = others.partition_point(|page| is_before(&page[page.len() - 1].0));

@@ -1,10 +1,10 @@
 //! The store: a map from keys to values, an index of the keys' names, and the limits of both.
 //!
-//! A name is a label on the entry of its key. A command by name and a command by number thus see the same value, and a key from a
-//! log that had no names gets its name with the next write by name.
+//! A name is a label on the entry of its key. A command by name and a command by number thus see the same
+//! value, and a key from a log that had no names gets its name with the next write by name.
 //!
-//! A key is a number. Below `FIRST_HASH` its name is its own decimal digits, and from there on it is the hash of a text name. `Paged` is
-//! a sorted copy-on-write map.
+//! A key is a number. Below `FIRST_HASH` its name is its own decimal digits, and from there on it is the hash
+//! of a text name. `Paged` is a sorted copy-on-write map.
 use alloc::{string::ToString, sync::Arc};
 
 use synod_protocol::StateMachine;
@@ -18,9 +18,9 @@ pub use snapshot::Snapshot;
 /// A map from keys to values. A clone shares its memory with the original until one of them changes.
 ///
 /// # Limits
-/// The limits apply to every [`Command::Named`], and the other writes while the store holds a name. A log from before there were names has
-/// neither, so its writes are replayed as they were acknowledged, however large the store gets. A store above its limit takes the writes
-/// that do not grow it.
+/// The limits apply to every [`Command::Named`], and the other writes while the store holds a name. A log
+/// from before there were names has neither, so its writes are replayed as they were acknowledged, however
+/// large the store gets. A store above its limit takes the writes that do not grow it.
 #[derive(Clone, Default)]
 pub struct Store {
     map: Paged<Key, Entry>,
@@ -102,11 +102,13 @@ enum Write<'a> {
 }
 
 impl Store {
-    /// No write takes [`bytes`](Store::bytes) past this. All replicas must agree on it, so it is not a setting.
+    /// No write takes [`bytes`](Store::bytes) past this. All replicas must agree on it, so it is not a
+    /// setting.
     pub const MOST_BYTES: u64 = 2 << 30;
     /// No append takes a value past this length. gRPC's clients refuse an answer of more than 4 MiB.
     pub const MOST_VALUE_BYTES: u64 = 4_000_000;
-    /// Each key counts this many bytes in addition to its name and value, which is about its overhead in memory.
+    /// Each key counts this many bytes in addition to its name and value, which is about its overhead in
+    /// memory.
     pub const BYTES_PER_KEY: u64 = 160;
 
     /// Reads this replica's value, which may be stale in a cluster. [`Name::key`] gives the key of a name.
@@ -129,7 +131,8 @@ impl Store {
         self.bytes
     }
 
-    /// Applies a write, or refuses it and changes nothing. `name` is `None` if the command gave the key's number.
+    /// Applies a write, or refuses it and changes nothing. `name` is `None` if the command gave the key's
+    /// number.
     fn write(&mut self, key: Key, name: Option<&Name>, write: Write<'_>) -> Output {
         // A log without names is exempt from the limits, as the documentation of `Store` explains.
         let is_limited = name.is_some() || self.names.len() > 0;
@@ -239,8 +242,8 @@ impl StateMachine for Store {
         }
     }
 
-    /// Keys are independent of each other, as long as the store is not full. A listing counts the keys without a name, so any update
-    /// can change it, whatever its prefix.
+    /// Keys are independent of each other, as long as the store is not full. A listing counts the keys
+    /// without a name, so any update can change it, whatever its prefix.
     fn interferes(update: &Command, with: &Command) -> bool {
         matches!(with, Command::List { .. }) || update.key() == with.key()
     }
@@ -284,7 +287,8 @@ impl StateMachine for Store {
         })
     }
 
-    /// Applies one piece of a snapshot. No limit applies, because a store from before the limits may be above them.
+    /// Applies one piece of a snapshot. No limit applies, because a store from before the limits may be above
+    /// them.
     fn rebuild(&mut self, command: &Command) {
         let Command::Load { key, value, name } = command else { return };
         let value = match **value {

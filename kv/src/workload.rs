@@ -67,7 +67,8 @@ impl Workload {
             0..5 => Command::Put { key, value: Value::Number(fresh) },
             5..7 => Command::Append { key, text: [".", &fresh.to_string()].concat() },
             7..9 => {
-                // A value that the key may well hold: one that this client wrote not long ago, or any of the few.
+                // A value that the key may well hold: one that this client wrote not long ago, or any of the
+                // few.
                 let from = match self.values {
                     Values::Unique => fresh - 1 - below(bits(), 3) as i64,
                     Values::Few(few) => below(bits(), u64::from(few.max(1))) as i64,
@@ -85,7 +86,8 @@ impl Workload {
     }
 }
 
-/// Returns a number below `n`, from 64 random bits (Lemire 2019, without the rejection: the bias is below n / 2⁶⁴).
+/// Returns a number below `n`, from 64 random bits (Lemire 2019, without the rejection: the bias is below n /
+/// 2⁶⁴).
 fn below(bits: u64, n: u64) -> u64 {
     ((u128::from(bits) * u128::from(n)) >> 64) as u64
 }

@@ -33,8 +33,8 @@ fn main() {
     }
 }
 
-/// Feeds the history to an online monitor. Returns the numbers of alarms and of undecided objects, and the peak number of stored
-/// operations.
+/// Feeds the history to an online monitor. Returns the numbers of alarms and of undecided objects, and the
+/// peak number of stored operations.
 fn watch(data_type: DataType, history: &History) -> (u64, u64, usize) {
     let all = history.operations().collect::<Vec<_>>();
     let mut events = Vec::new();

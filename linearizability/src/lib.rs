@@ -1,7 +1,7 @@
 //! Checks whether a concurrent history is linearizable (Herlihy & Wing 1990).
 //!
-//! An object that many clients use at once is linearizable if each operation seems to take effect at one moment between its call and its
-//! return. [`check`] decides whether a recorded history allows that.
+//! An object that many clients use at once is linearizable if each operation seems to take effect at one
+//! moment between its call and its return. [`check`] decides whether a recorded history allows that.
 //!
 //! ```
 //! use synod_linearizability::{History, Op, Operation, Options, Output, Verdict, check, verify};
@@ -24,11 +24,12 @@
 //! # Ok::<(), synod_linearizability::HistoryError>(())
 //! ```
 //!
-//! For a data type of your own, implement [`Model`] and call [`check_model`], or [`Recorder::check_model`] in a test with threads. To learn
-//! how the search works, read [`wgl`]: the algorithm of Wing, Gong and Lowe (WGL) in one file.
+//! For a data type of your own, implement [`Model`] and call [`check_model`], or [`Recorder::check_model`] in
+//! a test with threads. To learn how the search works, read [`wgl`]: the algorithm of Wing, Gong and Lowe
+//! (WGL) in one file.
 //!
-//! A history that is not linearizable may satisfy a weaker model: [`check_consistency`] checks sequential and causal consistency and the
-//! four session guarantees, which [`consistency`] defines.
+//! A history that is not linearizable may satisfy a weaker model: [`check_consistency`] checks sequential and
+//! causal consistency and the four session guarantees, which [`consistency`] defines.
 //!
 //! ```
 //! use synod_linearizability::{Consistency, History, Op, Operation, Options, Output, check_consistency};

@@ -1,7 +1,9 @@
-//! The output buffer of a map task. It combines and sorts pairs, and spills them to disk when the memory is used up.
+//! The output buffer of a map task. It combines and sorts pairs, and spills them to disk when the memory is
+//! used up.
 //!
-//! A run is a file of pairs, sorted by partition (the reduce task) and key. `plan.bounds` has the keys between partitions if they are
-//! ranges; otherwise a key's hash decides. A slot of the hash table is `(low bits of the hash, offset + 1)`.
+//! A run is a file of pairs, sorted by partition (the reduce task) and key. `plan.bounds` has the keys
+//! between partitions if they are ranges; otherwise a key's hash decides. A slot of the hash table is
+//! `(low bits of the hash, offset + 1)`.
 use std::{fs, hash::Hasher, hint::black_box, mem, path::PathBuf};
 
 use synod_protocol::Digest;
@@ -22,8 +24,9 @@ pub struct Buffer<'a> {
     /// One pair after the other: the lengths of key and value, the key, the value.
     bytes: Vec<u8>,
     pairs: Vec<Pair>,
-    /// The combiner's hash table, with the offset of each key in `bytes`. Offsets count from 1, and 0 is a free slot. They point directly
-    /// to the key and its value, because each further indirection would probably be a cache miss.
+    /// The combiner's hash table, with the offset of each key in `bytes`. Offsets count from 1, and 0 is a
+    /// free slot. They point directly to the key and its value, because each further indirection would
+    /// probably be a cache miss.
     table: Vec<(u32, u32)>,
     /// With a combiner: pairs that were not looked up yet, and their bytes.
     waiting: Vec<Waiting>,
@@ -69,7 +72,8 @@ const MAX_RUNS: usize = 64;
 const PAIR: usize = size_of::<Pair>();
 const SLOT: usize = size_of::<(u32, u32)>();
 
-/// Hashes a key. The result is the same in every process, because a key must reach the same reduce task whichever worker emits it.
+/// Hashes a key. The result is the same in every process, because a key must reach the same reduce task
+/// whichever worker emits it.
 pub(crate) fn hash(key: &[u8]) -> u64 {
     let mut digest = Digest::new(0);
     digest.write(key);
@@ -91,7 +95,8 @@ impl<'a> Buffer<'a> {
     /// With a single partition, all pairs come in one order, whatever the plan says.
     pub(crate) fn new(plan: &'a Plan, partitions: u32, combiner: Option<Combiner>, name: PathBuf) -> Self {
         let table = if combiner.is_some() { vec![(0, 0); 1 << 12] } else { Vec::new() };
-        // Reserved memory is not used until something is written to it. The vectors never grow, so no reallocation doubles their memory.
+        // Reserved memory is not used until something is written to it. The vectors never grow, so no
+        // reallocation doubles their memory.
         let bytes = Vec::with_capacity(plan.memory);
         let pairs = Vec::with_capacity(plan.memory / PAIR);
         Buffer {
@@ -138,11 +143,12 @@ impl<'a> Buffer<'a> {
         self.append(hash, key, value);
     }
 
-    /// Combines the waiting pairs with those of the same keys, or adds them. This is called after each record, so that a panic of the
-    /// combiner is blamed on the right record.
+    /// Combines the waiting pairs with those of the same keys, or adds them. This is called after each
+    /// record, so that a panic of the combiner is blamed on the right record.
     ///
-    /// Finding a key takes two reads that miss the processor's cache, and these take most of a map task's time. So the reads for all
-    /// waiting pairs are first made in a row, without using the results, and the processor fetches them at the same time.
+    /// Finding a key takes two reads that miss the processor's cache, and these take most of a map task's
+    /// time. So the reads for all waiting pairs are first made in a row, without using the results, and the
+    /// processor fetches them at the same time.
     pub(crate) fn look_up(&mut self) {
         if self.waiting.len() > 1 {
             let mask = self.table.len() - 1;
@@ -197,7 +203,8 @@ impl<'a> Buffer<'a> {
             return false;
         }
         let length = HEAD + key.len() + value.len();
-        // A table that has to grow takes three times its size for a moment, because the new one is twice as large as the old one.
+        // A table that has to grow takes three times its size for a moment, because the new one is twice as
+        // large as the old one.
         let slots = if 2 * (self.pairs.len() + 1) > self.table.len() {
             3 * self.table.len()
         } else {

@@ -1,7 +1,8 @@
 //! The coordinator of `synod-mapreduce` with real processes, pipes and clocks.
 //!
-//! `Coordinator` is a state machine without I/O. The engine feeds it the workers' messages and the timers that are due, and executes the
-//! effects that it returns. A worker's incarnation grows each time its process is replaced.
+//! `Coordinator` is a state machine without I/O. The engine feeds it the workers' messages and the timers
+//! that are due, and executes the effects that it returns. A worker's incarnation grows each time its process
+//! is replaced.
 use std::{
     collections::BTreeMap,
     env,
@@ -64,8 +65,8 @@ impl<'a> Engine<'a> {
         options: &'a Options,
         progress: &'a mut dyn FnMut(Progress),
     ) -> Self {
-        // Streaming jobs get no backup tasks. A program that is slow to start is slow because the machine is busy, and a second one would
-        // make it busier. One that hangs is ended by its timeout.
+        // Streaming jobs get no backup tasks. A program that is slow to start is slow because the machine is
+        // busy, and a second one would make it busier. One that hangs is ended by its timeout.
         let config = Config {
             heartbeat_interval: HEARTBEAT,
             lease: LEASE,
@@ -147,9 +148,11 @@ impl<'a> Engine<'a> {
         match received {
             WorkerOutput::WorkerLine(WorkerLine::Message(message)) => {
                 self.messages_received += 1;
-                // This is fault injection: `kill_at` has the message counts at which a worker is to be killed.
+                // This is fault injection: `kill_at` has the message counts at which a worker is to be
+                // killed.
                 let due = self.options.kill_at.range(..=self.messages_received).count();
-                // The sender of this message may have been killed already. Then the next living process to send one is killed.
+                // The sender of this message may have been killed already. Then the next living process to
+                // send one is killed.
                 if self.killed < due
                     && let Some(process) = self
                         .processes
@@ -166,7 +169,8 @@ impl<'a> Engine<'a> {
         }
     }
 
-    /// Replaces a worker process that has ended. The first message of the new one tells the coordinator about it.
+    /// Replaces a worker process that has ended. The first message of the new one tells the coordinator about
+    /// it.
     fn replace(
         &mut self,
         node: NodeId,
@@ -178,7 +182,8 @@ impl<'a> Engine<'a> {
         let mut busy = coordinator.ledger().in_progress().filter(|(_, it)| it.worker.node == node);
         let task = busy.next().map(|(_, it)| it.task);
         if !process.was_killed {
-            // A process that ends without a task counts as well: then something is wrong with the program itself.
+            // A process that ends without a task counts as well: then something is wrong with the program
+            // itself.
             let task = task.unwrap_or(TaskId { job: Default::default(), phase: Phase::Map, number: 0 });
             let deaths = self.deaths.entry(task).or_default();
             *deaths += 1;

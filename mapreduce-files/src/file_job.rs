@@ -1,5 +1,6 @@
-//! The description of a job that programs written for version 0.1.0 may name. Nothing here takes or returns it any more: the engine has a
-//! [`Plan`](crate::plan::Plan), which workers read from a file, because a message with the names of a million files takes too long.
+//! The description of a job that programs written for version 0.1.0 may name. Nothing here takes or returns
+//! it any more: the engine has a [`Plan`](crate::plan::Plan), which workers read from a file, because a
+//! message with the names of a million files takes too long.
 #![allow(deprecated, reason = "the deprecated items of this module use each other")]
 #![allow(missing_docs, reason = "these items are hidden, and nothing takes or returns them")]
 use std::path::PathBuf;
@@ -19,7 +20,8 @@ use crate::{
 pub struct FileJob {
     pub work: Work,
     pub files: Vec<InputFile>,
-    /// The splits are pieces of this length of all files, one after the other. So a split may have many small files.
+    /// The splits are pieces of this length of all files, one after the other. So a split may have many small
+    /// files.
     pub split: u64,
     pub partitions: u32,
     /// The first key of each partition except the first. If this is empty, keys are partitioned by hash.

@@ -1,8 +1,9 @@
 //! The folder for the output.
 //!
-//! Everything is written to the subfolder `.tasks`. When all parts are complete, they are renamed in quick succession, `_SUCCESS` is written,
-//! and `.tasks` is deleted. So `.tasks` without `_SUCCESS` marks an incomplete output, even if the job was killed. `_SUCCESS` stays if the
-//! job asks for it, or if `.tasks` cannot be deleted.
+//! Everything is written to the subfolder `.tasks`. When all parts are complete, they are renamed in quick
+//! succession, `_SUCCESS` is written, and `.tasks` is deleted. So `.tasks` without `_SUCCESS` marks an
+//! incomplete output, even if the job was killed. `_SUCCESS` stays if the job asks for it, or if `.tasks`
+//! cannot be deleted.
 //!
 //! A part is the output file of one reduce task.
 use std::{
@@ -130,9 +131,9 @@ impl OutputFolder {
         scratch_of(&self.out)
     }
 
-    /// Renames the parts: "the reduce worker atomically renames its temporary output file to the final output file" (Dean and
-    /// Ghemawat 2004, §3.3). Here this waits
-    /// until all parts are there, so that no reader mistakes some of them for the whole.
+    /// Renames the parts: "the reduce worker atomically renames its temporary output file to the final output
+    /// file" (Dean and Ghemawat 2004, §3.3). Here this waits until all parts are there, so that no reader
+    /// mistakes some of them for the whole.
     pub(crate) fn commit(
         &mut self,
         parts: impl Iterator<Item = PathBuf>,
@@ -172,10 +173,12 @@ impl OutputFolder {
 
     /// Deletes the scratch folder and, if the job has failed, its parts and the folder itself.
     ///
-    /// Errors are ignored: a finished job keeps its output whatever is left beside it, and a failed job reports its first error.
+    /// Errors are ignored: a finished job keeps its output whatever is left beside it, and a failed job
+    /// reports its first error.
     pub(crate) fn clean_up(mut self, has_finished: bool) {
         if !has_finished {
-            // `_SUCCESS` goes first and the scratch folder last, so that what is left here never looks complete.
+            // `_SUCCESS` goes first and the scratch folder last, so that what is left here never looks
+            // complete.
             for file in self.named.iter().rev() {
                 if fs::remove_file(file).is_err() {
                     return;

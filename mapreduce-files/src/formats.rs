@@ -85,8 +85,9 @@ pub(crate) fn check_text(path: &Path, head: &[u8]) -> Result<(), Error> {
     Ok(())
 }
 
-/// Detects UTF-16, and returns the name of the encoding. Its letters have two bytes each, so a job would match no words. Without a byte
-/// order mark, it is detected by its zeros: in most European languages, every other byte is zero.
+/// Detects UTF-16, and returns the name of the encoding. Its letters have two bytes each, so a job would
+/// match no words. Without a byte order mark, it is detected by its zeros: in most European languages, every
+/// other byte is zero.
 fn wide(head: &[u8]) -> Option<&'static str> {
     if head.starts_with(b"\xFF\xFE") || head.starts_with(b"\xFE\xFF") {
         return Some("UTF-16");

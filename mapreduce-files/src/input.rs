@@ -1,8 +1,8 @@
 //! The input files: those that were named, and those in folders that were named.
 //!
-//! A folder is read as in Hadoop and Spark. Names that begin with a dot or an underscore are skipped, because these tools put `_SUCCESS`
-//! and `.part-00000.crc` beside their output. A file counts once, even if a link in the same folder points to it. Dangling links are
-//! skipped.
+//! A folder is read as in Hadoop and Spark. Names that begin with a dot or an underscore are skipped, because
+//! these tools put `_SUCCESS` and `.part-00000.crc` beside their output. A file counts once, even if a link
+//! in the same folder points to it. Dangling links are skipped.
 use std::{
     collections::HashSet,
     fs,

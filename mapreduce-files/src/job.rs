@@ -36,11 +36,11 @@ pub struct Options {
     pub reducers: Option<u32>,
     /// How many bytes each worker may use for the pairs that it sorts.
     pub memory: usize,
-    /// The executable to start as workers. It must call [`work_if_asked`](crate::work_if_asked) first. `None` means the current
-    /// executable.
+    /// The executable to start as workers. It must call [`work_if_asked`](crate::work_if_asked) first. `None`
+    /// means the current executable.
     pub program: Option<PathBuf>,
-    /// Fault injection for tests: for each n in this set, the worker that sends the job's n-th message is killed. If it is already dead,
-    /// the next one to send a message is killed.
+    /// Fault injection for tests: for each n in this set, the worker that sends the job's n-th message is
+    /// killed. If it is already dead, the next one to send a message is killed.
     pub kill_at: BTreeSet<u64>,
     /// Setting this to `true` interrupts the job.
     pub stop: Arc<AtomicBool>,
@@ -98,7 +98,8 @@ pub struct Progress {
 /// Runs a job. The folder `out` then has `part-00000`, `part-00001` and so on, or, after an error, nothing.
 ///
 /// # Errors
-/// Fails if the input cannot be read, the output cannot be written, or the program repeatedly crashes its workers.
+/// Fails if the input cannot be read, the output cannot be written, or the program repeatedly crashes its
+/// workers.
 pub fn run(
     program: &dyn Program,
     options: &Options,
@@ -122,8 +123,8 @@ pub fn run_commands(
     run_streaming(&commands.clone().into(), options, progress)
 }
 
-/// Runs a job whose functions are programs, with all its settings. Without reduce tasks, `reducers: Some(0)`, what the mappers print is the
-/// output, with a part for each map task.
+/// Runs a job whose functions are programs, with all its settings. Without reduce tasks, `reducers: Some(0)`,
+/// what the mappers print is the output, with a part for each map task.
 ///
 /// # Errors
 /// Fails like [`run`], and also if a program fails.
@@ -181,7 +182,8 @@ fn run_in(
         Work::Programs(streaming) => {
             // `ship` prepares the job's files, such as its scripts, in the scratch folder.
             let streaming = ship(streaming, &scratch)?;
-            // Nothing is merged without reduce tasks, so there may be as many map tasks as there may be parts.
+            // Nothing is merged without reduce tasks, so there may be as many map tasks as there may be
+            // parts.
             let max = if reducers == 0 { MAX_PARTS.into() } else { MAX_TASKS };
             let pieces = streaming.splits.by_file(&files, max, options.memory / 2)?;
             (Code::Programs(Box::new(streaming)), Partition::Hash, pieces)
@@ -195,7 +197,8 @@ fn run_in(
     let input_bytes = files.iter().map(|file| file.length).sum();
     drop((files, pieces));
     let tasks = match partitions {
-        // The coordinator treats any task that writes output as a reduce task. Here these run mappers, and wait for no other task.
+        // The coordinator treats any task that writes output as a reduce task. Here these run mappers, and
+        // wait for no other task.
         0 => Tasks { maps: 0, reduces: maps, scratch: scratch.clone() },
         _ => Tasks { maps, reduces: partitions, scratch: scratch.clone() },
     };

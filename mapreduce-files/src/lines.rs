@@ -1,4 +1,5 @@
-//! The lines of a piece of a file. A line belongs to the piece in which it begins, so none is lost and none is read twice.
+//! The lines of a piece of a file. A line belongs to the piece in which it begins, so none is lost and none
+//! is read twice.
 use std::io::{Read, Seek, SeekFrom};
 
 use memchr::{memchr, memchr2};
@@ -20,7 +21,8 @@ pub(crate) enum Ends {
 }
 
 impl Ends {
-    /// Returns the end of the first line and the start of the next. `None` means that more bytes are needed, unless these are the last.
+    /// Returns the end of the first line and the start of the next. `None` means that more bytes are needed,
+    /// unless these are the last.
     fn find(self, bytes: &[u8], searched: usize, is_last: bool) -> Option<(usize, usize)> {
         if self == Ends::Unix {
             return memchr(b'\n', &bytes[searched..]).map(|end| (searched + end, searched + end + 1));
@@ -35,7 +37,8 @@ impl Ends {
     }
 }
 
-/// Calls `take` with each line that begins in this part of the file, and with its offset. `take` returns whether to continue.
+/// Calls `take` with each line that begins in this part of the file, and with its offset. `take` returns
+/// whether to continue.
 pub(crate) fn each_line(
     input: &InputFile,
     (start, end): (u64, u64),

@@ -14,7 +14,8 @@ use crate::{
 /// The pairs of all runs in the order of their keys. Those of one key come in the order of the runs.
 pub(crate) struct Merge {
     runs: Vec<RunReader>,
-    /// A heap of runs that have a pair: the prefix of its key, and the number of the run. The smallest is the first.
+    /// A heap of runs that have a pair: the prefix of its key, and the number of the run. The smallest is the
+    /// first.
     heap: Vec<(u64, usize)>,
 }
 

@@ -1,7 +1,8 @@
 //! Runs a program that reads lines and prints something, and that may crash, hang, or stop reading.
 //!
-//! One thread writes the program's stdin, one reads its stdout, and one reads its stderr. The caller's thread waits for all of them and for
-//! the program's exit, so it always notices if the program hangs or the task is cancelled.
+//! One thread writes the program's stdin, one reads its stdout, and one reads its stderr. The caller's thread
+//! waits for all of them and for the program's exit, so it always notices if the program hangs or the task is
+//! cancelled.
 //!
 //! `is_wanted` returns false once the task is cancelled.
 use std::{
@@ -73,7 +74,8 @@ impl Command<'_> {
     }
 }
 
-/// The input of a program. If it stops reading early, the rest is discarded, and only a failing exit status is an error.
+/// The input of a program. If it stops reading early, the rest is discarded, and only a failing exit status
+/// is an error.
 pub(crate) struct Stdin {
     pipe: Option<BufWriter<ChildStdin>>,
     fed: Arc<Fed>,
@@ -121,8 +123,8 @@ enum Event {
     Fed(Result<u64, Error>),
 }
 
-/// Runs a program: `feed` writes its input and counts something, and `take` gets what it prints, in pieces of any length. What the
-/// program counts is added to `counters` if it succeeds.
+/// Runs a program: `feed` writes its input and counts something, and `take` gets what it prints, in pieces of
+/// any length. What the program counts is added to `counters` if it succeeds.
 pub(crate) fn pipe(
     command: &Command<'_>,
     feed: impl FnOnce(&mut Stdin) -> Result<u64, Error> + Send + 'static,
@@ -132,7 +134,8 @@ pub(crate) fn pipe(
 ) -> Result<u64, Ended> {
     let (reporter, stderr) = Reporter::start().map_err(Error::from)?;
     let stderr_state = reporter.stderr_state();
-    // The program has exited when this returns. So its last lines on stderr, which may explain a failure, are printed before the error.
+    // The program has exited when this returns. So its last lines on stderr, which may explain a failure, are
+    // printed before the error.
     let ended = start(command, stderr)
         .and_then(|running| supervise(running, command, feed, take, stderr_state, is_wanted));
     let counted = reporter.finish(&command.words.join(" "));
@@ -236,7 +239,8 @@ fn supervise(
         let path = &running.path;
         // `env` exits with 127 if it does not find the interpreter.
         let hint = match interpreter(path).filter(|line| status.code() == Some(127) && line.ends_with('\r')) {
-            // Show the name and not the path, because the folder of a shipped program is deleted with the task.
+            // Show the name and not the path, because the folder of a shipped program is deleted with the
+            // task.
             Some(_) => line_ending_hint(program.as_ref()),
             None => command.argument_hint().unwrap_or_default(),
         };
@@ -332,8 +336,8 @@ impl Watchdog<'_> {
         Ok(event)
     }
 
-    /// Fails if the task is cancelled, or the program has been idle for too long. `has_moved` says that the caller has just seen
-    /// progress.
+    /// Fails if the task is cancelled, or the program has been idle for too long. `has_moved` says that the
+    /// caller has just seen progress.
     fn check(&mut self, has_moved: bool) -> Result<(), Ended> {
         if !(self.is_wanted)() {
             return Err(Ended::Cancelled);

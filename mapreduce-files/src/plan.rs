@@ -1,7 +1,8 @@
-//! The plan of a job. Each worker reads it once from the scratch folder, so that task assignments are short however large the job is.
+//! The plan of a job. Each worker reads it once from the scratch folder, so that task assignments are short
+//! however large the job is.
 //!
-//! A `Cut` is a byte range of an input file, and a `Piece` adds that file's description. Files are named after the attempt, so that
-//! repeated attempts at a task do not collide.
+//! A `Cut` is a byte range of an input file, and a `Piece` adds that file's description. Files are named
+//! after the attempt, so that repeated attempts at a task do not collide.
 use std::{
     fs::{self, File},
     io::{BufRead, BufReader, BufWriter, Read, Seek, SeekFrom, Write},
@@ -50,7 +51,8 @@ impl Job for Tasks {
 pub(crate) struct Plan {
     pub(crate) code: Code,
     pub(crate) maps: u32,
-    /// How many parts the keys are divided into. 0: nothing is sorted, and each map task leaves a part of the output.
+    /// How many parts the keys are divided into. 0: nothing is sorted, and each map task leaves a part of the
+    /// output.
     pub(crate) partitions: u32,
     /// The first key of each partition except the first. If this is empty, keys are partitioned by hash.
     pub(crate) bounds: Vec<Vec<u8>>,
@@ -132,7 +134,8 @@ impl Plan {
         read(&self.pieces_of(task))
     }
 
-    /// Returns the path of the input file with this number. It returns no error, because the user's function could not handle one.
+    /// Returns the path of the input file with this number. It returns no error, because the user's function
+    /// could not handle one.
     pub(crate) fn name(&self, file: u32) -> Option<&Path> {
         let names = self
             .names
@@ -187,8 +190,8 @@ pub(crate) fn bounds(files: &[InputFile], partitions: u32, order: Partition) -> 
         return Ok(Vec::new());
     }
     let mut sample = Vec::new();
-    // The files are treated as one text, which is sampled at `LINES` evenly spaced offsets. `begins` is the offset of the current file in
-    // it, and `next` the number of the next sample.
+    // The files are treated as one text, which is sampled at `LINES` evenly spaced offsets. `begins` is the
+    // offset of the current file in it, and `next` the number of the next sample.
     let mut begins = 0;
     let mut next = 0;
     for input @ InputFile { path, length, .. } in files {

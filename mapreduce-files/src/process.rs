@@ -1,7 +1,7 @@
 //! A worker process, as the coordinator's process sees it.
 //!
-//! Both sides exchange lines of JSON over the worker's stdin and stdout. The incarnation counts the processes that have served as this
-//! worker.
+//! Both sides exchange lines of JSON over the worker's stdin and stdout. The incarnation counts the processes
+//! that have served as this worker.
 use std::{
     io::{BufRead, BufReader, Write},
     path::Path,
@@ -46,7 +46,8 @@ impl Process {
         events: Sender<WorkerEvent>,
     ) -> Result<Process, Error> {
         let mut command = Command::new(program);
-        // Ctrl-C on a terminal goes to the coordinator alone, which then ends the worker and all that it has started.
+        // Ctrl-C on a terminal goes to the coordinator alone, which then ends the worker and all that it has
+        // started.
         #[cfg(unix)]
         std::os::unix::process::CommandExt::process_group(&mut command, 0);
         let mut child = command
@@ -88,7 +89,8 @@ impl Process {
         self.end();
     }
 
-    /// Returns the exit status of a process that has closed its output, or `None` if it still runs or the status is unknown.
+    /// Returns the exit status of a process that has closed its output, or `None` if it still runs or the
+    /// status is unknown.
     pub(crate) fn ended(&mut self) -> Option<ExitStatus> {
         // It closes its output a moment before it has ended.
         for _ in 0..100 {

@@ -8,7 +8,8 @@ pub trait Program: Send + Sync {
     /// Returns the name by which users and workers select the job, such as `wordcount`.
     fn name(&self) -> &'static str;
 
-    /// Emits any number of pairs for a line. A line that makes it panic twice is skipped, and reported (§4.6).
+    /// Emits any number of pairs for a line. A line that makes it panic twice is skipped, and reported
+    /// (§4.6).
     fn map(&self, record: &Record<'_>, out: &mut Buffer<'_>);
 
     /// Writes the output for a key and its values. Keys come in the order of their bytes.
@@ -17,7 +18,8 @@ pub trait Program: Send + Sync {
     /// Fails if the values cannot be read, or the output cannot be written.
     fn reduce(&self, group: &mut Group<'_>, out: &mut dyn Write) -> Result<(), Error>;
 
-    /// Returns a function that adds a value to another one of the same key and the same length, in place (§4.3). It may run at any time.
+    /// Returns a function that adds a value to another one of the same key and the same length, in place
+    /// (§4.3). It may run at any time.
     fn combiner(&self) -> Option<Combiner> {
         None
     }
@@ -36,7 +38,8 @@ pub type Combiner = fn(&mut [u8], &[u8]);
 pub enum Partition {
     /// `hash(key) mod R`. Each part of the output is sorted.
     Hash,
-    /// By ranges of keys, which are chosen from a sample of the input's lines. The parts, one after the other, are sorted as a whole.
+    /// By ranges of keys, which are chosen from a sample of the input's lines. The parts, one after the
+    /// other, are sorted as a whole.
     Ranges,
     /// All keys go to one reduce task, whatever the job's options say.
     One,

@@ -15,11 +15,12 @@ use synod_mapreduce::Counters;
 
 const CHUNK: usize = 1 << 16;
 
-/// The maximum number of counters of a program. More of them suggest that it uses unique keys as counter names by mistake.
+/// The maximum number of counters of a program. More of them suggest that it uses unique keys as counter
+/// names by mistake.
 const MAX_COUNTERS: usize = 1_000;
 
-/// A sentinel that is written after the program exits. The pipe may never reach EOF, because a child of the program may live on and keep it
-/// open.
+/// A sentinel that is written after the program exits. The pipe may never reach EOF, because a child of the
+/// program may live on and keep it open.
 const END: &[u8] = b"\0synod: the program has ended\0";
 
 pub(crate) struct Reporter {
@@ -60,7 +61,8 @@ impl Reporter {
         self.stderr_state.clone()
     }
 
-    /// Returns the counters of a program that has exited. As in Hadoop, an invalid `reporter:` line does not fail the task.
+    /// Returns the counters of a program that has exited. As in Hadoop, an invalid `reporter:` line does not
+    /// fail the task.
     pub(crate) fn finish(mut self, program: &str) -> Counters {
         // An error means that the reader has already stopped.
         let _ = self.end.write_all(&[END, b"\n"].concat());

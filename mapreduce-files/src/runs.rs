@@ -1,7 +1,8 @@
 //! Runs: files of sorted pairs, with a section for each partition.
 //!
-//! A section is a list of blocks, each with its length, a checksum, and whole pairs. The file ends with a block of section offsets, and
-//! then the offset of that block. So a truncated or corrupted run is never mistaken for a shorter one.
+//! A section is a list of blocks, each with its length, a checksum, and whole pairs. The file ends with a
+//! block of section offsets, and then the offset of that block. So a truncated or corrupted run is never
+//! mistaken for a shorter one.
 use std::{
     fs::File,
     hash::Hasher,

@@ -35,10 +35,12 @@ impl Cut {
 /// The maximum number of map tasks of a job, because a reduce task reads a run of each at the same time.
 pub(crate) const MAX_TASKS: u64 = 256;
 
-/// Opening a file takes about as long as reading this many bytes. So the tasks take equally long, whether the files are small or large.
+/// Opening a file takes about as long as reading this many bytes. So the tasks take equally long, whether the
+/// files are small or large.
 const OPEN_COST: u64 = 1 << 14;
 
-/// Cuts the concatenation of all files into pieces of equal size. This is for functions, which see one line at a time.
+/// Cuts the concatenation of all files into pieces of equal size. This is for functions, which see one line
+/// at a time.
 pub(crate) fn by_size(files: &[InputFile], workers: u32) -> Vec<Vec<Cut>> {
     let weight = |file: &InputFile| if file.length == 0 { 0 } else { file.length + OPEN_COST };
     let total: u64 = files.iter().map(weight).sum();
@@ -64,8 +66,8 @@ pub(crate) fn by_size(files: &[InputFile], workers: u32) -> Vec<Vec<Cut>> {
     tasks
 }
 
-/// How a job with programs divides its input. The numbers do not depend on the machine, because a program may print something for
-/// each piece that it reads, and the output must be the same everywhere.
+/// How a job with programs divides its input. The numbers do not depend on the machine, because a program may
+/// print something for each piece that it reads, and the output must be the same everywhere.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Splits {
@@ -77,9 +79,11 @@ pub struct Splits {
     pub at_most: u64,
     /// Whether packed files are cut as well. Hadoop does not: a mapper reads the whole of a packed file.
     pub cuts_packed: bool,
-    /// Whether all pieces of a task go to one mapper, as with Hadoop's `CombineTextInputFormat`. This is for a great many small files.
+    /// Whether all pieces of a task go to one mapper, as with Hadoop's `CombineTextInputFormat`. This is for
+    /// a great many small files.
     pub joins_files: bool,
-    /// Pieces of this many lines, as with Hadoop's `NLineInputFormat`. This is for lines that name something that takes long.
+    /// Pieces of this many lines, as with Hadoop's `NLineInputFormat`. This is for lines that name something
+    /// that takes long.
     pub lines: Option<u32>,
 }
 
@@ -107,8 +111,9 @@ impl Splits {
         lines: None,
     };
 
-    /// Splits the input of a streaming job. Each file gets its own pieces, even an empty one, because its mapper may print something all
-    /// the same. There are at most `max` tasks: with more pieces than that, neighbours share one.
+    /// Splits the input of a streaming job. Each file gets its own pieces, even an empty one, because its
+    /// mapper may print something all the same. There are at most `max` tasks: with more pieces than that,
+    /// neighbours share one.
     ///
     /// # Errors
     /// Fails if the input is split by lines and a file cannot be read.
@@ -140,8 +145,8 @@ impl Splits {
     fn ends(&self, input: &InputFile, size: u64) -> Vec<u64> {
         let mut ends = Vec::new();
         let mut from = 0;
-        // A file has a `copy` if it was compressed or is standard input. The last piece may be a tenth longer than `size`, because so
-        // small a rest is not worth a mapper of its own.
+        // A file has a `copy` if it was compressed or is standard input. The last piece may be a tenth longer
+        // than `size`, because so small a rest is not worth a mapper of its own.
         while (input.copy.is_none() || self.cuts_packed)
             && (input.length - from) * 10 > size.saturating_mul(11)
         {
@@ -152,7 +157,8 @@ impl Splits {
         ends
     }
 
-    /// Assigns the pieces to tasks: one each, unless files are joined or there would be more than `max` tasks.
+    /// Assigns the pieces to tasks: one each, unless files are joined or there would be more than `max`
+    /// tasks.
     fn group(&self, pieces: Vec<Cut>, size: u64, max: u64) -> Vec<Vec<Cut>> {
         let weight = |piece: &Cut| piece.to - piece.from + OPEN_COST;
         let all: u64 = pieces.iter().map(weight).sum();

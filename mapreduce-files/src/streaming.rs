@@ -1,7 +1,8 @@
-//! `map` and `reduce` as programs of any language, over lines `key TAB value`: what Hadoop Streaming and Spark's `pipe` run.
+//! `map` and `reduce` as programs of any language, over lines `key TAB value`: what Hadoop Streaming and
+//! Spark's `pipe` run.
 //!
-//! A mapper reads lines of the input, and what it prints are pairs. A line without a tab is a key with an empty value. A reducer reads
-//! pairs in the order of their keys, and what it prints is the output.
+//! A mapper reads lines of the input, and what it prints are pairs. A line without a tab is a key with an
+//! empty value. A reducer reads pairs in the order of their keys, and what it prints is the output.
 use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
@@ -16,7 +17,8 @@ mod tasks;
 pub(crate) use place::ship;
 pub(crate) use tasks::run_task;
 
-/// Two programs, each with its arguments. They are started without a shell. [`Streaming`] has all settings of such a job.
+/// Two programs, each with its arguments. They are started without a shell. [`Streaming`] has all settings of
+/// such a job.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Commands {
     /// Reads lines of the input, and prints lines `key TAB value`.
@@ -33,8 +35,8 @@ pub struct Commands {
 pub struct Streaming {
     /// A program and its arguments, started without a shell. It reads lines of the input, and prints pairs.
     pub mapper: Vec<String>,
-    /// Reads what the mappers of a task have printed, sorted, and prints the same in fewer lines. So less is sorted and kept. A reducer that
-    /// adds up can be its own combiner.
+    /// Reads what the mappers of a task have printed, sorted, and prints the same in fewer lines. So less is
+    /// sorted and kept. A reducer that adds up can be its own combiner.
     pub combiner: Option<Vec<String>>,
     /// `None` means that the sorted pairs are the output.
     pub reducer: Option<Vec<String>>,
@@ -46,7 +48,8 @@ pub struct Streaming {
     pub fails_on_status: bool,
     /// Says how the input is divided among the map tasks.
     pub splits: Splits,
-    /// Whether each input line is prefixed with its offset and a tab. Hadoop does this unless its `TextInputFormat` reads the files.
+    /// Whether each input line is prefixed with its offset and a tab. Hadoop does this unless its
+    /// `TextInputFormat` reads the files.
     pub gives_places: bool,
     /// Says which part of a mapper's line is its key.
     pub keys: Keys,
@@ -54,8 +57,8 @@ pub struct Streaming {
     pub output: OutputFormat,
     /// Variables that the programs find in their environment, beside those that describe the task.
     pub environment: Vec<(String, String)>,
-    /// Files and folders to put in the programs' working directory, with their names there. If this is empty, the programs run where the
-    /// job was started.
+    /// Files and folders to put in the programs' working directory, with their names there. If this is empty,
+    /// the programs run where the job was started.
     pub files: Vec<(String, PathBuf)>,
     /// Whether an empty file `_SUCCESS` is put beside the parts of the output when all of them are there.
     pub marks_success: bool,
@@ -67,7 +70,8 @@ pub struct Streaming {
 pub struct OutputFormat {
     /// Replaces the separator after the key of a line. `None`: lines are written as they were printed.
     pub separator: Option<String>,
-    /// The separator that a reducer prints between key and value, and how many fields its key has. Only `separator` needs this.
+    /// The separator that a reducer prints between key and value, and how many fields its key has. Only
+    /// `separator` needs this.
     pub reducer_keys: Option<(String, u32)>,
     /// Whether the parts are compressed, and are called `part-00000.gz` and so on.
     pub gzip: bool,
@@ -98,7 +102,8 @@ pub(crate) fn words(what: &str, command: &str) -> Result<Vec<String>, Error> {
 }
 
 impl Streaming {
-    /// Returns a job with this mapper, which outputs the sorted pairs. The command is parsed as in [`Commands::parse`].
+    /// Returns a job with this mapper, which outputs the sorted pairs. The command is parsed as in
+    /// [`Commands::parse`].
     ///
     /// # Errors
     /// Fails if a quote is not closed, or the command is empty.

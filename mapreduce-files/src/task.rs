@@ -1,7 +1,7 @@
 //! One attempt to carry out a task.
 //!
-//! An `Order` is the coordinator's assignment. Its `skipped` lists the records (lines or keys) that made earlier attempts panic, and its
-//! `sources` the map attempts whose output a reduce task reads.
+//! An `Order` is the coordinator's assignment. Its `skipped` lists the records (lines or keys) that made
+//! earlier attempts panic, and its `sources` the map attempts whose output a reduce task reads.
 use std::{
     cell::Cell,
     fs::File,
@@ -72,7 +72,8 @@ fn map(
             if !skipped.contains(&number.get()) {
                 let record = Record { line, path: &input.path, file, offset, argument };
                 program.map(&record, &mut buffer);
-                // The buffer combines pairs in batches. Flushing the batch now blames a panic of the combiner on this record.
+                // The buffer combines pairs in batches. Flushing the batch now blames a panic of the combiner
+                // on this record.
                 buffer.look_up();
             }
             number.set(number.get() + 1);

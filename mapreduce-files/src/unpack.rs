@@ -1,7 +1,8 @@
 //! Compressed files and standard input.
 //!
-//! Neither can be read from the middle, and standard input only once. So their text is copied into the job's scratch folder before the job
-//! begins: a truncated compressed file is noticed before anything is computed, and one large file keeps all workers busy.
+//! Neither can be read from the middle, and standard input only once. So their text is copied into the job's
+//! scratch folder before the job begins: a truncated compressed file is noticed before anything is computed,
+//! and one large file keeps all workers busy.
 use std::{
     fs::File,
     io::{self, BufRead, BufReader, Cursor, Read, Write},
@@ -31,7 +32,8 @@ use crate::{
 
 const CHUNK: usize = 1 << 18;
 
-/// Copies the text of packed files and of standard input, because these cannot be read from the middle. Each thread copies one at a time.
+/// Copies the text of packed files and of standard input, because these cannot be read from the middle. Each
+/// thread copies one at a time.
 pub(crate) fn unpack(
     files: &mut [InputFile],
     scratch: &Path,
@@ -120,7 +122,8 @@ fn head_of(text: &mut dyn Read) -> io::Result<Vec<u8>> {
     Ok(head)
 }
 
-/// Standard input, which may be an idle terminal. Another thread reads it, so that the job can be interrupted.
+/// Standard input, which may be an idle terminal. Another thread reads it, so that the job can be
+/// interrupted.
 struct Stdin {
     chunks: Receiver<io::Result<Vec<u8>>>,
     chunk: Cursor<Vec<u8>>,

@@ -1,9 +1,11 @@
-//! A worker process: it reads orders from its stdin, and writes reports to its stdout, each as a line of JSON.
+//! A worker process: it reads orders from its stdin, and writes reports to its stdout, each as a line of
+//! JSON.
 //!
-//! Three threads share its state. One reads orders, one works, and one sends heartbeats, however long a task takes.
+//! Three threads share its state. One reads orders, one works, and one sends heartbeats, however long a task
+//! takes.
 //!
-//! An order assigns one attempt at a task. `life` is the worker's incarnation, which grows each time the coordinator replaces its
-//! process.
+//! An order assigns one attempt at a task. `life` is the worker's incarnation, which grows each time the
+//! coordinator replaces its process.
 use std::{
     env,
     fs::File,
@@ -30,8 +32,9 @@ use crate::{
     task::{Ended, run_task},
 };
 
-/// An environment variable that makes a process a worker. It holds the worker's incarnation, the heartbeat interval in milliseconds, and
-/// the coordinator's process ID. A worker's children inherit the variable, but are not workers.
+/// An environment variable that makes a process a worker. It holds the worker's incarnation, the heartbeat
+/// interval in milliseconds, and the coordinator's process ID. A worker's children inherit the variable, but
+/// are not workers.
 pub(crate) const WORKER_VARIABLE: &str = "SYNOD_MAPREDUCE_WORKER";
 
 /// Whether this process is a worker. Its functions may run jobs of their own.
@@ -62,7 +65,8 @@ fn asked() -> Option<(u64, Duration)> {
     if is_started_by(coordinator_pid) {
         return Some((incarnation, Duration::from_millis(interval)));
     }
-    // Workers lead a process group. So this is a worker whose coordinator has exited, and it must not start the whole job again.
+    // Workers lead a process group. So this is a worker whose coordinator has exited, and it must not start
+    // the whole job again.
     if leads_group() {
         eprintln!(
             "error: {WORKER_VARIABLE}={asked}: process {coordinator_pid} has ended, or did not start this one"
@@ -104,8 +108,8 @@ struct State {
     report: Option<Message<Tasks>>,
 }
 
-/// Runs the worker loop, and never returns, if this process was started as a worker. Workers are processes of the program that starts the
-/// job, so that they have its functions. Every such program must call this first.
+/// Runs the worker loop, and never returns, if this process was started as a worker. Workers are processes of
+/// the program that starts the job, so that they have its functions. Every such program must call this first.
 pub fn work_if_asked(programs: &[&'static dyn Program]) {
     let Some((incarnation, interval)) = asked() else { return };
     IS_WORKER.store(true, Ordering::Relaxed);
@@ -158,7 +162,8 @@ fn work(programs: &[&'static dyn Program], incarnation: u64, interval: Duration)
             }
         }
     });
-    // When the coordinator closes stdin, there is nothing left to do: this loop ends, and the process with it.
+    // When the coordinator closes stdin, there is nothing left to do: this loop ends, and the process with
+    // it.
     for line in io::stdin().lock().lines().map_while(Result::ok) {
         match serde_json::from_str(&line) {
             Ok(Message::Assign(order)) => {
@@ -186,14 +191,16 @@ fn work(programs: &[&'static dyn Program], incarnation: u64, interval: Duration)
 fn send_heartbeat_or_report(incarnation: u64, state: &Mutex<State>) {
     let state = lock(state);
     let heartbeat = || {
-        // Map output is in shared files, so a worker neither fetches it from others (`is_reading`) nor holds it for them (`keeps`).
+        // Map output is in shared files, so a worker neither fetches it from others (`is_reading`) nor holds
+        // it for them (`keeps`).
         let doing = state.attempt.map(|attempt| Doing { attempt, is_reading: false });
         Message::Heartbeat { life: incarnation, doing, keeps: None }
     };
     write_line(&WorkerLine::Message(state.report.clone().unwrap_or_else(heartbeat)));
 }
 
-/// The plan of the worker's job, and a lock that keeps other jobs out of the scratch folder while the worker lives.
+/// The plan of the worker's job, and a lock that keeps other jobs out of the scratch folder while the worker
+/// lives.
 type CachedPlan = Option<(Plan, Option<File>)>;
 
 fn plan_of<'a>(order: &Order<Tasks>, job: &'a mut CachedPlan) -> Result<&'a Plan, Error> {
@@ -248,7 +255,8 @@ pub(crate) fn give_up(error: &Error) -> ! {
     process::exit(1);
 }
 
-/// Writes a line to the coordinator. Errors are ignored: if the coordinator is gone, the thread that reads orders will notice.
+/// Writes a line to the coordinator. Errors are ignored: if the coordinator is gone, the thread that reads
+/// orders will notice.
 fn write_line(message: &WorkerLine) {
     let line = serde_json::to_string(message).unwrap_or_else(|error| format!("{{\"Failed\":\"{error}\"}}"));
     let mut stdout = io::stdout().lock();

@@ -1,4 +1,5 @@
-//! Checks the coordinator's records against the rules of the paper, with state that is independent of its ledger.
+//! Checks the coordinator's records against the rules of the paper, with state that is independent of its
+//! ledger.
 //!
 //! The ledger is the coordinator's durable state, and a record is one change of it.
 use alloc::{collections::BTreeMap, format};
@@ -60,7 +61,8 @@ impl Books {
             Record::Killed { attempt, .. } | Record::Revoked { attempt } => drop(self.live.remove(attempt)),
             Record::Lost { worker, regions } => {
                 self.live.retain(|_, (_, by)| by != worker);
-                // `regions` means that the worker's map output is lost, so those tasks may be committed again.
+                // `regions` means that the worker's map output is lost, so those tasks may be committed
+                // again.
                 if *regions {
                     self.committed.retain(|task, by| task.phase == Phase::Reduce || by != worker);
                 }

@@ -16,11 +16,12 @@ pub struct Config {
     pub heartbeat_interval: Duration,
     /// A worker that is silent for this long is declared dead. The lease must span many heartbeats.
     pub lease: Duration,
-    /// When no task is idle, a task gets a second attempt once its first one has run for this many heartbeats (§3.6). `None` disables
-    /// backup tasks.
+    /// When no task is idle, a task gets a second attempt once its first one has run for this many heartbeats
+    /// (§3.6). `None` disables backup tasks.
     pub backup_after: Option<u32>,
-    /// Whether the regions of map tasks outlive the worker that wrote them, because the workers are processes of one
-    /// machine, or share a file system. Then the completed map tasks of a dead worker need not run again.
+    /// Whether the regions of map tasks outlive the worker that wrote them, because the workers are processes
+    /// of one machine, or share a file system. Then the completed map tasks of a dead worker need not run
+    /// again.
     pub regions_survive: bool,
     /// How long a task takes, where work is simulated.
     pub work: Range<Duration>,

@@ -1,6 +1,8 @@
-//! The coordinator, which the paper calls the master: it accepts jobs, tracks workers, and commits their results.
+//! The coordinator, which the paper calls the master: it accepts jobs, tracks workers, and commits their
+//! results.
 //!
-//! A worker's `life` is its incarnation number. The *ledger* is the durable state, and an *order* is the message that assigns an attempt.
+//! A worker's `life` is its incarnation number. The *ledger* is the durable state, and an *order* is the
+//! message that assigns an attempt.
 use alloc::{collections::BTreeMap, vec::Vec};
 
 use serde::{Deserialize, Serialize};
@@ -12,7 +14,8 @@ use crate::{
     message::{Doing, Message},
 };
 
-/// The coordinator of a cluster. It does not know what its tasks compute, so the same node schedules simulated work and real files.
+/// The coordinator of a cluster. It does not know what its tasks compute, so the same node schedules
+/// simulated work and real files.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Coordinator<J: Job> {
     pub(crate) config: Config,
@@ -75,13 +78,15 @@ impl<J: Job> Node for Coordinator<J> {
     type Durable = Ledger<J>;
     type View = View;
 
-    /// Recovers from the ledger. No worker has reported since the restart, so each one that has a task or regions gets a new lease.
+    /// Recovers from the ledger. No worker has reported since the restart, so each one that has a task or
+    /// regions gets a new lease.
     fn boot(_: NodeId, config: &Config, ledger: Ledger<J>, out: &mut Out<J>) -> Self {
         config.validate().unwrap_or_else(|error| panic!("the configuration is invalid: {error}"));
         let (workers, asked) = (BTreeMap::new(), ledger.jobs().map(|(id, _)| id).collect());
         let ledger = Stable::recovered(ledger);
         let mut coordinator = Coordinator { config: config.clone(), ledger, workers, asked };
-        // The ledger may know several incarnations of a worker, the earliest first. The latest one gets the lease, and the others are lost.
+        // The ledger may know several incarnations of a worker, the earliest first. The latest one gets the
+        // lease, and the others are lost.
         for worker in coordinator.ledger.workers() {
             coordinator.hear(worker, out);
         }
@@ -178,9 +183,9 @@ impl<J: Job> Coordinator<J> {
         self.workers.iter().map(|(node, leased)| WorkerId { node: *node, life: leased.life })
     }
 
-    /// Abandons jobs that have not started while many later ones arrived, because their clients have probably gone. A client that still
-    /// waits is asked to retry, which makes its job the latest. So overload does not make the ledger or the workers' regions grow without
-    /// bound.
+    /// Abandons jobs that have not started while many later ones arrived, because their clients have probably
+    /// gone. A client that still waits is asked to retry, which makes its job the latest. So overload does
+    /// not make the ledger or the workers' regions grow without bound.
     ///
     /// Spec: MapReduce!GiveUp
     fn give_up_jobs(&mut self, out: &mut Out<J>) {
@@ -194,7 +199,8 @@ impl<J: Job> Coordinator<J> {
         }
     }
 
-    /// Renews a worker's lease, as every message does. Returns `false` for a message from an earlier incarnation, which is ignored.
+    /// Renews a worker's lease, as every message does. Returns `false` for a message from an earlier
+    /// incarnation, which is ignored.
     fn hear(&mut self, worker: WorkerId, out: &mut Out<J>) -> bool {
         let WorkerId { node, life } = worker;
         let known = self.workers.get(&node).map(|leased| leased.life);
@@ -211,7 +217,8 @@ impl<J: Job> Coordinator<J> {
         true
     }
 
-    /// Handles a failed worker (§3.3). Its current task becomes idle again, and so does each map task whose regions it kept.
+    /// Handles a failed worker (§3.3). Its current task becomes idle again, and so does each map task whose
+    /// regions it kept.
     ///
     /// Spec: MapReduce!LoseWorker
     fn lose(&mut self, worker: WorkerId, out: &mut Out<J>) {
@@ -253,8 +260,9 @@ impl<J: Job> Coordinator<J> {
         self.schedule(out);
     }
 
-    /// Resends the assignment of a worker that makes no progress. Map tasks can always start. A reduce task may need a lost region: then a
-    /// map task must run again first, and this worker may be the only one that can run it.
+    /// Resends the assignment of a worker that makes no progress. Map tasks can always start. A reduce task
+    /// may need a lost region: then a map task must run again first, and this worker may be the only one that
+    /// can run it.
     ///
     /// Spec: MapReduce!GiveWay
     fn order_again(&mut self, worker: WorkerId, attempt: Attempt, out: &mut Out<J>) {
@@ -267,8 +275,9 @@ impl<J: Job> Coordinator<J> {
         self.release(worker.node, attempt, out);
     }
 
-    /// "If the master receives a completion message for an already completed … task, it ignores the message" (§3.1). The first
-    /// attempt that completes a task commits it, and an attempt that was given up commits nothing.
+    /// "If the master receives a completion message for an already completed … task, it ignores the message"
+    /// (§3.1). The first attempt that completes a task commits it, and an attempt that was given up commits
+    /// nothing.
     ///
     /// Spec: MapReduce!Commit
     fn on_completed(
@@ -299,8 +308,8 @@ impl<J: Job> Coordinator<J> {
         self.schedule(out);
     }
 
-    /// Replies if the job is finished. The reply waits for the job's last record, so the client sees "done" only when the output is
-    /// durable.
+    /// Replies if the job is finished. The reply waits for the job's last record, so the client sees "done"
+    /// only when the output is durable.
     fn answer_if_over(&mut self, id: JobId, caller: Caller, out: &mut Out<J>) {
         if self.ledger.job(id).is_none()
             && let Some((_, finished)) = self.ledger.answered(caller.client)

@@ -75,7 +75,8 @@ record: BadRecord },
 task: TaskId,
 /// Identifies this execution of the task.
 attempt: Attempt },
-    /// The worker is declared dead. The fields count its aborted attempts, and the completed map tasks that must run again.
+    /// The worker is declared dead. The fields count its aborted attempts, and the completed map tasks that
+    /// must run again.
     #[event(action = "LoseWorker")]
     LostWorker {
 /// The incarnation that is considered dead.

@@ -1,6 +1,7 @@
 //! The invariants that hold over all nodes in every state.
 //!
-//! The *ledger* is the coordinator's durable state. The first four properties need the history of its records, so `Books` checks them.
+//! The *ledger* is the coordinator's durable state. The first four properties need the history of its
+//! records, so `Books` checks them.
 use alloc::{collections::BTreeSet, format};
 
 use synod_protocol::{NodeId, Nodes, Violation};
@@ -50,7 +51,8 @@ pub fn check<W: Work>(nodes: Nodes<'_, MapReduce<W>>) -> Checked {
     })
 }
 
-/// Checks that each busy worker has a lease. Otherwise it would never be declared dead, and its task would never be reassigned.
+/// Checks that each busy worker has a lease. Otherwise it would never be declared dead, and its task would
+/// never be reassigned.
 ///
 /// # Errors
 /// The same as [`check`].

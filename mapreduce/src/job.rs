@@ -9,7 +9,8 @@ use synod_protocol::Data;
 
 use crate::{Counters, Phase};
 
-/// A job, as the coordinator sees it: a number of tasks of either kind. Everything else is between the client and the workers.
+/// A job, as the coordinator sees it: a number of tasks of either kind. Everything else is between the client
+/// and the workers.
 pub trait Job: Data {
     /// The pairs that one map task has for one reduce task (§3.1, step 4). Workers read them from each other.
     type Region: Data;
@@ -26,17 +27,18 @@ pub trait Job: Data {
 
 /// The functions of a job whose tasks run in a single step, as in a simulation or a test.
 ///
-/// Both functions must be deterministic. Then a task may be carried out any number of times, and the output is that of a
-/// [`sequential`] run (§3.3).
+/// Both functions must be deterministic. Then a task may be carried out any number of times, and the output
+/// is that of a [`sequential`] run (§3.3).
 pub trait Work: Job {
-    /// Carries out a map task, without the records that are to be skipped. Returns a region for each reduce task.
+    /// Carries out a map task, without the records that are to be skipped. Returns a region for each reduce
+    /// task.
     ///
     /// # Errors
     /// Returns the record that crashes the user's function. It is never a skipped one.
     fn map(&self, task: u32, skipped: &BTreeSet<u64>) -> Result<(Vec<Self::Region>, Counters), BadRecord>;
 
-    /// Carries out a reduce task. `regions` has one of each map task, in their order. A record is a key here, and keys are
-    /// numbered from 0 in their order.
+    /// Carries out a reduce task. `regions` has one of each map task, in their order. A record is a key here,
+    /// and keys are numbered from 0 in their order.
     ///
     /// # Errors
     /// The same as [`Work::map`].
@@ -64,7 +66,8 @@ pub struct Finished<O> {
     pub skipped: BTreeSet<(Phase, u32, BadRecord)>,
 }
 
-/// Runs the job without a cluster, one task after the other (§4.5, "Local Execution"). Every run must give this result.
+/// Runs the job without a cluster, one task after the other (§4.5, "Local Execution"). Every run must give
+/// this result.
 ///
 /// # Panics
 /// If a function crashes on a record that it should skip.

@@ -1,7 +1,8 @@
-//! The coordinator's durable state: "for each map task and reduce task, it stores the state (idle, in-progress, or completed)" (§3.2).
+//! The coordinator's durable state: "for each map task and reduce task, it stores the state (idle,
+//! in-progress, or completed)" (§3.2).
 //!
-//! The paper's master keeps this in memory, and a job dies with it. Here it is a fold of records, so a coordinator that
-//! restarts goes on where it was.
+//! The paper's master keeps this in memory, and a job dies with it. Here it is a fold of records, so a
+//! coordinator that restarts goes on where it was.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     vec::Vec,
@@ -67,7 +68,8 @@ pub enum Record<J: Job> {
         /// The number that the coordinator gave the job.
         job: JobId,
     },
-    /// The worker is declared dead, and its attempts are aborted. With `regions`, the output of its map tasks is lost as well.
+    /// The worker is declared dead, and its attempts are aborted. With `regions`, the output of its map tasks
+    /// is lost as well.
     Lost {
         /// The incarnation that is considered dead.
         worker: WorkerId,
@@ -111,7 +113,8 @@ struct Task<J: Job> {
     /// The attempt that committed it, and the worker that keeps a map task's output.
     committed: Option<(Attempt, WorkerId)>,
     output: Option<J::Output>,
-    /// The counters of the attempt that committed the task. If a map task has to run again, they are replaced, so it counts once.
+    /// The counters of the attempt that committed the task. If a map task has to run again, they are
+    /// replaced, so it counts once.
     counters: Counters,
     /// How many attempts each record has killed.
     kills: BTreeMap<u64, u32>,
@@ -187,8 +190,8 @@ impl<J: Job> Durable for Ledger<J> {
                 if !regions {
                     return;
                 }
-                // "Completed map tasks are re-executed on a failure because their output is stored on the local disk(s) of the
-                // failed machine" (§3.3). The output of a reduce task is elsewhere.
+                // "Completed map tasks are re-executed on a failure because their output is stored on the
+                // local disk(s) of the failed machine" (§3.3). The output of a reduce task is elsewhere.
                 for task in self.jobs.values_mut().flat_map(|job| &mut job.maps) {
                     task.committed = task.committed.filter(|(_, by)| by != worker);
                 }
@@ -198,8 +201,8 @@ impl<J: Job> Durable for Ledger<J> {
 }
 
 impl<J: Job> Ledger<J> {
-    /// Finishes a job when its last reduce task is committed, even if map output has been lost by then. A job without reduce tasks finishes
-    /// with its last map task.
+    /// Finishes a job when its last reduce task is committed, even if map output has been lost by then. A job
+    /// without reduce tasks finishes with its last map task.
     fn end_if_over(&mut self, id: JobId) {
         let is_over = |job: &OpenJob<J>| job.open(Phase::last(job.reduces.len() as u32)).next().is_none();
         if !self.jobs.get(&id).is_some_and(is_over) {

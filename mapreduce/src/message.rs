@@ -13,8 +13,9 @@ pub enum Message<J: Job> {
     // ── A worker to the coordinator. Each of these renews its lease. ──
     /// Reports that the worker is alive, and its current attempt. An idle worker's heartbeat asks for a task.
     ///
-    /// `life` distinguishes it from a heartbeat before a crash, and is durable before the first one is sent. At worst, a delayed one gets a
-    /// task assigned to an earlier incarnation. That task is reassigned when the current incarnation reports.
+    /// `life` distinguishes it from a heartbeat before a crash, and is durable before the first one is sent.
+    /// At worst, a delayed one gets a task assigned to an earlier incarnation. That task is reassigned when
+    /// the current incarnation reports.
     Heartbeat {
         /// The worker's incarnation number, which counts its boots.
         life: u64,
@@ -23,10 +24,12 @@ pub enum Message<J: Job> {
         /// The oldest job of which the worker still keeps regions.
         keeps: Option<JobId>,
     },
-    /// The attempt has done its task. A reduce task has an output; the regions of a map task stay with the worker.
+    /// The attempt has done its task. A reduce task has an output; the regions of a map task stay with the
+    /// worker.
     ///
-    /// `attempt` and `life` identify its assignment. A restarted coordinator never reuses an attempt number, because the number is durable
-    /// before the assignment is sent. A lost disk would repeat attempt or incarnation numbers, so MapReduce does not survive one.
+    /// `attempt` and `life` identify its assignment. A restarted coordinator never reuses an attempt number,
+    /// because the number is durable before the assignment is sent. A lost disk would repeat attempt or
+    /// incarnation numbers, so MapReduce does not survive one.
     Completed {
         /// The worker's incarnation number, which counts its boots.
         life: u64,
@@ -37,7 +40,8 @@ pub enum Message<J: Job> {
         /// What the attempt counted (§4.9). Only committed attempts add to the job's totals.
         counters: Counters,
     },
-    /// The "last gasp" of an attempt (§4.6): this record killed it. It identifies its assignment as `Completed` does, and counts once.
+    /// The "last gasp" of an attempt (§4.6): this record killed it. It identifies its assignment as
+    /// `Completed` does, and counts once.
     Failed {
         /// The worker's incarnation number, which counts its boots.
         life: u64,
@@ -52,7 +56,8 @@ pub enum Message<J: Job> {
     Assign(Order<J>),
     /// The coordinator has received the result of this attempt, or has cancelled it.
     ///
-    /// The attempt's number ties it to the worker's report. No number is used twice, so a late one ends no other attempt.
+    /// The attempt's number ties it to the worker's report. No number is used twice, so a late one ends no
+    /// other attempt.
     Release {
         /// Identifies this execution of the task.
         attempt: Attempt,
@@ -71,7 +76,8 @@ pub enum Message<J: Job> {
         /// The number of the reduce task, from 0 to R − 1.
         partition: u32,
     },
-    /// Attempt and partition tie it to its `Read`. They name one region for ever, so it is right however late it comes.
+    /// Attempt and partition tie it to its `Read`. They name one region for ever, so it is right however late
+    /// it comes.
     Region {
         /// The map attempt that wrote the data.
         attempt: Attempt,

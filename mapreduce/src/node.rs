@@ -85,7 +85,8 @@ impl<W: Work> Node for MapReduce<W> {
     }
 }
 
-/// Turns an effect of the coordinator or of a worker into one of the node. Both have the same messages and records.
+/// Turns an effect of the coordinator or of a worker into one of the node. Both have the same messages and
+/// records.
 fn translate<W: Work, N>(effect: Effect<N>, out: &mut Effects<MapReduce<W>>)
 where
     N: Node<

@@ -1,4 +1,5 @@
-//! The scheduler (§3.1, step 2: "the master picks idle workers and assigns each one a map task or a reduce task").
+//! The scheduler (§3.1, step 2: "the master picks idle workers and assigns each one a map task or a reduce
+//! task").
 use alloc::{collections::BTreeSet, vec::Vec};
 
 use synod_protocol::Effects;
@@ -25,12 +26,12 @@ impl<J: Job> Coordinator<J> {
         }
     }
 
-    /// Returns the first idle task of the first job that has one. A reduce task begins when every map task is completed, because it needs a
-    /// region of each. Until then, workers go on with the next job.
+    /// Returns the first idle task of the first job that has one. A reduce task begins when every map task is
+    /// completed, because it needs a region of each. Until then, workers go on with the next job.
     ///
-    /// The paper does not order jobs. Here the most recently requested job comes first: a client that has given up stops retrying, and
-    /// under load its job must not delay the clients that still wait. But started jobs come before all others, or each new client would
-    /// interrupt them, and no job would finish.
+    /// The paper does not order jobs. Here the most recently requested job comes first: a client that has
+    /// given up stops retrying, and under load its job must not delay the clients that still wait. But
+    /// started jobs come before all others, or each new client would interrupt them, and no job would finish.
     fn next_idle(&self) -> Option<TaskId> {
         let in_progress: BTreeSet<TaskId> = self.ledger.in_progress().map(|(_, it)| it.task).collect();
         let jobs = || self.asked.iter().rev().filter_map(|id| Some((*id, self.ledger.job(*id)?)));
@@ -43,9 +44,9 @@ impl<J: Job> Coordinator<J> {
         })
     }
 
-    /// "When a MapReduce operation is close to completion, the master schedules backup executions of the remaining in-progress
-    /// tasks" (§3.6). Close to completion means here that no task is idle. The oldest attempt gets a backup, if it has
-    /// been under way for some time and its task has none yet.
+    /// "When a MapReduce operation is close to completion, the master schedules backup executions of the
+    /// remaining in-progress tasks" (§3.6). Close to completion means here that no task is idle. The oldest
+    /// attempt gets a backup, if it has been under way for some time and its task has none yet.
     fn next_backup(&self) -> Option<TaskId> {
         let patience = self.config.backup_after?;
         let is_slow = |worker: WorkerId| {

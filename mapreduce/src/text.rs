@@ -120,8 +120,8 @@ impl Program {
     }
 }
 
-/// Returns the reduce task of a key: `hash(key) mod R` (§4.1). All workers, in every process and on every machine, must agree on it, so the
-/// hash has no random seed.
+/// Returns the reduce task of a key: `hash(key) mod R` (§4.1). All workers, in every process and on every
+/// machine, must agree on it, so the hash has no random seed.
 pub fn partition(key: &str, partitions: u32) -> u32 {
     let mut digest = Digest::new(0);
     digest.write(key.as_bytes());

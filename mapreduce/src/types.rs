@@ -9,7 +9,8 @@ use synod_protocol::NodeId;
 #[serde(transparent)]
 pub struct JobId(pub u64);
 
-/// One execution of a task. Numbers are unique across all tasks, so the number alone distinguishes a stale worker from the current one.
+/// One execution of a task. Numbers are unique across all tasks, so the number alone distinguishes a stale
+/// worker from the current one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Attempt(pub u64);
@@ -31,7 +32,8 @@ impl Phase {
     }
 }
 
-/// Identifies a task. Map task 0 reads the first split of the input, and reduce task 0 the first partition of the keys.
+/// Identifies a task. Map task 0 reads the first split of the input, and reduce task 0 the first partition of
+/// the keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct TaskId {
     /// The job that the task belongs to.
@@ -42,7 +44,8 @@ pub struct TaskId {
     pub number: u32,
 }
 
-/// One incarnation of a worker. A restart loses the output of its map tasks, so each incarnation counts as a separate worker.
+/// One incarnation of a worker. A restart loses the output of its map tasks, so each incarnation counts as a
+/// separate worker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct WorkerId {
     /// The worker's address, which a restart does not change.

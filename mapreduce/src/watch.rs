@@ -1,7 +1,7 @@
 //! Checks the coordinator's records against the rules of the paper, over a whole run.
 //!
-//! The rules (Dean & Ghemawat, 2004) are in `Books`, whose `add` fails on a record that breaks one. `now` covers all records that were
-//! written, and `durable` those that survive a crash.
+//! The rules (Dean & Ghemawat, 2004) are in `Books`, whose `add` fails on a record that breaks one. `now`
+//! covers all records that were written, and `durable` those that survive a crash.
 use alloc::collections::VecDeque;
 
 use synod_protocol::{Effect, NodeId, Nodes, Observer, Place, Step, StepKind};
@@ -14,8 +14,9 @@ use crate::{
 
 /// An invariant monitor that checks each step of a run.
 ///
-/// It keeps its own state. It checks a record as soon as it is written, so that a counterexample ends with the step that violates a rule,
-/// and need not wait for the fsync. A crash may undo records, so it also tracks the durable state.
+/// It keeps its own state. It checks a record as soon as it is written, so that a counterexample ends with
+/// the step that violates a rule, and need not wait for the fsync. A crash may undo records, so it also
+/// tracks the durable state.
 #[derive(Clone, Debug)]
 pub struct Watch<W: Work> {
     coordinator: Option<NodeId>,

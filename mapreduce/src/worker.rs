@@ -1,4 +1,5 @@
-//! A worker (§3.1, steps 3 to 6): it runs one task at a time, and keeps the output of its map tasks for the reduce tasks.
+//! A worker (§3.1, steps 3 to 6): it runs one task at a time, and keeps the output of its map tasks for the
+//! reduce tasks.
 //!
 //! An `Order` assigns an attempt.
 use alloc::{collections::BTreeMap, vec::Vec};
@@ -11,7 +12,8 @@ use crate::{
     message::{Doing, Message, Order, Source},
 };
 
-/// A worker that computes in memory. Each task takes simulated time, so that faults can occur in the middle of it.
+/// A worker that computes in memory. Each task takes simulated time, so that faults can occur in the middle
+/// of it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Worker<W: Work> {
     config: Config,
@@ -20,8 +22,8 @@ pub struct Worker<W: Work> {
     /// The latest assigned attempt. Assignments up to it are duplicates, or delayed.
     seen: Attempt,
     state: State<W>,
-    /// The regions of map tasks, by attempt. They are gone after a crash, as if the machine's disk were lost, unless the configuration
-    /// says that they survive.
+    /// The regions of map tasks, by attempt. They are gone after a crash, as if the machine's disk were lost,
+    /// unless the configuration says that they survive.
     kept: BTreeMap<Attempt, (JobId, Vec<W::Region>)>,
 }
 
@@ -161,8 +163,8 @@ impl<W: Work> Worker<W> {
         self.state = State::Idle;
     }
 
-    /// Handles an assignment. It replaces any earlier one, which the coordinator has abandoned. The same assignment may arrive again with
-    /// other sources, because a map task had to run again.
+    /// Handles an assignment. It replaces any earlier one, which the coordinator has abandoned. The same
+    /// assignment may arrive again with other sources, because a map task had to run again.
     ///
     /// Spec: MapReduce!Begin
     fn on_order(&mut self, order: &Order<W>, out: &mut Out<W>) {
@@ -260,8 +262,8 @@ impl<W: Work> Worker<W> {
     }
 }
 
-/// Returns a map task's region for this partition, as if it were read from a shared file system. The simulation needs no files, because it
-/// can recompute the region from the job.
+/// Returns a map task's region for this partition, as if it were read from a shared file system. The
+/// simulation needs no files, because it can recompute the region from the job.
 fn left_by<W: Work>(job: &W, map: u32, partition: u32) -> Option<W::Region> {
     let ((regions, _), _) = without_bad_records(|skipped| job.map(map, skipped));
     regions.into_iter().nth(partition as usize)

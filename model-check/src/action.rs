@@ -17,7 +17,8 @@ pub enum Action<N: Node> {
     },
     /// A packet is lost.
     Drop {
-        /// One copy of this packet is removed. The search never drops a response, which may simply never arrive.
+        /// One copy of this packet is removed. The search never drops a response, which may simply never
+        /// arrive.
         packet: Arc<Packet<N>>,
     },
     /// An armed timer fires.
@@ -27,7 +28,8 @@ pub enum Action<N: Node> {
         /// The timer, whose duration the model ignores.
         timer: N::Timer,
     },
-    /// A client makes the next call of its script, which has this index in [`Scope::scripts`](crate::Scope::scripts).
+    /// A client makes the next call of its script, which has this index in
+    /// [`Scope::scripts`](crate::Scope::scripts).
     Call {
         /// The client, counted from 0.
         script: u8,
@@ -41,15 +43,16 @@ pub enum Action<N: Node> {
         /// The node that gets this attempt. It need not be that of the first one.
         via: NodeId,
     },
-    /// A node crashes. It loses its last `lose` records, and the last `unsent` of its pending outputs are never sent. If any of these
-    /// belong to its last step, it crashed inside that step. If `lose` is [`WHOLE_DISK`](crate::WHOLE_DISK), it gets an empty disk.
+    /// A node crashes. It loses its last `lose` records, and the last `unsent` of its pending outputs are
+    /// never sent. If any of these belong to its last step, it crashed inside that step. If `lose` is
+    /// [`WHOLE_DISK`](crate::WHOLE_DISK), it gets an empty disk.
     Crash {
         /// The node, which stays down until an [`Action::Boot`].
         node: NodeId,
         /// The number of lost records, which were all unsynced.
         lose: u32,
-        /// The number of outputs that are never sent. It is 0 if crashes choose only how many records are lost
-        /// ([`CrashModel::Records`](crate::CrashModel::Records)).
+        /// The number of outputs that are never sent. It is 0 if crashes choose only how many records are
+        /// lost ([`CrashModel::Records`](crate::CrashModel::Records)).
         unsent: u32,
     },
     /// A node restarts from its disk.
@@ -66,10 +69,12 @@ pub enum Action<N: Node> {
         /// One result for each choice, in the order in which the node asks.
         values: Vec<u32>,
     },
-    /// All nodes boot for the first time with these choices, and the opening follows: the scripted steps, such as a first election,
-    /// that lead to the initial state. This is an action only if a node chooses in its boot.
+    /// All nodes boot for the first time with these choices, and the opening follows: the scripted steps,
+    /// such as a first election, that lead to the initial state. This is an action only if a node chooses in
+    /// its boot.
     Start {
-        /// The index of this combination of choices, from 0. It is unrelated to a [`Place`], which is an end of a link.
+        /// The index of this combination of choices, from 0. It is unrelated to a [`Place`], which is an end
+        /// of a link.
         place: usize,
         /// The results, for only those nodes that choose.
         chosen: Vec<(NodeId, Vec<u32>)>,

@@ -1,10 +1,12 @@
 //! Breadth-first search, level by level.
 //!
-//! stateright's own BFS lets a later, longer discovery replace an earlier one, and keeps a path per state. Here a level is finished before
-//! the next begins, so the first violation is a shortest one. If several steps lead to the same state at its level, the least of them is
-//! kept, so that the states, paths and verdicts do not depend on the number of threads.
+//! stateright's own BFS lets a later, longer discovery replace an earlier one, and keeps a path per state.
+//! Here a level is finished before the next begins, so the first violation is a shortest one. If several
+//! steps lead to the same state at its level, the least of them is kept, so that the states, paths and
+//! verdicts do not depend on the number of threads.
 //!
-//! Only [`Frontier`] depends on the algorithm. The set of visited states is not generic, so it is compiled once.
+//! Only [`Frontier`] depends on the algorithm. The set of visited states is not generic, so it is compiled
+//! once.
 use std::{
     collections::hash_map::Entry,
     mem,
@@ -67,11 +69,13 @@ pub(crate) type AfterLevel<'a> = dyn FnMut(Counts) -> bool + 'a;
 trait Level: Sync {
     /// Expands states until none is left or the search stops. Each thread calls this.
     fn expand(&self, level: u16);
-    /// Goes on to the next level. Returns how many states are still to be expanded, including those that a stopped search has left behind.
+    /// Goes on to the next level. Returns how many states are still to be expanded, including those that a
+    /// stopped search has left behind.
     fn advance(&self) -> usize;
 }
 
-/// Explores all reachable states, within the limits. The monitor `W` checks each step, and a state carries the violation that it found.
+/// Explores all reachable states, within the limits. The monitor `W` checks each step, and a state carries
+/// the violation that it found.
 #[inline(never)]
 pub(crate) fn explore<N: Node, W: Watch<N>>(
     cluster: &Cluster<N, W>,
@@ -258,7 +262,8 @@ impl<'a> Visited<'a> {
         !has_violation
     }
 
-    /// Keeps the first transition to each coverage goal. `reached_goals` has one bit for each goal that this transition reached.
+    /// Keeps the first transition to each coverage goal. `reached_goals` has one bit for each goal that this
+    /// transition reached.
     fn record_goals(&self, reached_goals: u64, origin: Origin) {
         let mut goal_paths = lock(&self.goal_paths);
         for bit in (0..u64::BITS).map(|bit| 1 << bit).filter(|bit| reached_goals & bit != 0) {

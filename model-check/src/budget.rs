@@ -1,12 +1,14 @@
 //! Limits on the faults, timers and requests of a model check.
 //!
-//! A message that is never delivered is effectively lost, and costs nothing. The budget still has explicit drops, because they make a
-//! counterexample easier to read, and because `Watch::settled` can distinguish the two.
+//! A message that is never delivered is effectively lost, and costs nothing. The budget still has explicit
+//! drops, because they make a counterexample easier to read, and because `Watch::settled` can distinguish the
+//! two.
 use std::{fmt, str::FromStr};
 
 use thiserror::Error;
 
-/// The maximum number of faults, timeouts and requests on each path of a model check. All limits are 0 by default.
+/// The maximum number of faults, timeouts and requests on each path of a model check. All limits are 0 by
+/// default.
 ///
 /// Each state includes the remaining budget, which makes the state space finite.
 ///

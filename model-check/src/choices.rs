@@ -1,9 +1,10 @@
 //! Makes the model checker explore every outcome of a node's random choices.
 //!
-//! A step is first tried without values for its choices. If the node asks for one, the resulting state is only a placeholder: it is marked
-//! as a violation, and its `Choosing::Open` lists all combinations of values. [`Cluster::branch`] then replaces the action by one
-//! [`Action::Choosing`] for each. For example, a timer whose handler calls `choose(2)` and `choose(3)` becomes six actions.
-//! Branching executes every action twice, so a search does it only after it has met a choice.
+//! A step is first tried without values for its choices. If the node asks for one, the resulting state is
+//! only a placeholder: it is marked as a violation, and its `Choosing::Open` lists all combinations of
+//! values. [`Cluster::branch`] then replaces the action by one [`Action::Choosing`] for each. For example, a
+//! timer whose handler calls `choose(2)` and `choose(3)` becomes six actions. Branching executes every action
+//! twice, so a search does it only after it has met a choice.
 use std::sync::{Arc, atomic::Ordering};
 
 use synod_protocol::{Choice, Node, NodeId};
@@ -19,7 +20,8 @@ pub(crate) const MAX_COMBINATIONS: usize = 1_024;
 /// The maximum number of actions of one state. A search numbers them with 16 bits.
 const MAX_ACTIONS: usize = 60_000;
 
-/// The choices that a step is given, or that it asks for. `State::choosing` carries them into the step and out of it.
+/// The choices that a step is given, or that it asks for. `State::choosing` carries them into the step and
+/// out of it.
 #[derive(Debug)]
 pub(crate) enum Choosing {
     /// The step must make these choices.
@@ -28,8 +30,9 @@ pub(crate) enum Choosing {
     Open(NodeId, Vec<Vec<u32>>),
 }
 
-/// Lists the combinations of a step's choices in ascending order; `None` if there are too many. `step` takes the step with its first
-/// choices dictated, and returns all that it made. Later choices may depend on earlier ones.
+/// Lists the combinations of a step's choices in ascending order; `None` if there are too many. `step` takes
+/// the step with its first choices dictated, and returns all that it made. Later choices may depend on
+/// earlier ones.
 pub(crate) fn combinations(step: &dyn Fn(&[u32]) -> Vec<Choice>) -> Option<Vec<Vec<u32>>> {
     let mut complete = Vec::new();
     let mut prefixes = vec![Vec::new()];
@@ -38,8 +41,9 @@ pub(crate) fn combinations(step: &dyn Fn(&[u32]) -> Vec<Choice>) -> Option<Vec<V
             complete.push(values);
             continue;
         };
-        // A choice has the values `0..among`, and a random duration is a choice among exactly `QUANTILES` values. Trying only the
-        // shortest and the longest duration covers both sides of one threshold, but not the range between two.
+        // A choice has the values `0..among`, and a random duration is a choice among exactly `QUANTILES`
+        // values. Trying only the shortest and the longest duration covers both sides of one threshold, but
+        // not the range between two.
         let is_duration = among == Choice::QUANTILES;
         let (count, stride) = if is_duration { (2, among - 1) } else { (among, 1) };
         if complete.len() + prefixes.len() + count as usize > MAX_COMBINATIONS {
@@ -51,10 +55,11 @@ pub(crate) fn combinations(step: &dyn Fn(&[u32]) -> Vec<Choice>) -> Option<Vec<V
 }
 
 impl<N: Node, W: Watch<N>> Cluster<N, W> {
-    /// Boots all nodes, executes the scope's scripted first steps (the opening), and stores the result in `self.start`.
+    /// Boots all nodes, executes the scope's scripted first steps (the opening), and stores the result in
+    /// `self.start`.
     ///
-    /// If a node chooses in its boot, `self.start` stays unbooted instead. `self.starts` then lists its successors, with an
-    /// [`Action::Start`] for each combination.
+    /// If a node chooses in its boot, `self.start` stays unbooted instead. `self.starts` then lists its
+    /// successors, with an [`Action::Start`] for each combination.
     pub(crate) fn build_initial_states(&mut self) {
         let unbooted = self.start.clone();
         // Each entry has the choices of the nodes that have booted so far, and the state after those boots.

@@ -1,15 +1,15 @@
 //! The model checker's clocks, for nodes that state a [bound](Node::clock_bound) on their skew.
 //!
-//! True time advances by one tick whenever a timer fires. The remaining [`Budget`] already counts those timers, so clocks add nothing to
-//! a state.
+//! True time advances by one tick whenever a timer fires. The remaining [`Budget`] already counts those
+//! timers, so clocks add nothing to a state.
 use std::time::Duration;
 
 use synod_protocol::{Node, NodeId, Time};
 
 use crate::{Budget, Scope};
 
-/// A tick exceeds the skew bound by this much. A node that waits out the bound thus needs one timer, and one that waits out twice the
-/// bound, as in Spanner's commit wait, needs two.
+/// A tick exceeds the skew bound by this much. A node that waits out the bound thus needs one timer, and one
+/// that waits out twice the bound, as in Spanner's commit wait, needs two.
 const TICK_MARGIN: Duration = Duration::from_millis(1);
 
 /// Returns the node's clock reading for this remaining budget, or `None` if the node must not read its clock.

@@ -1,7 +1,8 @@
 //! [`Cluster`] is the model: the enabled actions of each state, and their successors.
 //!
-//! A [`Scope`] bounds the model. The [`Watch`] `W` checks invariants after each step, and the [`Promise`] checks the clients' history.
-//! A `Server` is a node with its disk and timers. Numbered rules are those of the contract in [`synod_protocol`].
+//! A [`Scope`] bounds the model. The [`Watch`] `W` checks invariants after each step, and the [`Promise`]
+//! checks the clients' history. A `Server` is a node with its disk and timers. Numbered rules are those of
+//! the contract in [`synod_protocol`].
 use std::{
     any::TypeId,
     hash::{Hash, Hasher},
@@ -29,7 +30,8 @@ use crate::{
 pub const ASSERTION: &str = Violation::ASSERTION;
 /// The property that is violated when equal inputs give different results (rule 7 of the contract).
 pub const DOES_NOT_REPEAT: &str = "Steps are deterministic";
-/// The property that is violated when a node reads a clock that the model lacks (rule 4 of the contract). Such a node cannot be checked.
+/// The property that is violated when a node reads a clock that the model lacks (rule 4 of the contract).
+/// Such a node cannot be checked.
 pub const READS_THE_CLOCK: &str = "No node reads a clock";
 
 /// The coverage goals that all algorithms share: their names, and their bits in the same order.
@@ -59,10 +61,12 @@ pub struct Cluster<N: Node, W> {
     pub(crate) promise: Option<Promise<N>>,
     /// Says which nodes may crash or lose their disks, and how many may be down at once.
     pub(crate) faults: FaultModel<N>,
-    /// The actions of the opening: the scripted steps, such as a first election, that lead to the initial state.
+    /// The actions of the opening: the scripted steps, such as a first election, that lead to the initial
+    /// state.
     pub(crate) opening: Vec<Action<N>>,
     pub(crate) start: State<N, W>,
-    /// If nodes make random choices as they boot, `start` is the state before the boots, and these are its successors after the opening.
+    /// If nodes make random choices as they boot, `start` is the state before the boots, and these are its
+    /// successors after the opening.
     pub(crate) starts: Vec<(Action<N>, State<N, W>)>,
     /// Whether the search branches over random choices.
     pub(crate) branches_on_choices: AtomicBool,
@@ -83,7 +87,8 @@ pub struct Cluster<N: Node, W> {
     pub(crate) placeholder_disk: Shared<N::Durable>,
     /// The results of earlier steps, which are reused in other states.
     pub(crate) step_cache: Memo<Arc<StepResult<N>>>,
-    /// The cached verdicts of the watch on these steps. They also depend on the watch's state and on the other nodes.
+    /// The cached verdicts of the watch on these steps. They also depend on the watch's state and on the
+    /// other nodes.
     pub(crate) watch_cache: Memo<WatchResult<W>>,
     /// Whether `W` is other than `()`, which needs no cache.
     pub(crate) has_watch: bool,
@@ -104,7 +109,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         let placeholder_disk = Shared::new(N::Durable::default());
         let start = State::unbooted(&scope, &placeholder_disk);
         let has_clients = !scope.scripts.is_empty();
-        // The properties are the consistency guarantee, if there are clients, the invariants, and the coverage goals (`W::SOMETIMES`).
+        // The properties are the consistency guarantee, if there are clients, the invariants, and the
+        // coverage goals (`W::SOMETIMES`).
         let guarantee = promise.filter(|_| has_clients).map(|promise| promise.name);
         let invariant_names = W::always(&scope.config);
         let has_clocks = N::clock_bound(&scope.config).is_some();
@@ -138,7 +144,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         cluster
     }
 
-    /// Returns the scope. Unlike in the one that was passed in, `nodes` includes the twins of Byzantine nodes.
+    /// Returns the scope. Unlike in the one that was passed in, `nodes` includes the twins of Byzantine
+    /// nodes.
     pub fn scope(&self) -> &Scope<N> {
         &self.scope
     }
@@ -148,14 +155,16 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         &self.opening
     }
 
-    /// Returns the request of this call in a client's script, its list of requests. The index `script` also identifies the client.
+    /// Returns the request of this call in a client's script, its list of requests. The index `script` also
+    /// identifies the client.
     pub fn request(&self, script: u8, call: u8) -> Option<&N::Request> {
         self.scope.scripts.get(usize::from(script))?.get(usize::from(call))
     }
 }
 
 impl<N: Node, W: Watch<N>> Cluster<N, W> {
-    /// Removes the timers that a synchronous network forbids: a timer waits for all packets in flight and for all earlier timers.
+    /// Removes the timers that a synchronous network forbids: a timer waits for all packets in flight and for
+    /// all earlier timers.
     fn retain_due_timers(&self, state: &State<N, W>, actions: &mut Vec<Action<N>>) {
         let Some(timer_rank) = self.scope.due else { return };
         let has_deliverable_packet = state.network.distinct().any(|flight| match flight.packet.to {
@@ -294,8 +303,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         Some(state)
     }
 
-    /// Follows a path from the initial state. Each index is that of an action among those of the state that the path has reached.
-    /// Returns the actions and the last state.
+    /// Follows a path from the initial state. Each index is that of an action among those of the state that
+    /// the path has reached. Returns the actions and the last state.
     pub(crate) fn replay(&self, path_indices: &[usize]) -> (Vec<Action<N>>, State<N, W>) {
         let mut path = Vec::new();
         let mut state = self.start.clone();
@@ -315,8 +324,9 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
 
 /// The network and the clients.
 impl<N: Node, W: Watch<N>> Cluster<N, W> {
-    /// Takes a packet from the network. This means that it has left its sender: the disk records that it waited for (`awaited_records`)
-    /// are durable, and all outputs with a lower `send_order` have left, too. Both fields are 0 for a packet that has already left.
+    /// Takes a packet from the network. This means that it has left its sender: the disk records that it
+    /// waited for (`awaited_records`) are durable, and all outputs with a lower `send_order` have left, too.
+    /// Both fields are 0 for a packet that has already left.
     fn take_packet(&self, state: &mut State<N, W>, packet: &Packet<N>) -> Option<InFlight<N>> {
         let flight = state.network.take(packet)?;
         if let Place::Node(sender) = packet.from {
@@ -337,7 +347,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         Some(flight)
     }
 
-    /// Delivers a packet, and returns whether it was in flight. With `again`, a duplicate stays in the network.
+    /// Delivers a packet, and returns whether it was in flight. With `again`, a duplicate stays in the
+    /// network.
     fn deliver(&self, state: &mut State<N, W>, packet: &Arc<Packet<N>>, again: bool) -> bool {
         let Some(flight) = self.take_packet(state, packet) else { return false };
         if again {
@@ -347,7 +358,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         }
         match (&packet.content, packet.to) {
             (Content::Input(input), Place::Node(to)) => {
-                // A delivery counts even if the node stays the same: the packet is gone, and the records that it waited for are durable.
+                // A delivery counts even if the node stays the same: the packet is gone, and the records that
+                // it waited for are durable.
                 self.step(state, to, Some(input), packet.digest());
             }
             (Content::Answer(caller, Answer::Done(response)), _) => {
@@ -414,14 +426,16 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
 
 /// Quiescent states.
 impl<N: Node, W: Watch<N>> Cluster<N, W> {
-    /// Returns a flag that a search sets when it calls [`Watch::settled`]. The flag outlives the cluster, which a search consumes.
+    /// Returns a flag that a search sets when it calls [`Watch::settled`]. The flag outlives the cluster,
+    /// which a search consumes.
     #[doc(hidden)]
     pub fn has_settled(&self) -> Arc<AtomicBool> {
         self.has_settled.clone()
     }
 
-    /// Runs the checks for a state in which nothing is in flight and all nodes are up. `Watch::settled` may assume that every message has
-    /// arrived, so it is skipped after a loss. [`Watch::quiet`] runs after losses too, if the watch asks for it.
+    /// Runs the checks for a state in which nothing is in flight and all nodes are up. `Watch::settled` may
+    /// assume that every message has arrived, so it is skipped after a loss. [`Watch::quiet`] runs after
+    /// losses too, if the watch asks for it.
     fn check_quiescent(&self, state: &mut State<N, W>) {
         let has_lost_message = state.budget_left.drops != self.scope.budget.drops;
         let is_quiet = state.network.is_empty() && (!has_lost_message || W::JUDGES_QUIET_STATES);

@@ -35,13 +35,14 @@ impl<'a, N: Node> ClusterView<'a, N> {
         (1..=self.scope.nodes).map(NodeId).filter_map(|id| Some((id, self.node(id)?)))
     }
 
-    /// Returns each copy of each packet in flight, including those that still wait for their sender's fsync. The model sends neither
-    /// redirects nor responses that no client awaits.
+    /// Returns each copy of each packet in flight, including those that still wait for their sender's fsync.
+    /// The model sends neither redirects nor responses that no client awaits.
     pub fn packets(&self) -> impl Iterator<Item = &'a Packet<N>> {
         self.network.iter().flat_map(|flight| std::iter::repeat_n(&*flight.packet, flight.copies as usize))
     }
 
-    /// Returns the sender, the receiver and the content of those [packets](Self::packets) that are messages between nodes.
+    /// Returns the sender, the receiver and the content of those [packets](Self::packets) that are messages
+    /// between nodes.
     pub fn messages(&self) -> impl Iterator<Item = (NodeId, NodeId, &'a N::Message)> {
         self.packets().filter_map(|packet| match (&packet.content, packet.to) {
             (Content::Input(Input::Message(from, message)), Place::Node(to)) => Some((*from, to, message)),
@@ -49,14 +50,15 @@ impl<'a, N: Node> ClusterView<'a, N> {
         })
     }
 
-    /// Returns whether no packet can be delivered, because any that is in flight waits for a node that is down.
+    /// Returns whether no packet can be delivered, because any that is in flight waits for a node that is
+    /// down.
     pub fn is_quiescent(&self) -> bool {
         let is_down = |id: NodeId| !self.servers[id.0 as usize - 1].is_up();
         self.network.iter().all(|flight| matches!(flight.packet.to, Place::Node(id) if is_down(id)))
     }
 
-    /// Returns the calls so far, including the open ones. Their times order a call against a return, but neither two neighbouring calls
-    /// nor two neighbouring returns.
+    /// Returns the calls so far, including the open ones. Their times order a call against a return, but
+    /// neither two neighbouring calls nor two neighbouring returns.
     pub fn calls(&self) -> Vec<Call<'a, N>> {
         self.history.calls(&self.scope.scripts, self.clients)
     }

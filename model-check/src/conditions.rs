@@ -1,4 +1,5 @@
-//! The properties that are evaluated on each state: invariants of the nodes, users' closures, and checks that replay the state's path.
+//! The properties that are evaluated on each state: invariants of the nodes, users' closures, and checks that
+//! replay the state's path.
 //!
 //! A violation becomes part of the state, so every engine finds it, including those of stateright.
 use std::{
@@ -48,7 +49,8 @@ impl<N: Node> StateProperty<N> {
 /// All properties of states, with their caches.
 pub(crate) struct Conditions<N: Node> {
     invariants: Vec<(&'static str, StatelessCheck<N>)>,
-    /// The verdicts of the invariants, by the digest of all nodes. Most states differ from an earlier one only in their network.
+    /// The verdicts of the invariants, by the digest of all nodes. Most states differ from an earlier one
+    /// only in their network.
     invariant_cache: Memo<Option<Arc<Violation>>>,
     /// Each thread takes a buffer from this pool while it evaluates the invariants.
     buffers: Mutex<Vec<NodeBuffer<N>>>,
@@ -172,7 +174,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         Ok(self.with_start_evaluated())
     }
 
-    /// Adds invariants that also hold during the opening, which is therefore played again. They must precede all other additions.
+    /// Adds invariants that also hold during the opening, which is therefore played again. They must precede
+    /// all other additions.
     #[doc(hidden)]
     #[must_use]
     pub fn with_invariants(mut self, invariants: Vec<(&'static str, StatelessCheck<N>)>) -> Self {
@@ -195,7 +198,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         self
     }
 
-    /// Passes `replay` the path of every transition. Unlike [`check_paths`](Self::check_paths), this works in any engine, but is slower.
+    /// Passes `replay` the path of every transition. Unlike [`check_paths`](Self::check_paths), this works in
+    /// any engine, but is slower.
     #[doc(hidden)]
     #[must_use]
     pub fn with_path_check(mut self, replay: Replay<N>) -> Self {
@@ -204,7 +208,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         self.with_start_evaluated()
     }
 
-    /// Passes `replay` a path to each quiescent state: no packet can be delivered, and at most `max_down` nodes are down.
+    /// Passes `replay` a path to each quiescent state: no packet can be delivered, and at most `max_down`
+    /// nodes are down.
     #[doc(hidden)]
     #[must_use]
     pub fn with_recovery(mut self, names: &[&'static str], max_down: usize, replay: Replay<N>) -> Self {

@@ -1,7 +1,8 @@
-//! Crashes: which records a node loses, and which outputs it never sends (rule 2 of the contract in [`synod_protocol`]).
+//! Crashes: which records a node loses, and which outputs it never sends (rule 2 of the contract in
+//! [`synod_protocol`]).
 //!
-//! An output, that is, a message or a reply, may leave only when the disk records written before it are durable.
-//! The `CrashModel` in `scope.cursors` says which crashes the model checker tries:
+//! An output, that is, a message or a reply, may leave only when the disk records written before it are
+//! durable. The `CrashModel` in `scope.cursors` says which crashes the model checker tries:
 //!
 //! * `Records` chooses only how many unsynced records are lost.
 //! * `Both` also chooses how many outputs stay unsent.
@@ -21,7 +22,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         server: &Server<N>,
         actions: &mut Vec<Action<N>>,
     ) {
-        // A crash may also lose the whole disk, if the fault model allows another such loss, and all other nodes are up and have rejoined.
+        // A crash may also lose the whole disk, if the fault model allows another such loss, and all other
+        // nodes are up and have rejoined.
         if self.may_wipe(state, node) {
             actions.push(Action::Crash { node, lose: WHOLE_DISK, unsent: 0 });
         }
@@ -38,8 +40,9 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         }
     }
 
-    /// Crashes a node, which loses its last `lose` records and `unsent` outputs. Returns false if that is impossible in this state.
-    /// If `lose` is `WHOLE_DISK`, the node loses its disk, and its next boot finds an empty one.
+    /// Crashes a node, which loses its last `lose` records and `unsent` outputs. Returns false if that is
+    /// impossible in this state. If `lose` is `WHOLE_DISK`, the node loses its disk, and its next boot finds
+    /// an empty one.
     pub(crate) fn crash(&self, state: &mut State<N, W>, node: NodeId, lose: u32, unsent: u32) -> bool {
         if lose == WHOLE_DISK {
             // All outputs leave before the disk is lost. Those that never arrive stand for the unsent ones.
@@ -61,8 +64,9 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         crashed.unsynced = server.unsynced[..kept_records as usize].to_vec();
         crashed.sync(kept_records as usize);
         state.servers[index] = Shared::new(crashed);
-        // An output is in the network as soon as its step ends, so the crash removes those that never left. `awaited_records` counts the
-        // unsynced records before an output, and `send_order` is its position among the node's pending outputs, or 0 if it has left.
+        // An output is in the network as soon as its step ends, so the crash removes those that never left.
+        // `awaited_records` counts the unsynced records before an output, and `send_order` is its position
+        // among the node's pending outputs, or 0 if it has left.
         let is_from_node = |flight: &InFlight<N>| flight.packet.from == Place::Node(node);
         if self.scope.cursors == CrashModel::Records {
             state.network.retain(|flight| !is_from_node(flight) || flight.awaited_records <= kept_records);
@@ -85,7 +89,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         true
     }
 
-    /// Drops the disks of running nodes and releases all outputs, because durability does not matter after the last crash.
+    /// Drops the disks of running nodes and releases all outputs, because durability does not matter after
+    /// the last crash.
     fn discard_disks(&self, state: &mut State<N, W>) {
         state.network.mark_all_sent();
         for server in state.servers.iter_mut().filter(|server| server.is_up()) {
@@ -98,13 +103,14 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     }
 }
 
-/// Lists the possible crashes as pairs of lost records and unsent outputs. The node has `unsynced_records` to lose. `outputs` holds the
-/// position of each pending output, and the number of records that it waits for.
+/// Lists the possible crashes as pairs of lost records and unsent outputs. The node has `unsynced_records` to
+/// lose. `outputs` holds the position of each pending output, and the number of records that it waits for.
 fn crash_choices(unsynced_records: u32, outputs: &[(u32, u32)], crash_model: CrashModel) -> Vec<(u32, u32)> {
     let mut crash_choices = Vec::new();
     for lose in 0..=unsynced_records {
         let kept_records = unsynced_records - lose;
-        // Outputs that wait for a lost record are never sent. The others form a prefix, of which any prefix may be sent.
+        // Outputs that wait for a lost record are never sent. The others form a prefix, of which any prefix
+        // may be sent.
         let max_sent =
             outputs.iter().take_while(|(_, awaited_records)| *awaited_records <= kept_records).count();
         for sent in 0..=max_sent {

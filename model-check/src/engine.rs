@@ -1,8 +1,8 @@
 //! Runs a check with one of the search engines.
 //!
-//! A check looks for a violation of an invariant (`always`), and notes which coverage goals (`sometimes`) any path reaches. The opening
-//! is the scripted sequence of actions from the first boot to the initial state. A `Watch` checks invariants step by step, and is part of
-//! the state.
+//! A check looks for a violation of an invariant (`always`), and notes which coverage goals (`sometimes`) any
+//! path reaches. The opening is the scripted sequence of actions from the first boot to the initial state. A
+//! `Watch` checks invariants step by step, and is part of the state.
 use std::{
     sync::{Arc, atomic::Ordering},
     time::{Duration, Instant},
@@ -26,11 +26,12 @@ use crate::{
 pub enum Engine {
     /// Breadth-first search, which finds a shortest counterexample.
     Bfs,
-    /// stateright's depth-first search, which finds deep violations sooner, but not by a shortest path. With `symmetry`, states that differ
-    /// only in node ids count once; no other engine supports that. It needs the feature `stateright`.
+    /// stateright's depth-first search, which finds deep violations sooner, but not by a shortest path. With
+    /// `symmetry`, states that differ only in node ids count once; no other engine supports that. It needs
+    /// the feature `stateright`.
     Dfs {
-        /// This needs a cluster [with a symmetry](Cluster::with_symmetry), whose crashes choose only the lost records
-        /// ([`CrashModel::Records`]).
+        /// This needs a cluster [with a symmetry](Cluster::with_symmetry), whose crashes choose only the lost
+        /// records ([`CrashModel::Records`]).
         symmetry: bool,
     },
     /// Random walks from the initial state to a terminal one. They are never exhaustive.
@@ -43,7 +44,8 @@ pub enum Engine {
 /// The limits at which a search stops early.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Limits {
-    /// The approximate maximum number of states, which is checked periodically. Random walks count generated states.
+    /// The approximate maximum number of states, which is checked periodically. Random walks count generated
+    /// states.
     pub states: Option<u64>,
     /// The maximum number of actions from the initial state.
     pub depth: Option<u64>,
@@ -70,7 +72,8 @@ pub type Progress<'a> = dyn Fn(Counts) -> bool + Sync + 'a;
 pub struct Checked<N: Node> {
     /// The size of the search up to its end, which may be a violation or a limit.
     pub counts: Counts,
-    /// Whether every state within the budget was explored. This holds if neither a violation nor a limit ended the check.
+    /// Whether every state within the budget was explored. This holds if neither a violation nor a limit
+    /// ended the check.
     pub is_exhausted: bool,
     /// `None` proves the invariants only if the search `is_exhausted`.
     pub counterexample: Option<Counterexample<N>>,
@@ -106,12 +109,14 @@ pub type ActionPath<N> = Vec<Action<N>>;
 /// The reason why a check cannot run.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum CheckError {
-    /// A node without a [clock bound](Node::clock_bound) has read its clock. The text names the node and its input.
+    /// A node without a [clock bound](Node::clock_bound) has read its clock. The text names the node and its
+    /// input.
     #[error(
         "{0}; the model checker has no clock, and fires any armed timer at any time: check a node without leases, or simulate this one"
     )]
     ReadsTheClock(String),
-    /// The search is to use symmetry, but the cluster has none, or its faults, clocks or Byzantine nodes rule it out.
+    /// The search is to use symmetry, but the cluster has none, or its faults, clocks or Byzantine nodes rule
+    /// it out.
     #[error("symmetry: this algorithm distinguishes its nodes by their ids; check it without symmetry")]
     NoSymmetry,
     /// The search is to use symmetry, which only [`CrashModel::Records`] allows.
@@ -127,7 +132,8 @@ pub enum CheckError {
         "depth-first search needs stateright, and this program was built without it: build synod-model-check with its feature `stateright`, or search breadth first"
     )]
     WithoutStateright,
-    /// One step, or all first boots together, have more than 1,024 combinations of choices. The text names the step.
+    /// One step, or all first boots together, have more than 1,024 combinations of choices. The text names
+    /// the step.
     #[error(
         "{0}; the checker tries every one: check a smaller cluster, or choose among the candidates instead of drawing until one fits"
     )]
@@ -150,7 +156,8 @@ pub enum CheckError {
 /// The result of a search, independent of the algorithm's types.
 pub(crate) struct SearchResult {
     pub(crate) counts: Counts,
-    /// The path from the initial state to a violation. Each number is the index of an action among those of its state.
+    /// The path from the initial state to a violation. Each number is the index of an action among those of
+    /// its state.
     pub(crate) path: Option<Vec<usize>>,
     pub(crate) is_exhausted: bool,
     /// The first path to each coverage goal, if the engine records paths.
@@ -242,7 +249,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         self.check_with_goal_path(no_goal, engine, threads, limits, progress).map(|(checked, _)| checked)
     }
 
-    /// Names the functions in which a search spends its time, so that the calling crate compiles them and others share its copies.
+    /// Names the functions in which a search spends its time, so that the calling crate compiles them and
+    /// others share its copies.
     #[doc(hidden)]
     pub fn name_hot_loops() {
         std::hint::black_box([bfs::explore::<N, W> as *const (), AnyState::new::<N, W> as *const ()]);
@@ -253,8 +261,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         self.properties.sometimes.iter().map(|(name, _)| *name)
     }
 
-    /// Runs [`check`](Self::check), and also returns a shortest path to the coverage goal of this name. There is none if the goal was not
-    /// reached, or if the search was not breadth first.
+    /// Runs [`check`](Self::check), and also returns a shortest path to the coverage goal of this name. There
+    /// is none if the goal was not reached, or if the search was not breadth first.
     ///
     /// # Errors
     /// The node cannot be checked.
@@ -269,8 +277,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         self.run_check(goal, engine, threads, limits, progress, None)
     }
 
-    /// Runs a check, and also passes `path_checker` the path to every state, or every random walk. Use it for invariants whose state a
-    /// [`Watch`] cannot hold.
+    /// Runs a check, and also passes `path_checker` the path to every state, or every random walk. Use it for
+    /// invariants whose state a [`Watch`] cannot hold.
     ///
     /// # Errors
     /// The node cannot be checked.
@@ -286,7 +294,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         self.run_check(goal, engine, threads, limits, progress, Some(path_checker))
     }
 
-    /// Runs the search, and replays its paths to build the result. `goal` names the coverage goal whose path is returned too.
+    /// Runs the search, and replays its paths to build the result. `goal` names the coverage goal whose path
+    /// is returned too.
     fn run_check(
         self,
         goal: &str,
@@ -309,8 +318,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         let began = Instant::now();
         let should_continue =
             |counts| progress(counts) && limits.time.is_none_or(|max| began.elapsed() < max);
-        // Branching over the nodes' random choices is slow, so it is off until a node makes one. That ends the first attempt, and the
-        // second one branches.
+        // Branching over the nodes' random choices is slow, so it is off until a node makes one. That ends
+        // the first attempt, and the second one branches.
         cluster.branches_on_choices.store(cluster.has_met_choice.load(Ordering::Relaxed), Ordering::Relaxed);
         let mut attempt =
             || search(&cluster, engine, threads, limits, &should_continue, path_checker.as_deref_mut());
@@ -333,7 +342,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         let violation = last_state.violation().cloned().or_else(|| has_violation.then(does_not_repeat));
         let failure = violation.map(|violation| (violation, path)).or(path_violation);
         let violation = failure.as_ref().map(|(violation, _)| violation);
-        // The model stops the search with one of these two violations if it cannot check the node. Neither is a bug of the algorithm.
+        // The model stops the search with one of these two violations if it cannot check the node. Neither is
+        // a bug of the algorithm.
         if let Some(violation) = violation.iter().find(|violation| violation.property == READS_THE_CLOCK) {
             return Err(CheckError::ReadsTheClock(violation.message().to_owned()));
         }
@@ -363,7 +373,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         }
     }
 
-    /// Serves stateright's Explorer, a web view of the states and actions, on this address until the process ends.
+    /// Serves stateright's Explorer, a web view of the states and actions, on this address until the process
+    /// ends.
     ///
     /// # Panics
     /// Panics if it cannot listen on the address.

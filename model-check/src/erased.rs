@@ -1,8 +1,8 @@
-//! `AnyState` hides the algorithm's types in a state of the model checker, so that the random walks and stateright's searches are
-//! compiled once instead of once for each algorithm.
+//! `AnyState` hides the algorithm's types in a state of the model checker, so that the random walks and
+//! stateright's searches are compiled once instead of once for each algorithm.
 //!
-//! Behind it is a `ClusterState`: a `State` with its `Cluster`, the model that lists its actions and computes its successors. `N` is the
-//! algorithm's node, and `W` checks its invariants.
+//! Behind it is a `ClusterState`: a `State` with its `Cluster`, the model that lists its actions and computes
+//! its successors. `N` is the algorithm's node, and `W` checks its invariants.
 use std::{
     hash::{Hash, Hasher},
     sync::{Arc, OnceLock},
@@ -20,8 +20,8 @@ pub(crate) trait Explorable: Send + Sync {
     fn violation(&self) -> Option<&Violation>;
     /// Returns the number of enabled actions.
     fn action_count(&self) -> usize;
-    /// Returns an id of the network link on which this action delivers. A random walk makes some links slow, by postponing the actions
-    /// with their ids. Returns `None` for a fault, a timer or a request.
+    /// Returns an id of the network link on which this action delivers. A random walk makes some links slow,
+    /// by postponing the actions with their ids. Returns `None` for a fault, a timer or a request.
     fn link(&self, index: usize) -> Option<u64>;
     /// Returns the state after an action, or `None` if the action changes nothing.
     fn successor(&self, index: usize) -> Option<AnyState>;

@@ -1,4 +1,5 @@
-//! Describes a path for stateright's Explorer: the name of each action, what it changed, and a sequence diagram.
+//! Describes a path for stateright's Explorer: the name of each action, what it changed, and a sequence
+//! diagram.
 use std::collections::BTreeSet;
 
 use synod_protocol::{ClientId, Node, NodeId, Place};
@@ -95,7 +96,8 @@ const LANE_WIDTH: usize = 80;
 const ROW_HEIGHT: usize = 26;
 const CHARACTER_WIDTH: usize = 8;
 
-/// Draws a path as SVG, with the classes of the Explorer's style sheet. The labels stand beside the lanes, so that no arrow crosses one.
+/// Draws a path as SVG, with the classes of the Explorer's style sheet. The labels stand beside the lanes, so
+/// that no arrow crosses one.
 pub(crate) fn sequence_diagram(nodes: u32, events: &[Event]) -> String {
     let mut lanes: BTreeSet<Place> = (1..=nodes).map(|id| Place::Node(NodeId(id))).collect();
     lanes.extend(events.iter().flat_map(|event| event.from.into_iter().chain([event.place])));
@@ -124,7 +126,8 @@ pub(crate) fn sequence_diagram(nodes: u32, events: &[Event]) -> String {
     for (index, event) in events.iter().enumerate() {
         let (to_x, to_y) = (x(event.place), y(index + 1));
         if let Some(from) = event.from {
-            // A packet was sent by the last action before which it was not in flight, or else by the opening, in row 0.
+            // A packet was sent by the last action before which it was not in flight, or else by the opening,
+            // in row 0.
             let is_unsent =
                 |earlier: &Event| event.packet.is_none_or(|packet| !earlier.in_flight.contains(&packet));
             let sent_in = events[..=index].iter().rposition(is_unsent).map_or(0, |index| index + 1);

@@ -1,11 +1,13 @@
-//! Restricts the crashes of a model check to those that an algorithm tolerates, and lets some of them lose the whole disk.
+//! Restricts the crashes of a model check to those that an algorithm tolerates, and lets some of them lose
+//! the whole disk.
 use std::collections::BTreeSet;
 
 use synod_protocol::{Node, NodeId, Shared};
 
 use crate::{Cluster, State, Watch, server::Server};
 
-/// An [`Action::Crash`](crate::Action::Crash) that loses this number of records (`lose`) leaves its node with an empty disk.
+/// An [`Action::Crash`](crate::Action::Crash) that loses this number of records (`lose`) leaves its node with
+/// an empty disk.
 pub const WHOLE_DISK: u32 = u32::MAX;
 
 /// The coverage goal that a search with lost disks should reach.
@@ -14,7 +16,8 @@ pub const LOST_A_DISK: &str = "a disk was lost";
 /// The bit of that goal among a state's coverage goals. The others count up from the lowest bit.
 const LOST_A_DISK_BIT: u64 = 1 << 63;
 
-/// Says which of the crashes in a [`Budget`](crate::Budget) may happen. By default, any node may crash, and keeps its disk.
+/// Says which of the crashes in a [`Budget`](crate::Budget) may happen. By default, any node may crash, and
+/// keeps its disk.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct FaultModel<N> {
@@ -24,7 +27,8 @@ pub struct FaultModel<N> {
     pub max_down: Option<u32>,
     /// Says whether a running node has recovered its state.
     pub has_rejoined: fn(&N) -> bool,
-    /// How many of the crashes may lose the whole disk. A disk is lost only while all other nodes are up and have rejoined.
+    /// How many of the crashes may lose the whole disk. A disk is lost only while all other nodes are up and
+    /// have rejoined.
     pub wipes: u8,
     /// These nodes never lose their disks.
     pub keep_disks: BTreeSet<NodeId>,
@@ -95,7 +99,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
                 state.network.mark_sent(id, all_records, all_outputs);
             }
         }
-        // The `Watch` checks the invariants, and may count the copies of a write. States share it, so the change goes to a clone.
+        // The `Watch` checks the invariants, and may count the copies of a write. States share it, so the
+        // change goes to a clone.
         let mut watch = W::clone(&state.watch);
         watch.disk_lost(node);
         state.watch = Shared::new(watch);

@@ -1,13 +1,14 @@
 //! The clients' history, reduced to the order that matters.
 //!
-//! A script is the list of requests that one client makes in order, and a field `script` is that client's index. A call is open until its
-//! response arrives.
+//! A script is the list of requests that one client makes in order, and a field `script` is that client's
+//! index. A call is open until its response arrives.
 use synod_protocol::{Borrowed, ClientCall, ClientId, Node, Violation};
 
 /// A client that follows a script. A retry keeps the number of its call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Client {
-    /// The id is assigned at the first call (1, 2, 3, …), so that replaying a list of actions gives the same ids.
+    /// The id is assigned at the first call (1, 2, 3, …), so that replaying a list of actions gives the same
+    /// ids.
     pub(crate) id: Option<ClientId>,
     /// How many calls it made.
     pub(crate) calls_made: u8,
@@ -22,8 +23,8 @@ impl Client {
     }
 }
 
-/// Calls and returns in the order in which they happened. The order of neighbouring calls does not matter, nor that of
-/// neighbouring returns, so they are sorted: fewer histories, and the same verdicts.
+/// Calls and returns in the order in which they happened. The order of neighbouring calls does not matter,
+/// nor that of neighbouring returns, so they are sorted: fewer histories, and the same verdicts.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct History<N: Node> {
     events: Vec<Event<N::Response>>,
@@ -45,12 +46,14 @@ impl<N: Node> Default for History<N> {
 /// One call of a history. Its times are positions in the order of calls and returns.
 pub type Call<'a, N> = ClientCall<Borrowed<'a, N>>;
 
-/// A consistency guarantee, such as linearizability. `judge` returns what is wrong with the calls of a run, if anything is.
+/// A consistency guarantee, such as linearizability. `judge` returns what is wrong with the calls of a run,
+/// if anything is.
 #[derive(Debug)]
 pub struct Promise<N: Node> {
     /// The guarantee is listed under this name among the invariants, if the scope has clients.
     pub name: &'static str,
-    /// The checker calls this whenever a call returns, with all calls so far, including the open ones. It caches the results.
+    /// The checker calls this whenever a call returns, with all calls so far, including the open ones. It
+    /// caches the results.
     pub judge: fn(&[Call<'_, N>]) -> Option<Violation>,
 }
 

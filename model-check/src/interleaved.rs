@@ -1,6 +1,8 @@
-//! Takes random walks between the levels of a breadth-first search, so that a deep bug is found long before the search could reach it.
+//! Takes random walks between the levels of a breadth-first search, so that a deep bug is found long before
+//! the search could reach it.
 //!
-//! The walks' share depends only on the counts of complete levels, so the result is the same on any machine and number of threads.
+//! The walks' share depends only on the counts of complete levels, so the result is the same on any machine
+//! and number of threads.
 use std::sync::{Arc, atomic::Ordering};
 
 use synod_protocol::Node;
@@ -16,10 +18,12 @@ use crate::{
 /// Nodes may exchange messages for ever, so a walk needs a limit.
 const MAX_WALK_LENGTH: u64 = 1_000;
 
-/// The walks get this many steps for each new state while the search is shallow, and one step for this many states afterwards.
+/// The walks get this many steps for each new state while the search is shallow, and one step for this many
+/// states afterwards.
 const SHARE: u64 = 16;
 
-/// The search is shallow while the average walk is this many times as deep. One that gets deeper is likely to finish.
+/// The search is shallow while the average walk is this many times as deep. One that gets deeper is likely to
+/// finish.
 const SHALLOW: u64 = 4;
 
 /// Trying to recover costs more than a whole walk, so only one walk in this many does it.
@@ -33,7 +37,8 @@ const WALKS_PER_REPORT: u64 = 16;
 pub struct WalkPlan {
     /// The maximum number of steps of all walks.
     pub steps: u64,
-    /// After a walk has failed, the search goes on until it has this many states, because its counterexample would be a shortest one.
+    /// After a walk has failed, the search goes on until it has this many states, because its counterexample
+    /// would be a shortest one.
     pub min_states: u64,
     /// Whether the walks use up their steps when the search stops at its limit of states.
     pub outlasts_search: bool,
@@ -49,7 +54,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     }
 }
 
-/// Searches breadth first, with the cluster's walks if it has any. `path_checker` gets each walk, and a path to each state.
+/// Searches breadth first, with the cluster's walks if it has any. `path_checker` gets each walk, and a path
+/// to each state.
 pub(crate) fn search<N: Node, W: Watch<N>>(
     cluster: &Arc<Cluster<N, W>>,
     threads: usize,
@@ -101,7 +107,8 @@ pub(crate) fn search<N: Node, W: Watch<N>>(
 /// Decides when to walk, and for how long.
 struct Sampler<'a> {
     plan: WalkPlan,
-    /// Takes the walk with a number, within a number of steps. It returns the walk's length, and whether it failed.
+    /// Takes the walk with a number, within a number of steps. It returns the walk's length, and whether it
+    /// failed.
     walk: &'a mut dyn FnMut(u64, u64) -> (u64, bool),
     progress: &'a Progress<'a>,
     walks: u64,
@@ -188,7 +195,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     }
 }
 
-/// Returns whether both deliver the same kind of packet on the same link. Removing an action may change the content of later packets.
+/// Returns whether both deliver the same kind of packet on the same link. Removing an action may change the
+/// content of later packets.
 fn is_alike<N: Node>(one: &Action<N>, other: &Action<N>) -> bool {
     let address = |action: &Action<N>| match action {
         Action::Deliver { packet, again } => Some((packet.from, packet.to, packet.kind(), *again)),

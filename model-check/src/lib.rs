@@ -1,8 +1,10 @@
-//! A model checker for any [`synod_protocol::Node`]: it explores every behaviour of a cluster within a budget of faults.
+//! A model checker for any [`synod_protocol::Node`]: it explores every behaviour of a cluster within a budget
+//! of faults.
 //!
-//! The checker runs the same node code as the simulator. A [`Cluster`] models the nodes, their disks, a network and scripted clients. A
-//! [`Watch`] states the invariants, and a [`Scope`] bounds the search. A `Promise` checks the history of the clients' calls.
-//! The numbered rules below are those of the contract in the documentation of `Node`.
+//! The checker runs the same node code as the simulator. A [`Cluster`] models the nodes, their disks, a
+//! network and scripted clients. A [`Watch`] states the invariants, and a [`Scope`] bounds the search. A
+//! `Promise` checks the history of the clients' calls. The numbered rules below are those of the contract in
+//! the documentation of `Node`.
 //!
 //! ```
 //! # use serde::{Deserialize, Serialize};
@@ -37,43 +39,49 @@
 //!
 //! # With and without stateright
 //!
-//! Breadth-first search and random walks are this crate's own. The feature `stateright`, which is on by default, adds the depth-first
-//! search, symmetry and the Explorer of [stateright](https://www.stateright.rs), and makes a [`Cluster`] a `stateright::Model`. Without it
+//! Breadth-first search and random walks are this crate's own. The feature `stateright`, which is on by
+//! default, adds the depth-first search, symmetry and the Explorer of
+//! [stateright](https://www.stateright.rs), and makes a [`Cluster`] a `stateright::Model`. Without it
 //! [`Engine::Dfs`] returns an error.
 //!
 //! # Actions
 //!
-//! An [`Action`] delivers, duplicates or drops a packet, fires a timer, makes or retries a client's call at any running node, or crashes or
-//! restarts a node. Any armed timer may fire at any time, unless the scope's network is synchronous ([`Scope::due`]).
+//! An [`Action`] delivers, duplicates or drops a packet, fires a timer, makes or retries a client's call at
+//! any running node, or crashes or restarts a node. Any armed timer may fire at any time, unless the scope's
+//! network is synchronous ([`Scope::due`]).
 //!
 //! # Random choices
 //!
-//! A step that calls [`Effects::choose`](synod_protocol::Effects::choose) has one successor for each combination of its choices, and so
-//! do the first boots. More than 1,024 combinations end the check with [`CheckError::TooManyChoices`]. In the scripted steps before
-//! the search (the scope's opening), every choice is 0.
+//! A step that calls [`Effects::choose`](synod_protocol::Effects::choose) has one successor for each
+//! combination of its choices, and so do the first boots. More than 1,024 combinations end the check with
+//! [`CheckError::TooManyChoices`]. In the scripted steps before the search (the scope's opening), every
+//! choice is 0.
 //!
 //! # Disks and crashes
 //!
-//! The model decides lazily whether an fsync has happened: a record is *certainly* durable once an output that waited for it has arrived
-//! (rule 1 of the contract). One search therefore covers all fsync policies, including group commit. A crash loses any suffix of the other
-//! records, from the last step or earlier ones, and the outputs that waited for them. This covers crashes inside a step and inside `boot`.
-//! Rule 2 also lets a crash suppress outputs although later records survive. That differs from a message that never arrives only if a
-//! property asks whether messages are still in flight: see [`CrashModel`].
+//! The model decides lazily whether an fsync has happened: a record is *certainly* durable once an output
+//! that waited for it has arrived (rule 1 of the contract). One search therefore covers all fsync policies,
+//! including group commit. A crash loses any suffix of the other records, from the last step or earlier ones,
+//! and the outputs that waited for them. This covers crashes inside a step and inside `boot`. Rule 2 also
+//! lets a crash suppress outputs although later records survive. That differs from a message that never
+//! arrives only if a property asks whether messages are still in flight: see [`CrashModel`].
 //!
 //! A [`FaultModel`] restricts which nodes may crash and when, and lets a crash lose the whole disk.
 //!
-//! An early send waits for no fsync, and leaves in its step. Its arrival makes no record durable, and no crash undoes it. If a harness
-//! sends it late or never, the model covers that as a delayed or lost message.
+//! An early send waits for no fsync, and leaves in its step. Its arrival makes no record durable, and no
+//! crash undoes it. If a harness sends it late or never, the model covers that as a delayed or lost message.
 //!
 //! # State space reductions, and why they are sound
 //!
 //! 1. *The network is a multiset in the order of digests.* Links keep no order (rule 5).
-//! 2. *Timers and requests without effect are pruned, but deliveries never are.* A delivery removes the packet, and makes the records that
-//!    it waited for durable.
-//! 3. *Among equal packets, only the one that waits for the fewest records is delivered.* It reaches all that the others reach.
+//! 2. *Timers and requests without effect are pruned, but deliveries never are.* A delivery removes the
+//!    packet, and makes the records that it waited for durable.
+//! 3. *Among equal packets, only the one that waits for the fewest records is delivered.* It reaches all that
+//!    the others reach.
 //! 4. *Redirects, and responses that no client awaits, are not sent.* A client may try any node at any time.
 //! 5. *The history keeps only the order between calls and returns.* Linearizability needs no more.
-//! 6. *After the last crash of the budget, the disks of nodes that are up are forgotten*: no node will boot from them.
+//! 6. *After the last crash of the budget, the disks of nodes that are up are forgotten*: no node will boot
+//!    from them.
 #![warn(missing_docs)]
 
 mod budget;

@@ -1,6 +1,7 @@
 //! `Memo`, a sharded cache that the model checker's threads share.
 //!
-//! Nodes take the same few steps in millions of states of a cluster, so the results of those steps are cached.
+//! Nodes take the same few steps in millions of states of a cluster, so the results of those steps are
+//! cached.
 use std::{
     collections::HashMap,
     fmt,
@@ -28,8 +29,8 @@ impl Hasher for IdentityHasher {
 
 pub(crate) type ByDigest<T> = HashMap<u64, T, BuildHasherDefault<IdentityHasher>>;
 
-/// Caches the results of a pure function by the digest of its arguments. It evicts entries when it grows too large, which affects only
-/// speed.
+/// Caches the results of a pure function by the digest of its arguments. It evicts entries when it grows too
+/// large, which affects only speed.
 pub(crate) struct Memo<T> {
     shards: Vec<Mutex<Shard<T>>>,
 }
@@ -44,7 +45,8 @@ struct Shard<T> {
 struct Indices(ByDigest<u32>);
 
 const SHARDS: usize = 64;
-/// The capacity of one shard. All shards together hold a quarter of a million results, such as a node's next state and outputs.
+/// The capacity of one shard. All shards together hold a quarter of a million results, such as a node's next
+/// state and outputs.
 const MAX_PER_SHARD: usize = 4_096;
 
 impl Indices {
@@ -71,7 +73,8 @@ impl<T: Clone> Memo<T> {
     }
 
     pub(crate) fn get_or_insert_with(&self, key: u64, compute: impl FnOnce() -> T) -> T {
-        // The hash table uses the low bits for its bucket and the top bits for its tag, so shards use the middle.
+        // The hash table uses the low bits for its bucket and the top bits for its tag, so shards use the
+        // middle.
         let shard = &self.shards[(key >> 32) as usize % SHARDS];
         let guard = lock(shard);
         if let Some(index) = guard.indices.get(key) {

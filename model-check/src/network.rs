@@ -1,8 +1,8 @@
 //! The network: a multiset of packets, sorted so that equal multisets are equal lists.
 //!
-//! A packet enters the multiset as soon as a node outputs it, although it may leave only after the node's earlier disk writes (records)
-//! are durable. The model decides that lazily: the packet is pending, and a crash of its sender can remove it, until it or a later output
-//! is delivered.
+//! A packet enters the multiset as soon as a node outputs it, although it may leave only after the node's
+//! earlier disk writes (records) are durable. The model decides that lazily: the packet is pending, and a
+//! crash of its sender can remove it, until it or a later output is delivered.
 use std::{
     hash::{Hash, Hasher},
     sync::Arc,
@@ -58,8 +58,8 @@ pub(crate) struct InFlight<N: Node> {
     pub(crate) packet: Arc<Packet<N>>,
     /// How many of its sender's unsynced records must be durable before the packet leaves.
     pub(crate) awaited_records: u32,
-    /// The position among the sender's pending outputs, from 1, or 0 once the packet was sent. It is tracked only if a crash chooses which
-    /// outputs are sent.
+    /// The position among the sender's pending outputs, from 1, or 0 once the packet was sent. It is tracked
+    /// only if a crash chooses which outputs are sent.
     pub(crate) send_order: u32,
     pub(crate) copies: u32,
 }
@@ -100,7 +100,8 @@ impl<N: Node> Network<N> {
         self.0.is_empty()
     }
 
-    /// Returns one copy of each packet: the one that waits for the fewest records, which can reach every state that the others can.
+    /// Returns one copy of each packet: the one that waits for the fewest records, which can reach every
+    /// state that the others can.
     pub(crate) fn distinct(&self) -> impl Iterator<Item = &InFlight<N>> {
         self.0.chunk_by(|a, b| a.packet.digest == b.packet.digest).map(|alike| &alike[0])
     }
@@ -124,7 +125,8 @@ impl<N: Node> Network<N> {
         Some(taken)
     }
 
-    /// Returns the node's pending outputs in order, each as its position and the number of records that it waits for.
+    /// Returns the node's pending outputs in order, each as its position and the number of records that it
+    /// waits for.
     pub(crate) fn unsent(&self, sender: NodeId) -> Vec<(u32, u32)> {
         let mut outputs = Vec::new();
         for flight in &self.0 {
@@ -139,7 +141,8 @@ impl<N: Node> Network<N> {
         self.0.retain(keep);
     }
 
-    /// Marks an output as sent. Its `awaited_records` are thus durable, and all outputs up to `send_order` were sent.
+    /// Marks an output as sent. Its `awaited_records` are thus durable, and all outputs up to `send_order`
+    /// were sent.
     pub(crate) fn mark_sent(&mut self, sender: NodeId, awaited_records: u32, send_order: u32) {
         if awaited_records == 0 && send_order == 0 {
             return;
@@ -166,8 +169,8 @@ impl<N: Node> Network<N> {
     }
 
     fn sort_and_merge(&mut self) {
-        // Insertion sort is enough: the packets are few, and only those of one sender are out of order. The standard sort is longer than
-        // this file, and would be compiled for each algorithm.
+        // Insertion sort is enough: the packets are few, and only those of one sender are out of order. The
+        // standard sort is longer than this file, and would be compiled for each algorithm.
         for index in 1..self.0.len() {
             let mut at = index;
             while at > 0 && self.0[at].key() < self.0[at - 1].key() {

@@ -1,4 +1,5 @@
-//! Plays a scope's opening: the scripted steps, such as a first election, that lead from the first boots to the initial state.
+//! Plays a scope's opening: the scripted steps, such as a first election, that lead from the first boots to
+//! the initial state.
 use synod_protocol::{Node, Place};
 
 use crate::{Action, Cluster, Opening, Packet, Watch, choices::Choosing};
@@ -16,7 +17,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             Opening::Call(client, _) if usize::from(*client) >= self.scope.scripts.len() => {
                 Some("there is no such client; the index 0 names the first one")
             }
-            // The search reports a violation within the opening. If boots make random choices, each has its own opening.
+            // The search reports a violation within the opening. If boots make random choices, each has its
+            // own opening.
             _ if state.violation.is_some() || self.is_unbooted(state) => None,
             Opening::Fire(_, timer) => (!server.timers.contains(timer)).then_some("the timer is not armed"),
             Opening::Deliver(kind, _) => {
@@ -60,8 +62,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         self.start.reached_goals = 0;
     }
 
-    /// Delivers the packets for which `is_selected` holds. They are sorted by their addresses and not by their digests, so
-    /// that the order stays when the code changes.
+    /// Delivers the packets for which `is_selected` holds. They are sorted by their addresses and not by
+    /// their digests, so that the order stays when the code changes.
     fn deliver_round(&mut self, is_selected: &dyn Fn(&Packet<N>) -> bool) {
         let mut packets = Vec::new();
         let mut addresses = Vec::new();
@@ -85,13 +87,14 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         // The opening uses none of the budget.
         before.budget_left.timers = budget.timers.saturating_add(1);
         before.budget_left.requests = 1;
-        // Only a drop gets an extra allowance, because `check_quiescent` takes any difference from the scope's budget of drops for a
-        // lost message.
+        // Only a drop gets an extra allowance, because `check_quiescent` takes any difference from the
+        // scope's budget of drops for a lost message.
         if let Action::Drop { .. } = action {
             before.budget_left.drops = budget.drops.saturating_add(1);
         }
         if let Some(mut after) = self.successor(&before, action.clone()) {
-            // The step needs random choices. An opening must always be the same, so it takes the first combination.
+            // The step needs random choices. An opening must always be the same, so it takes the first
+            // combination.
             if let Some(Choosing::Open(node, combinations)) = after.choosing.as_deref() {
                 return self.take_opening_action(action.choosing(*node, &combinations[0]));
             }

@@ -1,8 +1,9 @@
 //! Checks whole paths, for checkers whose memory cannot be part of a state.
 //!
-//! Such a checker, a [`PathChecker`], sees every step of a run. Its memory cannot be compared, so it cannot be part of the state. Instead,
-//! it replays the first path on which the search reached each state (a shortest one), or each random walk. The search merges paths that
-//! end in the same state, so the checker misses a violation that only another path to that state would show.
+//! Such a checker, a [`PathChecker`], sees every step of a run. Its memory cannot be compared, so it cannot
+//! be part of the state. Instead, it replays the first path on which the search reached each state (a
+//! shortest one), or each random walk. The search merges paths that end in the same state, so the checker
+//! misses a violation that only another path to that state would show.
 //!
 //! The parameter `W: Watch` stands for the ordinary invariants, whose memory is part of the state.
 use std::ops::Range;
@@ -11,8 +12,8 @@ use synod_protocol::{Node, Violation};
 
 use crate::{Action, Cluster, State, Watch};
 
-/// Checks a path from the initial state. It receives the length of the prefix shared with the previous path, and all actions. It returns a
-/// violation, with the number of actions that lead to it.
+/// Checks a path from the initial state. It receives the length of the prefix shared with the previous path,
+/// and all actions. It returns a violation, with the number of actions that lead to it.
 pub type PathChecker<'a, N> = dyn FnMut(usize, &[Action<N>]) -> Option<(usize, Violation)> + 'a;
 
 /// A violation that the path checker found, and the actions that lead to it from the initial state.

@@ -1,23 +1,24 @@
 //! Lists the invariants and coverage goals of a model check, and reports which goals the search reached.
 //!
-//! An invariant must hold in every state, and a coverage goal should be reached on some path. Reached goals are stored as a bit set. The
-//! checker's built-in goals, `goal::NAMES`, take the low bits, and the algorithm's goals follow.
+//! An invariant must hold in every state, and a coverage goal should be reached on some path. Reached goals
+//! are stored as a bit set. The checker's built-in goals, `goal::NAMES`, take the low bits, and the
+//! algorithm's goals follow.
 use crate::{
     Budget,
     cluster::{ASSERTION, READS_THE_CLOCK, goal},
     engine::{GoalPath, GoalResult},
 };
 
-/// The names of all properties. Each state records which invariant its last step violated and which coverage goals that step reached, so
-/// checking a property takes one comparison.
+/// The names of all properties. Each state records which invariant its last step violated and which coverage
+/// goals that step reached, so checking a property takes one comparison.
 #[derive(Clone, Debug)]
 pub(crate) struct Properties {
     /// The invariants.
     pub(crate) always: Vec<&'static str>,
     /// The coverage goals, each with its bit in a state's `reached_goals`.
     pub(crate) sometimes: Vec<(&'static str, u64)>,
-    /// For some goals, the bit and the fingerprint of a state into which a step reaches the goal. stateright sees only the first step
-    /// into each state, which may be another.
+    /// For some goals, the bit and the fingerprint of a state into which a step reaches the goal. stateright
+    /// sees only the first step into each state, which may be another.
     #[cfg_attr(not(feature = "stateright"), expect(dead_code))]
     pub(crate) witnesses: Vec<(u64, u64)>,
 }
@@ -29,8 +30,8 @@ pub(crate) const CALL_RETURNED: (&str, u64) = (goal::NAMES[goal::NAMES.len() - 1
 pub(crate) const MAX_PROPERTIES: usize = 64;
 
 impl Properties {
-    /// Collects the checker's own properties, the consistency guarantee, and the algorithm's properties. A built-in goal is
-    /// listed only if the budget of faults and requests allows it.
+    /// Collects the checker's own properties, the consistency guarantee, and the algorithm's properties. A
+    /// built-in goal is listed only if the budget of faults and requests allows it.
     pub(crate) fn new(
         budget: Budget,
         has_clients: bool,
@@ -39,7 +40,8 @@ impl Properties {
         algorithm_goals: &[&'static str],
         has_clocks: bool,
     ) -> Self {
-        // Two invariants are built in: no assertion fails in a node, and no node reads a clock unless the model has clocks.
+        // Two invariants are built in: no assertion fails in a node, and no node reads a clock unless the
+        // model has clocks.
         let no_clock_reads = (!has_clocks).then_some(READS_THE_CLOCK);
         let always = algorithm_invariants
             .iter()
@@ -87,7 +89,8 @@ impl Properties {
         }
     }
 
-    /// Returns the result for each coverage goal. `goal_paths` has the first path to each, if the engine records paths.
+    /// Returns the result for each coverage goal. `goal_paths` has the first path to each, if the engine
+    /// records paths.
     pub(crate) fn goal_results(&self, reached_goals: u64, goal_paths: &[GoalPath]) -> Vec<GoalResult> {
         let depth = |bit| goal_paths.iter().find(|first| first.bit == bit).map(|first| first.depth);
         let result = |(name, bit)| GoalResult { name, did: reached_goals & bit != 0, depth: depth(bit) };

@@ -1,10 +1,11 @@
-//! The configuration of a model check: a [`Scope`], the scripted steps before its search ([`Opening`]), and what a crash can cut off
-//! ([`CrashModel`]).
+//! The configuration of a model check: a [`Scope`], the scripted steps before its search ([`Opening`]), and
+//! what a crash can cut off ([`CrashModel`]).
 use synod_protocol::{Node, NodeId, liars::Liars};
 
 use crate::Budget;
 
-/// A model-checking configuration: a small cluster, its clients' requests, its initial state and a [`Budget`].
+/// A model-checking configuration: a small cluster, its clients' requests, its initial state and a
+/// [`Budget`].
 ///
 /// ```
 /// # use synod_model_check::{Budget, Scope};
@@ -28,7 +29,8 @@ pub struct Scope<N: Node> {
     pub config: N::Config,
     /// The limits on faults, timers and requests.
     pub budget: Budget,
-    /// The Byzantine nodes. `nodes` does not count their twins (second copies with the same id). Invariants see only correct nodes.
+    /// The Byzantine nodes. `nodes` does not count their twins (second copies with the same id). Invariants
+    /// see only correct nodes.
     pub liars: Liars,
     /// The requests of each client, in order. [`Budget::requests`] limits how many are made in total.
     pub scripts: Vec<Vec<N::Request>>,
@@ -36,17 +38,20 @@ pub struct Scope<N: Node> {
     pub opening: Vec<Opening<N>>,
     /// Selects the timers that may fire.
     pub fires: fn(&N::Timer) -> bool,
-    /// If set, the network is synchronous. A timer then fires only when no packet is in flight to a running node, and only if this function
-    /// gives it the lowest rank among all armed timers.
+    /// If set, the network is synchronous. A timer then fires only when no packet is in flight to a running
+    /// node, and only if this function gives it the lowest rank among all armed timers.
     pub due: Option<fn(NodeId, &N::Timer) -> u32>,
-    /// Whether requests cross the network like messages, and can be delayed, duplicated or lost. Otherwise they arrive at once.
+    /// Whether requests cross the network like messages, and can be delayed, duplicated or lost. Otherwise
+    /// they arrive at once.
     pub requests_travel: bool,
-    /// Whether the search varies only the disk records that a crash loses, or also the messages and replies that stay unsent.
+    /// Whether the search varies only the disk records that a crash loses, or also the messages and replies
+    /// that stay unsent.
     pub cursors: CrashModel,
 }
 
 impl<N: Node> Scope<N> {
-    /// Creates a scope without clients that starts at the first boot. All timers may fire, and requests arrive at once.
+    /// Creates a scope without clients that starts at the first boot. All timers may fire, and requests
+    /// arrive at once.
     pub fn new(
         name: &'static str,
         about: &'static str,
@@ -91,7 +96,8 @@ pub enum Opening<N: Node> {
     Settle,
     /// Sends the next call of the script with this index to this node.
     Call(u8, NodeId),
-    /// Drops all packets in flight to this node. This does not count as a loss for [`Watch::settled`](crate::Watch::settled).
+    /// Drops all packets in flight to this node. This does not count as a loss for
+    /// [`Watch::settled`](crate::Watch::settled).
     Lose(NodeId),
 }
 
@@ -110,15 +116,18 @@ impl<N: Node> Opening<N> {
 
 /// Selects the crashes that the search tries.
 ///
-/// A crash keeps a prefix of the node's unsynced disk records, and a prefix of its outputs (messages and replies). A cursor marks the end
-/// of such a prefix, and the variants say which of the two cursors the search moves. See rule 2 of the contract of `Node`.
+/// A crash keeps a prefix of the node's unsynced disk records, and a prefix of its outputs (messages and
+/// replies). A cursor marks the end of such a prefix, and the variants say which of the two cursors the
+/// search moves. See rule 2 of the contract of `Node`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CrashModel {
-    /// A crash loses a suffix of the records, and every output that does not wait for a lost record is sent. An undelivered output is
-    /// equivalent to an unsent one, so this misses nothing unless a property asks whether messages are still in flight.
+    /// A crash loses a suffix of the records, and every output that does not wait for a lost record is sent.
+    /// An undelivered output is equivalent to an unsent one, so this misses nothing unless a property asks
+    /// whether messages are still in flight.
     Records,
     /// A crash chooses both how many records are lost and how many outputs are never sent.
     Both,
-    /// A crash cuts the list of effects at a single point, as in simpler checkers. This exists for comparison.
+    /// A crash cuts the list of effects at a single point, as in simpler checkers. This exists for
+    /// comparison.
     One,
 }

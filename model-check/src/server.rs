@@ -9,8 +9,8 @@ pub(crate) struct Server<N: Node> {
     node: Option<Up<N>>,
     /// The state built from the records that are certainly durable.
     pub(crate) disk: Shared<N::Durable>,
-    /// Records written after those of the disk. They become durable when an output arrives that waited for them. A
-    /// crash may lose the last of them.
+    /// Records written after those of the disk. They become durable when an output arrives that waited for
+    /// them. A crash may lose the last of them.
     pub(crate) unsynced: Vec<N::Record>,
     /// How often the disk was replaced.
     pub(crate) wipes: u8,

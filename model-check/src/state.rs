@@ -17,13 +17,14 @@ use crate::{
 
 /// Everything that later steps and the checked properties depend on.
 ///
-/// 1. A state shares its unchanged parts with its predecessor, and each part caches its digest. A new state therefore costs one step of one
-///    node, and its fingerprint costs one word per part.
-/// 2. Equivalent states are equal: the network and the timers are sorted, the history keeps only which calls came after which returns, and
-///    disks are forgotten after the last crash.
+/// 1. A state shares its unchanged parts with its predecessor, and each part caches its digest. A new state
+///    therefore costs one step of one node, and its fingerprint costs one word per part.
+/// 2. Equivalent states are equal: the network and the timers are sorted, the history keeps only which calls
+///    came after which returns, and disks are forgotten after the last crash.
 #[derive(Clone)]
 pub struct State<N: Node, W> {
-    /// Each node with its disk and its armed timers, in the order of the ids. `Shared` is a shared pointer with a cached digest.
+    /// Each node with its disk and its armed timers, in the order of the ids. `Shared` is a shared pointer
+    /// with a cached digest.
     pub(crate) servers: Vec<Shared<Server<N>>>,
     /// The packets in flight.
     pub(crate) network: Network<N>,
@@ -37,12 +38,13 @@ pub struct State<N: Node, W> {
     pub(crate) watch: Shared<W>,
     /// A state with a violation has no successors.
     pub(crate) violation: Option<Arc<Violation>>,
-    /// One bit for each coverage goal that the step to this state reached. The bits are not compared or hashed, because another step may
-    /// lead to the same state.
+    /// One bit for each coverage goal that the step to this state reached. The bits are not compared or
+    /// hashed, because another step may lead to the same state.
     pub(crate) reached_goals: u64,
-    /// Scratch space for a node's random choices, such as the peer to gossip with. Before a step, the checker puts here the results that
-    /// the node must get. A step that chooses without given results leaves all possible combinations here, and the checker makes an
-    /// action of each. The field is not compared or hashed.
+    /// Scratch space for a node's random choices, such as the peer to gossip with. Before a step, the checker
+    /// puts here the results that the node must get. A step that chooses without given results leaves all
+    /// possible combinations here, and the checker makes an action of each. The field is not compared or
+    /// hashed.
     pub(crate) choosing: Option<Arc<Choosing>>,
     /// The path to this state, if a property must replay it. The field is not compared or hashed.
     pub(crate) trail: Option<Trail<N>>,
@@ -110,7 +112,8 @@ impl<N: Node, W: Watch<N>> State<N, W> {
         self.violation.as_deref()
     }
 
-    /// Returns a hash that is the same on every machine. Among a million states, a collision has probability 3e-8.
+    /// Returns a hash that is the same on every machine. Among a million states, a collision has probability
+    /// 3e-8.
     pub fn fingerprint(&self) -> u64 {
         let mut digest = Digest::new(0);
         self.hash(&mut digest);

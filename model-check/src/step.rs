@@ -1,10 +1,12 @@
-//! Runs one step of one node in a state of the model, applies its effects, and shows it to the monitor of invariants.
+//! Runs one step of one node in a state of the model, applies its effects, and shows it to the monitor of
+//! invariants.
 //!
-//! A node takes the same step in many states, so the results of steps and of the monitor, a [`Watch`], are cached by digest.
-//! A `Server` is a node together with its disk and its timers. `Shared` is an `Arc` that caches the digest of its value.
+//! A node takes the same step in many states, so the results of steps and of the monitor, a [`Watch`], are
+//! cached by digest. A `Server` is a node together with its disk and its timers. `Shared` is an `Arc` that
+//! caches the digest of its value.
 //!
-//! A step that makes random choices is first run without values for them, which only lists their combinations (`Choosing::Open`). The
-//! search then repeats the step with each combination (`Choosing::Dictated`).
+//! A step that makes random choices is first run without values for them, which only lists their combinations
+//! (`Choosing::Open`). The search then repeats the step with each combination (`Choosing::Dictated`).
 use std::{
     hash::{Hash, Hasher},
     sync::{Arc, atomic::Ordering},
@@ -29,7 +31,8 @@ const INPUT_SEED: u64 = 5;
 const STEP_SEED: u64 = 6;
 const WATCH_SEED: u64 = 8;
 
-/// The result of a step of a server. It does not depend on the other servers, so that it can be reused in other states.
+/// The result of a step of a server. It does not depend on the other servers, so that it can be reused in
+/// other states.
 #[derive(Debug)]
 pub(crate) struct StepResult<N: Node> {
     /// The server after the step, or `None` if the step violated a property.
@@ -54,7 +57,8 @@ pub(crate) struct WatchResult<W> {
 }
 
 impl<N: Node, W: Watch<N>> Cluster<N, W> {
-    /// Handles an input, and returns whether that changed the node or another timer, or produced a record or an output.
+    /// Handles an input, and returns whether that changed the node or another timer, or produced a record or
+    /// an output.
     pub(crate) fn handle(&self, state: &mut State<N, W>, id: NodeId, input: &Input<N>) -> bool {
         let mut digest = Digest::new(INPUT_SEED);
         input.hash(&mut digest);
@@ -66,8 +70,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         self.step(state, id, input, input_digest);
     }
 
-    /// Takes one step of a node, or boots it if there is no input. `input_digest` is a digest of the input. Returns whether the step had any
-    /// effect.
+    /// Takes one step of a node, or boots it if there is no input. `input_digest` is a digest of the input.
+    /// Returns whether the step had any effect.
     pub(crate) fn step(
         &self,
         state: &mut State<N, W>,
@@ -75,7 +79,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         input: Option<&Input<N>>,
         input_digest: u64,
     ) -> bool {
-        // The search passes the values of this step's choices in `state.choosing`, and gets any open choices back in the same field.
+        // The search passes the values of this step's choices in `state.choosing`, and gets any open choices
+        // back in the same field.
         let choosing = state.choosing.take();
         let choice_values = if let Some(Choosing::Dictated(choice_values)) = choosing.as_deref() {
             &choice_values[..]
@@ -91,7 +96,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         let may_crash = state.budget_left.crashes > 0;
         let mut key = Digest::new(STEP_SEED);
         (id, &before, input_digest, may_crash).hash(&mut key);
-        // Only an algorithm that declares a bound on clock skew has a clock here. Its time advances with each timer that fires.
+        // Only an algorithm that declares a bound on clock skew has a clock here. Its time advances with each
+        // timer that fires.
         let now = crate::clock::reading(&self.scope, state.budget_left, id);
         now.inspect(|now| key.word(now.0));
         choice_values.iter().for_each(|value| key.word(u64::from(*value) + 1));
@@ -103,7 +109,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
                 self.run_node(&before, id, input, may_crash, now, effects)
             }))
         });
-        // A step with open choices also carries the violation `TOO_MANY_CHOICES`, until it is repeated with values for them.
+        // A step with open choices also carries the violation `TOO_MANY_CHOICES`, until it is repeated with
+        // values for them.
         if result.open_choices.is_some() && !self.has_met_choice.load(Ordering::Relaxed) {
             // The engine then starts again, and branches over the choices.
             self.has_met_choice.store(true, Ordering::Relaxed);
@@ -151,7 +158,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         now: Option<Time>,
         mut effects: Effects<N>,
     ) -> StepResult<N> {
-        // `effects` calls the node's handlers, and must know the Byzantine nodes (`liars`) and whose step this is.
+        // `effects` calls the node's handlers, and must know the Byzantine nodes (`liars`) and whose step
+        // this is.
         effects.set_liars(&self.scope.liars);
         effects.set_place(id);
         let clock = now.unwrap_or_default();
@@ -182,14 +190,16 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
                 ..StepResult::without_successor(violated(READS_THE_CLOCK, message))
             };
         }
-        // Once no crash is left, no node will boot from this disk again. One shared placeholder then lets more states merge.
+        // Once no crash is left, no node will boot from this disk again. One shared placeholder then lets
+        // more states merge.
         let Some(input) = input else {
             let disk = if may_crash { &before.disk } else { &self.placeholder_disk };
             let mut after = Server::down(disk.clone(), before.wipes);
             after.set_node(node);
             return StepResult::from_effects(after, id, effects, may_crash);
         };
-        // The new server starts out as only a disk and its count of replacements (`wipes`). `set_node` below makes it a running one.
+        // The new server starts out as only a disk and its count of replacements (`wipes`). `set_node` below
+        // makes it a running one.
         let mut after = Server::down(before.disk.clone(), before.wipes);
         after.timers = before.timers.clone();
         after.unsynced = before.unsynced.clone();
@@ -207,14 +217,15 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         result
     }
 
-    /// Shows the step to the watch, or reuses what it found in an equal one. That depends only on the memory of the
-    /// watch, on the step, and on the other nodes.
+    /// Shows the step to the watch, or reuses what it found in an equal one. That depends only on the memory
+    /// of the watch, on the step, and on the other nodes.
     fn run_watch(&self, state: &State<N, W>, step_key: u64, transition: Moment<'_, N>) -> WatchResult<W> {
         let mut key = Digest::new(WATCH_SEED);
         (&state.watch, step_key).hash(&mut key);
         state.servers.iter().for_each(|server| key.word(server.digest()));
         self.watch_cache.get_or_insert_with(key.finish(), || {
-            // Each coverage goal has a bit. The watch's goals, `SOMETIMES`, begin at the bit `from`, after the checker's own.
+            // Each coverage goal has a bit. The watch's goals, `SOMETIMES`, begin at the bit `from`, after
+            // the checker's own.
             let mut reached_goals = Seen { names: W::SOMETIMES, from: goal::NAMES.len() as u32, bits: 0 };
             let mut watch = W::clone(&state.watch);
             let is_byzantine = transition.liars.is_liar(transition.node);
@@ -228,7 +239,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         })
     }
 
-    /// Puts the outputs of a step in flight. Returns whether there were any that a node or a waiting client can receive.
+    /// Puts the outputs of a step in flight. Returns whether there were any that a node or a waiting client
+    /// can receive.
     fn send_outputs(
         &self,
         state: &mut State<N, W>,
@@ -236,8 +248,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         outputs: &[(Arc<Packet<N>>, Option<u32>)],
     ) -> bool {
         let crash_model = &self.scope.cursors;
-        // The order of outputs matters only if a crash can still cut them off at any point. With `CrashModel::Records`, it cuts only the
-        // records.
+        // The order of outputs matters only if a crash can still cut them off at any point. With
+        // `CrashModel::Records`, it cuts only the records.
         let tracks_send_order = state.budget_left.crashes > 0 && *crash_model != CrashModel::Records;
         let mut has_output = false;
         for (packet, awaited_records) in outputs {
@@ -288,8 +300,8 @@ impl<N: Node> StepResult<N> {
         }
     }
 
-    /// Runs a step with these values for its random choices. A step that needs more values has no successor. If none were given, its
-    /// result lists the combinations to try, unless there are too many.
+    /// Runs a step with these values for its random choices. A step that needs more values has no successor.
+    /// If none were given, its result lists the combinations to try, unless there are too many.
     fn with_choices(
         id: NodeId,
         input: Option<&Input<N>>,

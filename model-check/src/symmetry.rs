@@ -1,9 +1,11 @@
-//! Symmetry reduction: if nodes differ only by their names, states that differ only by these names need to be explored once.
+//! Symmetry reduction: if nodes differ only by their names, states that differ only by these names need to be
+//! explored once.
 //!
-//! This is sound if each step of a renamed state is the renamed form of a step of the original state: then the same
-//! states can be reached from both, except for the names, and the verdict is the same. The first state may tell nodes
-//! apart, as a scripted first election does, which makes the reduction smaller, and no less sound. stateright's depth-first search
-//! remembers only representatives, but goes on from the states as they are, so its paths are real ones.
+//! This is sound if each step of a renamed state is the renamed form of a step of the original state: then
+//! the same states can be reached from both, except for the names, and the verdict is the same. The first
+//! state may tell nodes apart, as a scripted first election does, which makes the reduction smaller, and no
+//! less sound. stateright's depth-first search remembers only representatives, but goes on from the states as
+//! they are, so its paths are real ones.
 //!
 //! `Names` is a permutation of the node ids, and `Renamed` applies it to a value.
 use std::sync::Arc;
@@ -36,7 +38,8 @@ where
     N: Node<Message: Renamed, Timer: Renamed, Record: Renamed, Durable: Renamed> + Renamed,
     W: Watch<N> + Renamed,
 {
-    /// Declares that renaming the nodes commutes with every step. A search tests that on its first 200 states.
+    /// Declares that renaming the nodes commutes with every step. A search tests that on its first 200
+    /// states.
     pub const fn new() -> Self {
         Symmetry { renamed: renamed::<N, W> }
     }
@@ -55,7 +58,8 @@ where
 impl<N: Node, W: Watch<N>> Cluster<N, W> {
     /// Sets the symmetry of the nodes, so that [`Engine::Dfs`](crate::Engine::Dfs) can use it.
     pub fn with_symmetry(mut self, symmetry: Option<Symmetry<N, W>>) -> Self {
-        // A Byzantine node cannot swap ids with a correct node, nor a node whose clock is ahead with one whose clock is behind.
+        // A Byzantine node cannot swap ids with a correct node, nor a node whose clock is ahead with one
+        // whose clock is behind.
         let are_alike = self.scope.liars.is_empty() && N::clock_bound(&self.scope.config).is_none();
         self.symmetry = symmetry.filter(|_| are_alike && self.faults.is_symmetric());
         self

@@ -1,6 +1,7 @@
 //! Symmetry reduction, which treats states that differ only by a permutation of the node ids as one state.
 //!
-//! This part works on type-erased states (`AnyState` wraps a trait object), and is therefore compiled only once for all algorithms.
+//! This part works on type-erased states (`AnyState` wraps a trait object), and is therefore compiled only
+//! once for all algorithms.
 use std::collections::{HashSet, VecDeque};
 
 use synod_protocol::Names as Permutation;

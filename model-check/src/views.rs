@@ -46,7 +46,8 @@ impl<N: Node> Views<N> {
         format!("{} → {}: {}", packet.from.name(), packet.to.name(), self.content(packet))
     }
 
-    /// Describes a state without its calls, for which the scope is needed. All states of a model have the same headings.
+    /// Describes a state without its calls, for which the scope is needed. All states of a model have the
+    /// same headings.
     pub(crate) fn sections<W>(&self, state: &State<N, W>) -> Vec<Section> {
         let violation = state.violation.as_ref().map(|it| format!("{}: {}", it.property, it.message()));
         let mut sections = vec![("VIOLATED".to_owned(), Vec::from_iter(violation))];

@@ -1,7 +1,8 @@
-//! Random walks from the initial state to a terminal one. They go deeper than an exhaustive search, but are incomplete.
+//! Random walks from the initial state to a terminal one. They go deeper than an exhaustive search, but are
+//! incomplete.
 //!
-//! stateright has random walks, too. But it adds an action to the path even if the action changes nothing, as many do
-//! here, and then cannot follow the path again.
+//! stateright has random walks, too. But it adds an action to the path even if the action changes nothing, as
+//! many do here, and then cannot follow the path again.
 use std::{
     mem,
     sync::{
@@ -36,7 +37,8 @@ struct Walks<'a> {
     first_failure: Mutex<Option<(u64, Vec<usize>)>>,
 }
 
-/// Walks until it finds a violation or reaches a limit. The first failing walk is the same for any number of threads.
+/// Walks until it finds a violation or reaches a limit. The first failing walk is the same for any number of
+/// threads.
 pub(crate) fn search(
     start: &AnyState,
     seed: u64,
@@ -49,7 +51,8 @@ pub(crate) fn search(
     walks.into_result()
 }
 
-/// Searches on one thread. `should_continue` receives the action indices of each walk without a violation, and returns `false` to stop.
+/// Searches on one thread. `should_continue` receives the action indices of each walk without a violation,
+/// and returns `false` to stop.
 pub(crate) fn search_checking_paths(
     start: &AnyState,
     seed: u64,
@@ -112,8 +115,9 @@ impl<'a> Walks<'a> {
 
     /// Takes the walk with this number, and returns its action indices.
     ///
-    /// With uniform choices, a walk would spend its budget of faults before there is anything for a crash to damage, and would eventually
-    /// deliver every message. So only some steps pick among all actions. The others deliver a message on a fast link, if there is one.
+    /// With uniform choices, a walk would spend its budget of faults before there is anything for a crash to
+    /// damage, and would eventually deliver every message. So only some steps pick among all actions. The
+    /// others deliver a message on a fast link, if there is one.
     fn walk(&self, number: u64) -> Vec<usize> {
         let mut state = self.start.clone();
         let mut path = Vec::new();
@@ -178,7 +182,8 @@ impl<'a> Walks<'a> {
         found.as_ref().is_some_and(|(first, _)| number > *first)
     }
 
-    /// Walks do not remember the states that they have seen, so each generated state counts as a different one.
+    /// Walks do not remember the states that they have seen, so each generated state counts as a different
+    /// one.
     fn counts(&self) -> Counts {
         let generated = self.generated.load(Ordering::Relaxed);
         Counts { generated, unique: generated, depth: self.max_depth.load(Ordering::Relaxed) }

@@ -1,21 +1,24 @@
-//! The trait [`Watch`]: a monitor with which an algorithm states its invariants and coverage goals to the model checker.
+//! The trait [`Watch`]: a monitor with which an algorithm states its invariants and coverage goals to the
+//! model checker.
 //!
-//! The checker shows it each step of a node as a [`Moment`], and it marks the goals that the step reached in [`Seen`].
+//! The checker shows it each step of a node as a [`Moment`], and it marks the goals that the step reached in
+//! [`Seen`].
 use synod_protocol::{Effect, Input, Node, NodeId, Shared, Value, Violation, liars::Liars};
 
 use crate::{Budget, Call, GoalResult, server::Server};
 
 /// A monitor for an algorithm's invariants. It is part of the model's state, so keep it small and canonical.
 ///
-/// It sees each step of a node and checks what changed. For example, "at most one leader *can be elected* in a term" must remember past
-/// leaders. A monitor that remembers nothing adds no states.
+/// It sees each step of a node and checks what changed. For example, "at most one leader *can be elected* in
+/// a term" must remember past leaders. A monitor that remembers nothing adds no states.
 pub trait Watch<N: Node>: Value + Default {
     /// The names of the invariants, as they appear in violations.
     const ALWAYS: &'static [&'static str];
     /// The coverage goals. A check that does not reach them proves little.
     const SOMETIMES: &'static [&'static str];
 
-    /// Returns the invariants that an algorithm with this configuration has to keep. By default, these are all of them.
+    /// Returns the invariants that an algorithm with this configuration has to keep. By default, these are
+    /// all of them.
     fn always(_config: &N::Config) -> Vec<&'static str> {
         Self::ALWAYS.to_vec()
     }
@@ -24,11 +27,13 @@ pub trait Watch<N: Node>: Value + Default {
     /// Returns the invariant that this step violated.
     fn watch(&mut self, moment: &Moment<'_, N>, seen: &mut Seen) -> Result<(), Violation>;
 
-    /// Notes that this node has crashed and lost its whole disk. A watch that counts the copies of a write needs to know.
+    /// Notes that this node has crashed and lost its whole disk. A watch that counts the copies of a write
+    /// needs to know.
     fn disk_lost(&mut self, _node: NodeId) {}
 
-    /// Checks what must hold when all nodes are up, nothing is in flight, and the network has lost nothing, so that every message was
-    /// received. A crash may still have kept outputs from leaving. To explore that, use [`CrashModel::Both`](crate::CrashModel::Both).
+    /// Checks what must hold when all nodes are up, nothing is in flight, and the network has lost nothing,
+    /// so that every message was received. A crash may still have kept outputs from leaving. To explore that,
+    /// use [`CrashModel::Both`](crate::CrashModel::Both).
     ///
     /// # Errors
     /// Returns the property that this state violates.
@@ -36,7 +41,8 @@ pub trait Watch<N: Node>: Value + Default {
         Ok(())
     }
 
-    /// Explains why a complete search has not checked one of the invariants on all paths, or has found nothing to check.
+    /// Explains why a complete search has not checked one of the invariants on all paths, or has found
+    /// nothing to check.
     fn not_checked(_property: &str, _search: &Search<'_>) -> Option<&'static str> {
         None
     }
@@ -44,8 +50,9 @@ pub trait Watch<N: Node>: Value + Default {
     /// Whether the checker calls [`quiet`](Watch::quiet).
     const JUDGES_QUIET_STATES: bool = false;
 
-    /// Checks a state in which all nodes are up and nothing is in flight, even if the network has lost messages. `calls` is the clients'
-    /// history. A watch can run the nodes on from here, to see whether they recover.
+    /// Checks a state in which all nodes are up and nothing is in flight, even if the network has lost
+    /// messages. `calls` is the clients' history. A watch can run the nodes on from here, to see whether they
+    /// recover.
     ///
     /// # Errors
     /// Returns the property that this state violates.
@@ -124,8 +131,8 @@ impl<'a, N: Node> Moment<'a, N> {
     }
 }
 
-/// The coverage goals that a step reached. A watch has at most 57, or 56 if disks are lost, because the checker's own goals take the
-/// rest of the 64 bits.
+/// The coverage goals that a step reached. A watch has at most 57, or 56 if disks are lost, because the
+/// checker's own goals take the rest of the 64 bits.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Seen {
     pub(crate) names: &'static [&'static str],

@@ -1,9 +1,12 @@
-//! Adapts a cluster to stateright's `Model`, for its depth-first search and its Explorer, a web page for browsing states.
+//! Adapts a cluster to stateright's `Model`, for its depth-first search and its Explorer, a web page for
+//! browsing states.
 //!
-//! Both are large, so they are compiled only once, for the type-erased [`AnyCluster`]. Each state is an `AnyState`, a newtype around a
-//! trait object, and an action is an index into the state's list of enabled actions.
+//! Both are large, so they are compiled only once, for the type-erased [`AnyCluster`]. Each state is an
+//! `AnyState`, a newtype around a trait object, and an action is an index into the state's list of enabled
+//! actions.
 //!
-//! The type parameter `W: Watch` is the monitor of the algorithm's invariants, whose memory is part of each state.
+//! The type parameter `W: Watch` is the monitor of the algorithm's invariants, whose memory is part of each
+//! state.
 use std::{
     fmt,
     hash::{Hash, Hasher},
@@ -95,7 +98,8 @@ pub(crate) struct AnyCluster {
     stop: Arc<StopCondition>,
 }
 
-/// Ends a search from outside. stateright cannot do this if it runs on one thread: then it does not even look at its time limit.
+/// Ends a search from outside. stateright cannot do this if it runs on one thread: then it does not even look
+/// at its time limit.
 #[derive(Default)]
 struct StopCondition {
     /// If set, no state has actions, so the search ends.
@@ -110,11 +114,12 @@ struct StopCondition {
 #[derive(Clone, PartialEq, Hash)]
 pub(crate) struct StateAtDepth {
     state: AnyState,
-    /// How many actions led here from the initial state, if there is a limit to them, and otherwise 0. States of different depths count as
-    /// different: if a state was first found at the limit, it is still expanded when a shorter path leads to it.
+    /// How many actions led here from the initial state, if there is a limit to them, and otherwise 0. States
+    /// of different depths count as different: if a state was first found at the limit, it is still expanded
+    /// when a shorter path leads to it.
     depth: u64,
-    /// The goals that the last step reached, if stateright reports them, and otherwise 0. It would miss a goal whose step leads to a
-    /// state that it knows.
+    /// The goals that the last step reached, if stateright reports them, and otherwise 0. It would miss a
+    /// goal whose step leads to a state that it knows.
     goals: u64,
 }
 
@@ -235,7 +240,8 @@ impl<N: Node, W: Watch<N>> Model for Cluster<N, W> {
     type Action = Action<N>;
 
     fn init_states(&self) -> Vec<State<N, W>> {
-        // An algorithm that has a message for reconnections needs links like TCP, which the model checker does not provide.
+        // An algorithm that has a message for reconnections needs links like TCP, which the model checker
+        // does not provide.
         assert!(N::reconnected(&self.scope.config).is_none(), "{}", crate::CheckError::NeedsConnections);
         vec![self.start.clone()]
     }
@@ -243,7 +249,8 @@ impl<N: Node, W: Watch<N>> Model for Cluster<N, W> {
     fn actions(&self, state: &State<N, W>, actions: &mut Vec<Action<N>>) {
         let mut enabled = Vec::new();
         self.enabled(state, &mut enabled);
-        // stateright's random walks record even an action without a successor, and then cannot follow their own path.
+        // stateright's random walks record even an action without a successor, and then cannot follow their
+        // own path.
         for action in enabled {
             if matches!(action, Action::Deliver { .. }) || self.apply(state, action.clone()).is_some() {
                 actions.push(action);
@@ -278,8 +285,8 @@ impl<N: Node, W: Watch<N>> Model for Cluster<N, W> {
 const PROBED_STATES: u64 = 2_000;
 
 impl<N: Node, W: Watch<N>> Cluster<N, W> {
-    /// Keeps only the `required` goals, and those that a short search reaches. stateright fails a model with an unreached goal, but
-    /// correct code need not reach them all: a node without records never loses one.
+    /// Keeps only the `required` goals, and those that a short search reaches. stateright fails a model with
+    /// an unreached goal, but correct code need not reach them all: a node without records never loses one.
     #[doc(hidden)]
     #[must_use]
     pub fn with_reachable_goals(mut self, required: &[&str]) -> Self {

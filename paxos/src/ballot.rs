@@ -21,8 +21,8 @@ impl Ballot {
     /// The initial promise of an acceptor. It is lower than every real ballot, and has no proposer.
     pub const ZERO: Ballot = Ballot { round: 0, proposer: NodeId(0) };
 
-    /// Returns this proposer's ballot that overrules `self`, or `None` on overflow, which no run of correct servers comes near. Such a
-    /// server stops proposing, but keeps its other roles.
+    /// Returns this proposer's ballot that overrules `self`, or `None` on overflow, which no run of correct
+    /// servers comes near. Such a server stops proposing, but keeps its other roles.
     pub fn overruled_by(self, proposer: NodeId) -> Option<Ballot> {
         Some(Ballot { round: self.round.checked_add(1)?, proposer })
     }

@@ -7,13 +7,13 @@ use crate::Ballot;
 
 /// Something that a node sent or did. It counts once the node's records are durable.
 ///
-/// A node acts in memory before its records are durable. If a crash loses its latest records, no other node has seen what depended on them
-/// (outputs wait for fsync), so that counts as never having happened.
+/// A node acts in memory before its records are durable. If a crash loses its latest records, no other node
+/// has seen what depended on them (outputs wait for fsync), so that counts as never having happened.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Fact<T> {
     pub(crate) what: T,
-    /// The node on whose records the fact depends, and how many it had written by then; `None` once another node has
-    /// confirmed the fact.
+    /// The node on whose records the fact depends, and how many it had written by then; `None` once another
+    /// node has confirmed the fact.
     pub(crate) owner: Option<(NodeId, u64)>,
 }
 
@@ -23,7 +23,8 @@ impl<T> Fact<T> {
         self.owner.is_none_or(|(owner, written)| owner != node || written <= records)
     }
 
-    /// Records that this node confirms the fact. If it is not the owner, the fact no longer depends on the owner's records.
+    /// Records that this node confirms the fact. If it is not the owner, the fact no longer depends on the
+    /// owner's records.
     pub(crate) fn heard_from(&mut self, node: NodeId) {
         if self.owner.is_some_and(|(owner, _)| owner != node) {
             self.owner = None;
@@ -31,8 +32,9 @@ impl<T> Fact<T> {
     }
 }
 
-/// For each node, the facts that it owns and that may not be durable, oldest first. Each has its key and the number of records that it
-/// needs. A crash only has to examine these: all others survive, and a long run has many.
+/// For each node, the facts that it owns and that may not be durable, oldest first. Each has its key and the
+/// number of records that it needs. A crash only has to examine these: all others survive, and a long run has
+/// many.
 #[derive(Clone, Debug)]
 pub(crate) struct Unsynced<K>(BTreeMap<NodeId, VecDeque<(u64, K)>>);
 
@@ -91,7 +93,8 @@ impl Written {
     }
 }
 
-/// The promises that each acceptor has sent. Only these bind it: no node relies on one that a crash kept from being sent.
+/// The promises that each acceptor has sent. Only these bind it: no node relies on one that a crash kept from
+/// being sent.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Promises {
     given: BTreeMap<NodeId, Ballot>,
@@ -100,7 +103,8 @@ pub(crate) struct Promises {
 }
 
 impl Promises {
-    /// Registers a promise that is effect number `effect` of this step. It binds the node only once it is sent.
+    /// Registers a promise that is effect number `effect` of this step. It binds the node only once it is
+    /// sent.
     pub(crate) fn made(&mut self, step: u64, effect: usize, node: NodeId, ballot: Ballot) {
         self.held.insert((step, effect as u32), (node, ballot));
     }

@@ -1,9 +1,9 @@
 //! Paxos, readable beside the papers: the synod that chooses one value, and Multi-Paxos, which chooses one
 //! per slot of a log.
 //!
-//! Clients of [`multi::MultiPaxos`] see one state machine that does not fail while enough servers are up. Every
-//! command that was answered took effect exactly once, in an order that all servers share and that agrees with
-//! real time; reads too.
+//! Clients of [`multi::MultiPaxos`] see one state machine that does not fail while enough servers are up.
+//! Every command that was answered took effect exactly once, in an order that all servers share and that
+//! agrees with real time; reads too.
 //!
 //! Citations in this crate refer to Lamport, *Paxos Made Simple* (2001), unless they name another paper.
 //!
@@ -41,22 +41,24 @@
 //!
 //! # How it works
 //!
-//! 1. **Ballots** are numbered attempts. A number has its proposer's name in it, so no two proposers share one,
-//!    and it is on disk before it is used, so none is used twice.
-//! 2. **Phase 1**: a proposer asks acceptors to promise that they take part in no earlier ballot. Each promise reports the acceptor's last
-//!    vote. With a quorum of promises, the proposer must propose the value of the highest reported ballot. `single::Paxos::propose`
-//!    explains why, in six points.
-//! 3. **Phase 2**: acceptors vote unless they have promised a later ballot. A value that a quorum votes for in one ballot is chosen, and
-//!    stays chosen.
-//! 4. **Many slots** (`multi`): one phase 1 serves all slots from the first that is not known to be chosen. A stable leader then pays one
-//!    round trip per command, several runs of slots at a time; holes that earlier leaders left are filled with no-ops; the next message
-//!    announces which slots are chosen.
-//! 5. **Log compaction**: a snapshot replaces the votes of executed slots. A promise must then carry the snapshot, and a lagging follower
-//!    is sent it.
-//! 6. **Reads** take no slot: the leader answers when a quorum took part in its ballot after the read came; or,
-//!    if leases are configured, at once while it holds one, which trusts clocks not to drift apart too far.
-//! 7. **Reconfiguration** goes through the log: a change in slot i takes effect at slot i + α, and no leader proposes for slot j before it
-//!    has executed slot j − α. `multi::Schedule` explains why phase 1 needs a quorum of each configuration in the window.
+//! 1. **Ballots** are numbered attempts. A number has its proposer's name in it, so no two proposers share
+//!    one, and it is on disk before it is used, so none is used twice.
+//! 2. **Phase 1**: a proposer asks acceptors to promise that they take part in no earlier ballot. Each
+//!    promise reports the acceptor's last vote. With a quorum of promises, the proposer must propose the
+//!    value of the highest reported ballot. `single::Paxos::propose` explains why, in six points.
+//! 3. **Phase 2**: acceptors vote unless they have promised a later ballot. A value that a quorum votes for
+//!    in one ballot is chosen, and stays chosen.
+//! 4. **Many slots** (`multi`): one phase 1 serves all slots from the first that is not known to be chosen. A
+//!    stable leader then pays one round trip per command, several runs of slots at a time; holes that earlier
+//!    leaders left are filled with no-ops; the next message announces which slots are chosen.
+//! 5. **Log compaction**: a snapshot replaces the votes of executed slots. A promise must then carry the
+//!    snapshot, and a lagging follower is sent it.
+//! 6. **Reads** take no slot: the leader answers when a quorum took part in its ballot after the read came;
+//!    or, if leases are configured, at once while it holds one, which trusts clocks not to drift apart too
+//!    far.
+//! 7. **Reconfiguration** goes through the log: a change in slot i takes effect at slot i + α, and no leader
+//!    proposes for slot j before it has executed slot j − α. `multi::Schedule` explains why phase 1 needs a
+//!    quorum of each configuration in the window.
 //! 8. **Quorums** of the two phases must intersect, and need nothing more (*Flexible Paxos*): their sizes are
 //!    configuration, checked when a server starts.
 //!
@@ -75,9 +77,9 @@
 //!
 //! # What is left out
 //!
-//! A server must keep its disk: one that comes back with an empty disk has forgotten its promises, votes and ballots, and two values may be
-//! chosen. Also left out: an address book that changes, sessions that expire, and a leader that writes to its disk in parallel with its
-//! proposals instead of before them.
+//! A server must keep its disk: one that comes back with an empty disk has forgotten its promises, votes and
+//! ballots, and two values may be chosen. Also left out: an address book that changes, sessions that expire,
+//! and a leader that writes to its disk in parallel with its proposals instead of before them.
 #![no_std]
 #![warn(missing_docs)]
 extern crate alloc;

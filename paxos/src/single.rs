@@ -1,7 +1,7 @@
 //! Single-decree Paxos: a set of servers chooses one value, once (*Paxos Made Simple* §2).
 //!
-//! Each server is proposer, acceptor and learner. A client proposes a value and learns which value was chosen: its own, or another
-//! client's.
+//! Each server is proposer, acceptor and learner. A client proposes a value and learns which value was
+//! chosen: its own, or another client's.
 //!
 //! ```text
 //!   proposer                      acceptors                     learners

@@ -17,8 +17,8 @@ type Label<V> = fn(&V) -> String;
 
 /// Every vote that was cast, and that no crash has undone.
 ///
-/// A value is chosen when a phase-2 quorum has voted for it in one ballot (§2.2). The acceptors' states do not show that, because
-/// each keeps only its latest vote.
+/// A value is chosen when a phase-2 quorum has voted for it in one ballot (§2.2). The acceptors' states do
+/// not show that, because each keeps only its latest vote.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Tally<V>(BTreeMap<(Instance, Ballot), Proposal<V>>);
 
@@ -99,7 +99,8 @@ impl<V: Data> Tally<V> {
 
     /// "Only a single value is chosen" (§2.1), by the votes of the acceptors that count.
     ///
-    /// If this ballot has chosen, it is compared with the nearest ballot on either side that has, too. Those agree with all others.
+    /// If this ballot has chosen, it is compared with the nearest ballot on either side that has, too. Those
+    /// agree with all others.
     pub(crate) fn chosen_once(
         &self,
         key @ (instance, ballot): (Instance, Ballot),

@@ -6,7 +6,8 @@ use crate::{Node, NodeId};
 /// The configuration of an algorithm's nodes.
 pub type ConfigOf<A> = <<A as Algorithm>::Node as Node>::Config;
 
-/// The description of an algorithm that every harness needs: the simulator, the model checker and real servers.
+/// The description of an algorithm that every harness needs: the simulator, the model checker and real
+/// servers.
 ///
 /// ```
 /// # use synod_protocol::*;
@@ -33,16 +34,16 @@ pub trait Algorithm: Sized + 'static {
     /// Whether nodes [sign](crate::Effects::sign) statements. Real nodes then start only with keys.
     const SIGNS: bool = false;
 
-    /// Whether this is one of Synod's own algorithms with Synod's own types. Their fields and variants keep their positions in every
-    /// release, so real nodes encode them without names.
+    /// Whether this is one of Synod's own algorithms with Synod's own types. Their fields and variants keep
+    /// their positions in every release, so real nodes encode them without names.
     #[doc(hidden)]
     const IS_BUILT_IN: bool = false;
 
     /// Returns the default configuration for a cluster of `nodes` nodes, which are numbered from 1.
     fn config(nodes: u32) -> ConfigOf<Self>;
 
-    /// Adapts settings to a cluster of another size. By default, that cluster gets the usual settings, so a failure that comes from
-    /// other settings is not shrunk to fewer nodes.
+    /// Adapts settings to a cluster of another size. By default, that cluster gets the usual settings, so a
+    /// failure that comes from other settings is not shrunk to fewer nodes.
     fn resized(config: &ConfigOf<Self>, nodes: u32) -> ConfigOf<Self> {
         let _ = config;
         Self::config(nodes)
@@ -58,7 +59,8 @@ pub trait Algorithm: Sized + 'static {
     }
 }
 
-/// Checks that a configuration includes every node from 1 to `nodes`. This is a helper for [`Algorithm::validate`].
+/// Checks that a configuration includes every node from 1 to `nodes`. This is a helper for
+/// [`Algorithm::validate`].
 ///
 /// # Errors
 /// Names the first missing node.

@@ -1,11 +1,11 @@
 //! A scripted cluster for testing algorithms, in which the test triggers every step.
 //!
-//! It implements the contract of `Node` as simply as possible. Records become durable at once, or on request with a [slow
-//! disk](Cluster::slow_disk). Outputs wait for them, and a crash loses what is not durable. After each step it runs an observer and a check
-//! of all nodes, and panics on a violation.
+//! It implements the contract of `Node` as simply as possible. Records become durable at once, or on request
+//! with a [slow disk](Cluster::slow_disk). Outputs wait for them, and a crash loses what is not durable.
+//! After each step it runs an observer and a check of all nodes, and panics on a violation.
 //!
-//! The simulator can also run lists of actions. It is not used here, because an algorithm's tests depend on no harness, and need neither
-//! clients nor message addresses.
+//! The simulator can also run lists of actions. It is not used here, because an algorithm's tests depend on
+//! no harness, and need neither clients nor message addresses.
 use alloc::{
     borrow::Cow,
     collections::{BTreeMap, BTreeSet},
@@ -49,7 +49,8 @@ pub struct Done<N: Node> {
 struct Disk<N: Node> {
     synced: N::Durable,
     records: u64,
-    /// Pending records and outputs in order, each with its step and effect index. Outputs wait for the records before them.
+    /// Pending records and outputs in order, each with its step and effect index. Outputs wait for the
+    /// records before them.
     queue: Vec<(u64, u32, Effect<N>)>,
     slow: bool,
     /// How many disks the node had before this one.
@@ -76,7 +77,8 @@ pub struct Cluster<N: Node, W> {
     clock_was_read: bool,
     armed: BTreeMap<NodeId, BTreeSet<N::Timer>>,
     isolated: BTreeSet<NodeId>,
-    /// The source of each node's random choices. `effects_for` passes it to a step, and `chose` reports what the step drew.
+    /// The source of each node's random choices. `effects_for` passes it to a step, and `chose` reports what
+    /// the step drew.
     choices: BTreeMap<NodeId, choices::Source>,
     watch: W,
     /// The check of all nodes after each step.
@@ -91,8 +93,9 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
     /// Boots nodes 1 to `nodes`. `check_invariants` checks the invariants after each step.
     ///
     /// # Panics
-    /// Like every method that takes a step, this panics if `check_invariants` or the observer finds a violation, if an action writes a
-    /// record after an output or another record (rule 8), or if the test asks for an impossible step.
+    /// Like every method that takes a step, this panics if `check_invariants` or the observer finds a
+    /// violation, if an action writes a record after an output or another record (rule 8), or if the test
+    /// asks for an impossible step.
     pub fn with(
         config: N::Config,
         nodes: u32,
@@ -260,7 +263,8 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
         self.apply_step_effects(number, NodeId(id), None, out);
     }
 
-    /// Crashes the node, and boots it with a changed configuration. Its next boot has the cluster's configuration again.
+    /// Crashes the node, and boots it with a changed configuration. Its next boot has the cluster's
+    /// configuration again.
     #[doc(hidden)]
     pub fn reboot_with(&mut self, id: u32, change: impl FnOnce(&mut N::Config)) {
         let common = self.config.clone();
@@ -270,13 +274,14 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
         self.config = common;
     }
 
-    /// From now on the node's records become durable only by [`Cluster::sync`]. Until then only its early sends leave.
+    /// From now on the node's records become durable only by [`Cluster::sync`]. Until then only its early
+    /// sends leave.
     pub fn slow_disk(&mut self, id: u32) {
         self.disks[id as usize - 1].slow = true;
     }
 
-    /// Delivers the oldest message, and crashes its receiver in that step. Only the first `records` unsynced records survive, with the
-    /// outputs before the next record.
+    /// Delivers the oldest message, and crashes its receiver in that step. Only the first `records` unsynced
+    /// records survive, with the outputs before the next record.
     #[doc(hidden)]
     pub fn crash_during_delivery(&mut self, records: usize) {
         let id = self.network[0].to.0;

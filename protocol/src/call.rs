@@ -14,9 +14,11 @@ pub struct ClientCall<C: Calls> {
     pub request: C::Request,
     /// The time of the invocation, that is, of the first try.
     pub called: C::At,
-    /// The time and value of the response. It is `None` if the client timed out or the run ended; the call may then still take effect.
+    /// The time and value of the response. It is `None` if the client timed out or the run ended; the call
+    /// may then still take effect.
     pub returned: Option<(C::At, C::Response)>,
-    /// Whether a copy of the request has reached a node, or may still do so. If not, the call certainly did not take effect.
+    /// Whether a copy of the request has reached a node, or may still do so. If not, the call certainly did
+    /// not take effect.
     pub reached: bool,
 }
 
@@ -36,8 +38,8 @@ impl<N: Node> Calls for N {
     type At = Time;
 }
 
-/// Calls that borrow their values, and whose times are positions in the history. They let the model checker check histories in millions of
-/// states without copying.
+/// Calls that borrow their values, and whose times are positions in the history. They let the model checker
+/// check histories in millions of states without copying.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Borrowed<'a, N>(PhantomData<&'a N>);
 

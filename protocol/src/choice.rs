@@ -16,9 +16,10 @@ pub struct Choice {
 }
 
 impl Choice {
-    /// A choice among exactly this many numbers is a random time, such as [`Effects::exponential`](crate::Effects::exponential). A greater
-    /// value is a longer time, and the model checker tries only the least and the greatest. The number is not round, so that no other
-    /// choice has it by accident.
+    /// A choice among exactly this many numbers is a random time, such as
+    /// [`Effects::exponential`](crate::Effects::exponential). A greater value is a longer time, and the model
+    /// checker tries only the least and the greatest. The number is not round, so that no other choice has it
+    /// by accident.
     pub const QUANTILES: u32 = 1_073_741_971;
 }
 
@@ -37,7 +38,8 @@ impl fmt::Display for Choice {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Chooser {
     pub(crate) seed: u64,
-    /// The lists are boxed because a harness moves its `Effects` in every step, and most algorithms never choose.
+    /// The lists are boxed because a harness moves its `Effects` in every step, and most algorithms never
+    /// choose.
     lists: Option<Box<Lists>>,
 }
 
@@ -53,7 +55,8 @@ impl Chooser {
         if among < 2 {
             return 0;
         }
-        // A dictated choice advances the generator too, so that later draws do not depend on what was dictated.
+        // A dictated choice advances the generator too, so that later draws do not depend on what was
+        // dictated.
         self.seed = self.seed.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let drawn = ((u128::from(mix64(self.seed)) * u128::from(among)) >> 64) as u32;
         let lists = self.lists.get_or_insert_default();

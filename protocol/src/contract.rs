@@ -1,11 +1,12 @@
 //! Checks that a harness keeps the contract of [`Node`].
 //!
-//! The [`Checker`] re-executes a run from its steps, and compares it with a shadow copy of each node, disk, timer and packet. This also
-//! proves that the stream of steps is complete enough to reproduce the run. It costs about as much as the run itself, and the tests of
-//! every harness use it.
+//! The [`Checker`] re-executes a run from its steps, and compares it with a shadow copy of each node, disk,
+//! timer and packet. This also proves that the stream of steps is complete enough to reproduce the run. It
+//! costs about as much as the run itself, and the tests of every harness use it.
 //!
-//! A harness is what drives nodes: the simulator, the model checker or the runtime. The module `rule` below lists the rules. With links
-//! like TCP, the notice is the message that tells a node of a new connection, and it arrives without a packet.
+//! A harness is what drives nodes: the simulator, the model checker or the runtime. The module `rule` below
+//! lists the rules. With links like TCP, the notice is the message that tells a node of a new connection, and
+//! it arrives without a packet.
 use alloc::{collections::BTreeMap, format, string::String};
 
 use crate::{Input, Node, NodeId, Nodes, Observer, Place, Step, StepKind, Time, Violation};
@@ -95,8 +96,8 @@ impl<N: Node> Observer<N> for Checker<N> {
 }
 
 impl<N: Node> Checker<N> {
-    /// Repeats a node's step on its shadow, `server`. The `may_` methods check that the step is allowed, and `compare` that the harness
-    /// got the same effects and state.
+    /// Repeats a node's step on its shadow, `server`. The `may_` methods check that the step is allowed, and
+    /// `compare` that the harness got the same effects and state.
     fn check_node_step(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Checked {
         let Place::Node(id) = step.place else {
             return breach(

@@ -1,4 +1,5 @@
-//! An algorithm uses these types to tell real nodes which settings may change, when a node is ready, and what its status shows.
+//! An algorithm uses these types to tell real nodes which settings may change, when a node is ready, and what
+//! its status shows.
 //!
 //! ```
 //! # use synod_protocol::{Node, NodeId, deployment::{Deployment, Report}, majority};
@@ -18,7 +19,8 @@ use core::{fmt::Display, ops::RangeInclusive};
 
 use crate::{DiskId, Node, NodeId};
 
-/// Declares an algorithm's settings and health checks to real nodes. Sweeps let nodes differ in the free settings.
+/// Declares an algorithm's settings and health checks to real nodes. Sweeps let nodes differ in the free
+/// settings.
 #[non_exhaustive]
 pub struct Deployment<N: Node> {
     /// Says which settings may change.
@@ -68,41 +70,46 @@ impl<N: Node> Deployment<N> {
         Self::default()
     }
 
-    /// Names the settings that stored data depends on, separated by spaces. A node refuses to start if one has changed.
+    /// Names the settings that stored data depends on, separated by spaces. A node refuses to start if one
+    /// has changed.
     pub fn fixed(mut self, names: &'static str) -> Self {
         self.settings.fixed = names;
         self
     }
 
-    /// Names the settings that may change at a restart. A change of a setting that is neither fixed nor free gets a warning.
+    /// Names the settings that may change at a restart. A change of a setting that is neither fixed nor free
+    /// gets a warning.
     pub fn free(mut self, names: &'static str) -> Self {
         self.settings.free = names;
         self
     }
 
-    /// Lists the configs that some nodes of a sweep may have while the others have the given one. Use it for the free settings that a
-    /// sweep cannot vary by itself, such as a list of nodes. The run keeps the fault model and the properties of the given config, and
-    /// checks only safety. A node that an alternative drops from a list keeps the given config.
+    /// Lists the configs that some nodes of a sweep may have while the others have the given one. Use it for
+    /// the free settings that a sweep cannot vary by itself, such as a list of nodes. The run keeps the fault
+    /// model and the properties of the given config, and checks only safety. A node that an alternative drops
+    /// from a list keeps the given config.
     pub fn alternatives(mut self, alternatives: fn(&N::Config) -> Vec<N::Config>) -> Self {
         self.alternatives = alternatives;
         self
     }
 
-    /// Declares that the algorithm relies on its operator never to boot a replaced disk again. Sweeps then leave out the fault `old-disk`.
+    /// Declares that the algorithm relies on its operator never to boot a replaced disk again. Sweeps then
+    /// leave out the fault `old-disk`.
     pub fn old_disks_never_return(mut self) -> Self {
         self.old_disks_return = false;
         self
     }
 
-    /// Declares that the node is Synod's Raft server, with its requests and its settings `members` and `spares`. The cluster then takes
-    /// its members and their addresses from the log.
+    /// Declares that the node is Synod's Raft server, with its requests and its settings `members` and
+    /// `spares`. The cluster then takes its members and their addresses from the log.
     #[doc(hidden)]
     pub fn replicates_members(mut self) -> Self {
         self.settings.replicates_members = true;
         self
     }
 
-    /// Declares that the node is Synod's Multi-Paxos server, whose request `Reconfigure` picks the voters among the nodes of the config.
+    /// Declares that the node is Synod's Multi-Paxos server, whose request `Reconfigure` picks the voters
+    /// among the nodes of the config.
     #[doc(hidden)]
     pub fn reconfigures(mut self) -> Self {
         self.settings.reconfigures = true;
@@ -131,7 +138,8 @@ impl<N: Node> Deployment<N> {
     }
 }
 
-/// The names of an algorithm's settings, as in `cluster.toml`. A name such as `link` also covers `link.window`.
+/// The names of an algorithm's settings, as in `cluster.toml`. A name such as `link` also covers
+/// `link.window`.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Settings {
     fixed: &'static str,
@@ -207,13 +215,15 @@ pub struct Report {
     /// The voters and the learners that an unfinished change of members leads to.
     #[doc(hidden)]
     pub pending: Option<(Vec<NodeId>, Vec<NodeId>)>,
-    /// The disks that the cluster has admitted for good, where they are not a node's first. A process that one supersedes has to stop.
+    /// The disks that the cluster has admitted for good, where they are not a node's first. A process that
+    /// one supersedes has to stop.
     #[doc(hidden)]
     pub admitted_disks: Vec<(NodeId, DiskId)>,
     /// These are the latest disks in the node's log, including those whose admissions are not committed yet.
     #[doc(hidden)]
     pub latest_disks: Vec<(NodeId, DiskId)>,
-    /// Some committed positions of the log, and the voters after each of them. No correct node has other voters there.
+    /// Some committed positions of the log, and the voters after each of them. No correct node has other
+    /// voters there.
     #[doc(hidden)]
     pub committed_voters: Option<(RangeInclusive<u64>, Vec<NodeId>)>,
     /// The number of the configuration that has the `voters`, if a change must name the one that it replaces.
@@ -222,7 +232,8 @@ pub struct Report {
     /// Whether the quorums of the `voters` are other than majorities.
     #[doc(hidden)]
     pub has_flexible_quorums: bool,
-    /// Whether the cluster has yet to accept this node's disk. Until then, an earlier disk of the node may come back.
+    /// Whether the cluster has yet to accept this node's disk. Until then, an earlier disk of the node may
+    /// come back.
     #[doc(hidden)]
     pub awaits_admission: bool,
     /// If this is not empty, all calls of the client `c` need the node at the index `c` modulo its length.
@@ -230,21 +241,24 @@ pub struct Report {
     pub coordinators: Vec<NodeId>,
 }
 
-/// A condition for readiness. The runtime evaluates it, because only the runtime knows which peers the node reaches.
+/// A condition for readiness. The runtime evaluates it, because only the runtime knows which peers the node
+/// reaches.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 #[allow(missing_docs, reason = "each variant explains its fields")]
 pub enum Need {
-    /// The node reaches its leader, and has committed what the leader had committed a moment ago. Its own log ends at `last_index`.
+    /// The node reaches its leader, and has committed what the leader had committed a moment ago. Its own log
+    /// ends at `last_index`.
     Leader { last_index: u64 },
     /// The node reaches `count` of these nodes, itself included. `called` is their name in the plural.
     Peers { count: usize, among: Vec<NodeId>, called: &'static str },
-    /// The node reaches a master and `least` servers of the latest chain. A server must also be in that chain. Its
-    /// history ends at `last`.
+    /// The node reaches a master and `least` servers of the latest chain. A server must also be in that
+    /// chain. Its history ends at `last`.
     Chain { masters: Vec<NodeId>, servers: Vec<NodeId>, least: usize, is_in_chain: bool, last: u64 },
     /// The node is not ready for this reason, such as "it is changing views".
     Unmet(&'static str),
-    /// The node has a new disk, and has yet to copy its data from these peers. Once none is left, the need stays met at later boots.
+    /// The node has a new disk, and has yet to copy its data from these peers. Once none is left, the need
+    /// stays met at later boots.
     #[doc(hidden)]
     Refill { from: Vec<NodeId> },
 }
@@ -281,7 +295,8 @@ impl Report {
         Report { leader, commit_index: Some(commit_index), ..self }
     }
 
-    /// Makes the node ready only while it reaches `count` of these nodes. `called` is their name in the plural.
+    /// Makes the node ready only while it reaches `count` of these nodes. `called` is their name in the
+    /// plural.
     pub fn needs(mut self, count: usize, among: &[NodeId], called: &'static str) -> Report {
         self.needs.push(Need::Peers { count, among: among.into(), called });
         self

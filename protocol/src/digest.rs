@@ -1,8 +1,8 @@
 //! A hasher whose 64 bits are a function of content alone.
 use core::hash::Hasher;
 
-/// A fast hasher that gives the same result on every machine and in every build: it widens all integers to 64 bits, and reads bytes as
-/// little-endian. It does not resist deliberate collisions.
+/// A fast hasher that gives the same result on every machine and in every build: it widens all integers to 64
+/// bits, and reads bytes as little-endian. It does not resist deliberate collisions.
 #[derive(Clone, Debug)]
 pub struct Digest {
     /// Words alternate between two lanes, so that each multiplication need not wait for the previous one.
@@ -23,8 +23,8 @@ impl Digest {
     }
 }
 
-/// Mixes 64 bits with SplitMix64 (Steele, Lea, Flood 2014). It is a bijection in which each input bit flips each output bit half of the
-/// time.
+/// Mixes 64 bits with SplitMix64 (Steele, Lea, Flood 2014). It is a bijection in which each input bit flips
+/// each output bit half of the time.
 #[inline]
 pub const fn mix64(x: u64) -> u64 {
     let x = x.wrapping_add(0x9e37_79b9_7f4a_7c15);

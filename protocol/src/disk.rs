@@ -6,8 +6,8 @@ use core::{
 
 use serde::{Deserialize, Serialize};
 
-/// Identifies one of a node's disks. A machine that was given up for lost may boot again, so two processes can have one
-/// [`NodeId`](crate::NodeId). They differ in this.
+/// Identifies one of a node's disks. A machine that was given up for lost may boot again, so two processes
+/// can have one [`NodeId`](crate::NodeId). They differ in this.
 ///
 /// ```
 /// use synod_protocol::DiskId;
@@ -20,7 +20,8 @@ use serde::{Deserialize, Serialize};
 pub struct DiskId {
     /// A node's first disk is 0, and each replacement has a higher number.
     pub number: u64,
-    /// Two real machines can be given the same number, so each also draws this at random. A simulated disk needs none.
+    /// Two real machines can be given the same number, so each also draws this at random. A simulated disk
+    /// needs none.
     #[serde(default)]
     pub nonce: Option<NonZeroU32>,
 }
@@ -50,7 +51,8 @@ impl DiskId {
         self.number == other.number && self.nonce.zip(other.nonce).is_none_or(|(ours, theirs)| ours == theirs)
     }
 
-    /// Returns whether `other` must not count once this disk is admitted: it is an earlier disk, or a rival for the same number.
+    /// Returns whether `other` must not count once this disk is admitted: it is an earlier disk, or a rival
+    /// for the same number.
     pub fn supersedes(self, other: DiskId) -> bool {
         self.number >= other.number && !self.matches(other)
     }

@@ -1,26 +1,31 @@
 //! Random times that are not uniform: exponential ones, and heavy-tailed ones.
 //!
-//! A time is a function of one [`Choice`] among [`Choice::QUANTILES`], so every harness records and replays it like any other choice.
-//! The functions use only the four basic operations, on which all machines agree to the last bit. Their libraries' logarithms do not.
+//! A time is a function of one [`Choice`] among [`Choice::QUANTILES`], so every harness records and replays
+//! it like any other choice. The functions use only the four basic operations, on which all machines agree to
+//! the last bit. Their libraries' logarithms do not.
 use core::{f64::consts::LN_2, ops::Range, time::Duration};
 
 use crate::{Choice, Effects, Node};
 
 /// Random times, for nodes.
 impl<N: Node> Effects<N> {
-    /// Returns an exponentially distributed time with this mean, in whole nanoseconds: a service time, or the gap between Poisson
-    /// arrivals. It is at most 22 times the mean. To wait that long, call `set_timer(timer, time..time)`.
+    /// Returns an exponentially distributed time with this mean, in whole nanoseconds: a service time, or the
+    /// gap between Poisson arrivals. It is at most 22 times the mean. To wait that long, call
+    /// `set_timer(timer, time..time)`.
     ///
-    /// This makes one [choice](Effects::choose). The model checker tries only the shortest and the longest time.
+    /// This makes one [choice](Effects::choose). The model checker tries only the shortest and the longest
+    /// time.
     pub fn exponential(&mut self, mean: Duration) -> Duration {
         exponential_time(self.choose(Choice::QUANTILES), mean)
     }
 
-    /// Returns a Pareto distributed time, in whole nanoseconds. It is longer than t with probability (`range.start` / t)^α, where α is
-    /// `shape_tenths` / 10, and longer times are cut to `range.end`. The smaller α, the heavier the tail: with a shape of 20 one time in
-    /// 100 is ten times the least, and with a shape of 10 one in 10 is. A shape of 0 always gives `range.end`.
+    /// Returns a Pareto distributed time, in whole nanoseconds. It is longer than t with probability
+    /// (`range.start` / t)^α, where α is `shape_tenths` / 10, and longer times are cut to `range.end`. The
+    /// smaller α, the heavier the tail: with a shape of 20 one time in 100 is ten times the least, and with a
+    /// shape of 10 one in 10 is. A shape of 0 always gives `range.end`.
     ///
-    /// This makes one [choice](Effects::choose). The model checker tries only the shortest and the longest time.
+    /// This makes one [choice](Effects::choose). The model checker tries only the shortest and the longest
+    /// time.
     pub fn pareto(&mut self, range: Range<Duration>, shape_tenths: u32) -> Duration {
         pareto_time(self.choose(Choice::QUANTILES), range, shape_tenths)
     }
@@ -45,7 +50,8 @@ fn scaled(time: Duration, factor: f64) -> Duration {
     Duration::from_nanos((time.as_nanos() as f64 * factor) as u64)
 }
 
-/// Returns the exponential distribution with mean 1, in the middle of this quantile. It grows with the quantile.
+/// Returns the exponential distribution with mean 1, in the middle of this quantile. It grows with the
+/// quantile.
 fn at_quantile(quantile: u32) -> f64 {
     let halves_above = u128::from(2 * (Choice::QUANTILES - quantile) - 1);
     exponential(((halves_above << 63) / u128::from(Choice::QUANTILES)) as u64)
@@ -60,7 +66,8 @@ pub fn exponential(bits: u64) -> f64 {
     f64::from(e) * LN_2 - logarithm(m)
 }
 
-/// Returns the logarithm of a number from 1 to 2: ln m = 2 artanh((m - 1) / (m + 1)), whose series ends quickly.
+/// Returns the logarithm of a number from 1 to 2: ln m = 2 artanh((m - 1) / (m + 1)), whose series ends
+/// quickly.
 #[doc(hidden)]
 pub const fn logarithm(m: f64) -> f64 {
     let z = (m - 1.0) / (m + 1.0);

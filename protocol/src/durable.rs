@@ -6,9 +6,10 @@ use crate::{Data, Effects, Never, Node};
 
 /// The state of a node that survives a crash ("updated on stable storage before responding", Raft Figure 2).
 ///
-/// The state is built from a write-ahead log: `default()` is an empty disk, and [`apply`](Durable::apply) makes one atomic change. `apply`
-/// must accept any record in any state. A store may checkpoint the state and truncate its log at any time. Keep large parts, such as
-/// snapshots, behind an `Arc`. A node holds this state in a [`Stable`], or uses `()` if it has none.
+/// The state is built from a write-ahead log: `default()` is an empty disk, and [`apply`](Durable::apply)
+/// makes one atomic change. `apply` must accept any record in any state. A store may checkpoint the state and
+/// truncate its log at any time. Keep large parts, such as snapshots, behind an `Arc`. A node holds this
+/// state in a [`Stable`], or uses `()` if it has none.
 ///
 /// ```
 /// # use synod_protocol::Durable;
@@ -29,14 +30,15 @@ pub trait Durable: Data + Default {
     /// Applies one record of the write-ahead log to the state.
     fn apply(&mut self, record: &Self::Record);
 
-    /// Does what [`apply`](Durable::apply) does, and returns what the record has replaced if that may take long to free.
+    /// Does what [`apply`](Durable::apply) does, and returns what the record has replaced if that may take
+    /// long to free.
     fn apply_without_freeing(&mut self, record: &Self::Record) -> Option<Garbage> {
         self.apply(record);
         None
     }
 
-    /// Splits a large state into a small base and the records that rebuild the rest, so that a store can write and read its checkpoint
-    /// record by record. The default, `None`, writes the state in one piece.
+    /// Splits a large state into a small base and the records that rebuild the rest, so that a store can
+    /// write and read its checkpoint record by record. The default, `None`, writes the state in one piece.
     fn split(&self) -> Option<(Self, Vec<Self::Record>)> {
         None
     }
@@ -55,8 +57,8 @@ impl Durable for () {
 
 /// A node's in-memory copy of its [`Durable`] state.
 ///
-/// The node reads it through `Deref`, and can change it only by [writing](Stable::write) a record. Memory and disk therefore cannot
-/// diverge, and nothing is stored twice.
+/// The node reads it through `Deref`, and can change it only by [writing](Stable::write) a record. Memory and
+/// disk therefore cannot diverge, and nothing is stored twice.
 ///
 /// ```
 /// # use synod_protocol::{Caller, Durable, Effects, Node, Stable};
@@ -85,8 +87,8 @@ impl<D: Durable> Stable<D> {
         self.0
     }
 
-    /// Applies a record in memory at once, and appends it to the write-ahead log. Later sends and replies wait for its fsync (rule 1 of the
-    /// contract).
+    /// Applies a record in memory at once, and appends it to the write-ahead log. Later sends and replies
+    /// wait for its fsync (rule 1 of the contract).
     pub fn write<N>(&mut self, record: D::Record, out: &mut Effects<N>)
     where
         N: Node<Durable = D, Record = D::Record>,

@@ -46,7 +46,8 @@ pub enum Effect<N: Node> {
 }
 
 impl<N: Node> Effect<N> {
-    /// Returns whether this is a message or a reply. Only these effects wait until earlier records are durable.
+    /// Returns whether this is a message or a reply. Only these effects wait until earlier records are
+    /// durable.
     pub fn is_output(&self) -> bool {
         matches!(self, Effect::Send(..) | Effect::Reply(..))
     }
@@ -54,8 +55,9 @@ impl<N: Node> Effect<N> {
 
 /// Collects the effects of one step of a [`Node`], in order.
 ///
-/// A node does no I/O. Each handler receives an `Effects`, by convention named `out`, and records in it what should happen. The simulator,
-/// the model checker or the runtime performs the effects after the handler returns, and reuses the value for the next step.
+/// A node does no I/O. Each handler receives an `Effects`, by convention named `out`, and records in it what
+/// should happen. The simulator, the model checker or the runtime performs the effects after the handler
+/// returns, and reuses the value for the next step.
 ///
 /// | to | call |
 /// |---|---|
@@ -67,11 +69,12 @@ impl<N: Node> Effect<N> {
 /// | read the clock, or make a random choice | [`now`](Self::now), [`choose`](Self::choose) |
 /// | run another node inside this one | [`nest`](Self::nest) |
 ///
-/// **Order matters.** A message or reply waits for the fsync of all records before it, but not for those after it. So persist first, and
-/// then acknowledge. Otherwise a crash can lose an acknowledged write.
+/// **Order matters.** A message or reply waits for the fsync of all records before it, but not for those
+/// after it. So persist first, and then acknowledge. Otherwise a crash can lose an acknowledged write.
 ///
 /// # Examples
-/// A counter persists each increment before it replies. A unit test drives it with [`boot`](Self::boot) and [`step`](Self::step).
+/// A counter persists each increment before it replies. A unit test drives it with [`boot`](Self::boot) and
+/// [`step`](Self::step).
 ///
 /// ```
 /// # use serde::{Deserialize, Serialize};
@@ -108,8 +111,8 @@ pub struct Effects<N: Node> {
     /// The indices of the sends that wait for no record, in ascending order.
     early: Vec<usize>,
     garbage: Discarded,
-    /// The harness's id of the node that takes the step. It differs from the node's identity only for the second copy of a Byzantine
-    /// node.
+    /// The harness's id of the node that takes the step. It differs from the node's identity only for the
+    /// second copy of a Byzantine node.
     place: NodeId,
     /// `None`: signatures are simulated.
     keys: Option<Arc<dyn Keys>>,
@@ -154,32 +157,34 @@ impl<N: Node> Default for Effects<N> {
 
 /// Methods that a node calls in its handlers.
 impl<N: Node> Effects<N> {
-    /// Sends a message, which leaves once all earlier records are durable. The network may lose, delay or duplicate it.
+    /// Sends a message, which leaves once all earlier records are durable. The network may lose, delay or
+    /// duplicate it.
     #[inline]
     pub fn send(&mut self, to: NodeId, message: N::Message) {
         self.push(|| Effect::Send(to, message));
     }
 
-    /// Sends a message that does not depend on this node's durable state, such as a heartbeat. The message need not wait for an fsync, so
-    /// it may overtake other outputs. It may be sent even if a crash loses the records before it.
+    /// Sends a message that does not depend on this node's durable state, such as a heartbeat. The message
+    /// need not wait for an fsync, so it may overtake other outputs. It may be sent even if a crash loses the
+    /// records before it.
     ///
-    /// The list holds it as an [`Effect::Send`]. A harness that ignores [`is_early`](Effects::is_early) delays it like any other message,
-    /// which is slower but equally safe.
+    /// The list holds it as an [`Effect::Send`]. A harness that ignores [`is_early`](Effects::is_early)
+    /// delays it like any other message, which is slower but equally safe.
     #[inline]
     pub fn send_early(&mut self, to: NodeId, message: N::Message) {
         self.early.push(self.list.len());
         self.send(to, message);
     }
 
-    /// Responds to a call that took effect. The response is sent once all earlier records are durable. A node may store the [`Caller`] and
-    /// respond in a later step.
+    /// Responds to a call that took effect. The response is sent once all earlier records are durable. A node
+    /// may store the [`Caller`] and respond in a later step.
     #[inline]
     pub fn reply(&mut self, to: Caller, response: N::Response) {
         self.push(|| Effect::Reply(to, Answer::Done(response)));
     }
 
-    /// Tells the client to retry, at the node `hint` if there is one. An earlier attempt of the same call may still take effect
-    /// ([`Answer::Elsewhere`]).
+    /// Tells the client to retry, at the node `hint` if there is one. An earlier attempt of the same call may
+    /// still take effect ([`Answer::Elsewhere`]).
     #[inline]
     pub fn redirect(&mut self, to: Caller, hint: Option<NodeId>) {
         self.push(|| Effect::Reply(to, Answer::Elsewhere(hint)));
@@ -192,8 +197,9 @@ impl<N: Node> Effects<N> {
         self.push(|| Effect::Persist(record));
     }
 
-    /// Arms a timer, which fires once after a delay that the harness draws from the range. If the timer is already armed, this replaces its
-    /// deadline. For a periodic timer, call this again in [`Node::on_timer`].
+    /// Arms a timer, which fires once after a delay that the harness draws from the range. If the timer is
+    /// already armed, this replaces its deadline. For a periodic timer, call this again in
+    /// [`Node::on_timer`].
     #[inline]
     pub fn set_timer(&mut self, timer: N::Timer, after: Range<Duration>) {
         self.push(|| Effect::SetTimer(timer, after));
@@ -211,12 +217,14 @@ impl<N: Node> Effects<N> {
         self.push(|| Effect::Event(event));
     }
 
-    /// Lets the harness free a large value, because dropping it here would delay the step. This is not an effect, and cannot be observed.
+    /// Lets the harness free a large value, because dropping it here would delay the step. This is not an
+    /// effect, and cannot be observed.
     pub fn discard(&mut self, garbage: Garbage) {
         self.garbage.0.push(garbage);
     }
 
-    /// Constructs the effect in place. Building it field by field elsewhere and then moving it would stall the processor on those stores.
+    /// Constructs the effect in place. Building it field by field elsewhere and then moving it would stall
+    /// the processor on those stores.
     #[inline(always)]
     fn push(&mut self, effect: impl FnOnce() -> Effect<N>) {
         if self.list.len() == self.list.capacity() {
@@ -225,7 +233,8 @@ impl<N: Node> Effects<N> {
         self.list.extend(core::iter::once_with(effect));
     }
 
-    /// Grows the list up to a limit, because a handler that loops would otherwise exhaust the machine's memory.
+    /// Grows the list up to a limit, because a handler that loops would otherwise exhaust the machine's
+    /// memory.
     #[cold]
     #[inline(never)]
     fn make_room(&mut self) {
@@ -237,24 +246,28 @@ impl<N: Node> Effects<N> {
         self.list.reserve(1);
     }
 
-    /// Returns the time on the node's own clock, which may be wrong. Use it only for leases and similar mechanisms, and use timers for
-    /// timeouts. A harness that has no clock rejects the step.
+    /// Returns the time on the node's own clock, which may be wrong. Use it only for leases and similar
+    /// mechanisms, and use timers for timeouts. A harness that has no clock rejects the step.
     pub fn now(&mut self) -> Time {
         self.clock_was_read = true;
         self.now
     }
 
-    /// Returns a random number below `among`, such as the index of a peer. If `among` is below 2, it returns 0 and records no choice.
+    /// Returns a random number below `among`, such as the index of a peer. If `among` is below 2, it returns
+    /// 0 and records no choice.
     ///
-    /// The simulator draws the number from its seed, a real node from `rand`, and a trace records it. The model checker tries every
-    /// combination of the choices of a step, up to 1,024. So choose among the candidates, and do not draw until one fits.
+    /// The simulator draws the number from its seed, a real node from `rand`, and a trace records it. The
+    /// model checker tries every combination of the choices of a step, up to 1,024. So choose among the
+    /// candidates, and do not draw until one fits.
     pub fn choose(&mut self, among: u32) -> u32 {
         self.chooser.choose(among)
     }
 
-    /// Returns how often this node's disk has been replaced by an empty one. The value is valid only in [`Node::boot`].
+    /// Returns how often this node's disk has been replaced by an empty one. The value is valid only in
+    /// [`Node::boot`].
     ///
-    /// A node cannot distinguish a replaced disk from its first boot, so the harness or the operator must report the replacement.
+    /// A node cannot distinguish a replaced disk from its first boot, so the harness or the operator must
+    /// report the replacement.
     pub fn disk(&self) -> u64 {
         self.disk.number
     }
@@ -264,16 +277,17 @@ impl<N: Node> Effects<N> {
         self.disk
     }
 
-    /// Returns the size at which the node takes another path, such as sending its state in pieces. That is `default`, unless a simulated
-    /// run sets `threshold.NAME` so that small inputs take the path too. List the name in [`Node::THRESHOLDS`].
+    /// Returns the size at which the node takes another path, such as sending its state in pieces. That is
+    /// `default`, unless a simulated run sets `threshold.NAME` so that small inputs take the path too. List
+    /// the name in [`Node::THRESHOLDS`].
     #[inline]
     pub fn threshold(&self, name: &str, default: usize) -> usize {
         let Some(thresholds) = &self.thresholds else { return default };
         thresholds.iter().find(|(known, _)| known == name).map_or(default, |(_, size)| *size)
     }
 
-    /// Runs a node inside this node and translates its effects, one by one and in order. The translation decides which
-    /// messages are early: only the outer node knows what they promise about its own records.
+    /// Runs a node inside this node and translates its effects, one by one and in order. The translation
+    /// decides which messages are early: only the outer node knows what they promise about its own records.
     pub fn nest<M: Node, T>(
         &mut self,
         run: impl FnOnce(&mut Effects<M>) -> T,
@@ -294,7 +308,8 @@ impl<N: Node> Effects<N> {
         result
     }
 
-    /// Adds an effect of a [nested](Effects::nest) node, converted to this node's types. A reply is returned instead of added.
+    /// Adds an effect of a [nested](Effects::nest) node, converted to this node's types. A reply is returned
+    /// instead of added.
     #[doc(hidden)]
     #[inline]
     pub fn push_mapped<M: Node>(
@@ -389,8 +404,8 @@ impl<N: Node> Effects<N> {
         self.list.drain(..)
     }
 
-    /// Drains the list like [`drain`](Effects::drain), and also returns [`is_early`](Effects::is_early) as a closure to use meanwhile. Call
-    /// [`begin`](Effects::begin) before the next step.
+    /// Drains the list like [`drain`](Effects::drain), and also returns [`is_early`](Effects::is_early) as a
+    /// closure to use meanwhile. Call [`begin`](Effects::begin) before the next step.
     #[inline]
     pub fn drain_with_early(&mut self) -> (impl Iterator<Item = Effect<N>> + '_, impl Fn(u32) -> bool + '_) {
         (self.list.drain(..), |index| self.early.binary_search(&(index as usize)).is_ok())
@@ -431,13 +446,14 @@ impl<N: Node> Effects<N> {
         self.chooser.seed
     }
 
-    /// Makes the next choices return these values, each modulo its `among`, in place of what was dictated before. Further choices are
-    /// random.
+    /// Makes the next choices return these values, each modulo its `among`, in place of what was dictated
+    /// before. Further choices are random.
     pub fn dictate_choices(&mut self, values: &[u32]) {
         self.chooser.dictate(values);
     }
 
-    /// Returns the choices of the current step, in order. A harness reports them as [`StepKind::Chose`](crate::StepKind::Chose).
+    /// Returns the choices of the current step, in order. A harness reports them as
+    /// [`StepKind::Chose`](crate::StepKind::Chose).
     pub fn choices(&self) -> &[Choice] {
         self.chooser.made()
     }
@@ -447,7 +463,8 @@ impl<N: Node> Effects<N> {
         self.clock_was_read
     }
 
-    /// Returns whether every spec action writes at most one record, and writes it before its outputs (rule 8 of [`Node`]).
+    /// Returns whether every spec action writes at most one record, and writes it before its outputs (rule 8
+    /// of [`Node`]).
     pub fn is_cut_clean(&self) -> bool {
         let mut records = 0;
         let mut outputs = 0;

@@ -3,9 +3,11 @@ use alloc::{string::String, vec::Vec};
 
 use crate::{NodeId, NodePanic, Violation, ViolationKind};
 
-/// A violated property whose kind is a value. The released [`Violation`] is a view of it, with room only for a message.
+/// A violated property whose kind is a value. The released [`Violation`] is a view of it, with room only for
+/// a message.
 ///
-/// A harness builds one with [`Failure::panic`] or [`Failure::stalled`], or converts the violation of an observer or a file.
+/// A harness builds one with [`Failure::panic`] or [`Failure::stalled`], or converts the violation of an
+/// observer or a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Failure {

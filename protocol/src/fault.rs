@@ -1,6 +1,7 @@
 //! Fault events: what a harness reports when it injects a fault, ends one, or moves a run to its next phase.
 //!
-//! An observer gets the event of a step from [`Step::fault_event`]. The `Display` of an event is for people, and its wording may change.
+//! An observer gets the event of a step from [`Step::fault_event`]. The `Display` of an event is for people,
+//! and its wording may change.
 //!
 //! ```
 //! use synod_protocol::fault::{FaultEvent, FaultKind};
@@ -34,15 +35,17 @@ pub(crate) use display::names;
 
 /// A change in the faults of a run. Trace files store it under the key `fault_event`.
 ///
-/// Faults have no ids, so the event for an end repeats the fault that began. A new phase ends all faults, and so does `all_ended`.
-/// After `all_ended`, an observer may still see the end of a single fault, such as a pause, that it has already counted as over.
+/// Faults have no ids, so the event for an end repeats the fault that began. A new phase ends all faults, and
+/// so does `all_ended`. After `all_ended`, an observer may still see the end of a single fault, such as a
+/// pause, that it has already counted as over.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum FaultEvent {
     /// A fault was injected.
     Began(InjectedFault),
-    /// A fault has ended. It equals the one that began. If faults of one kind overlap at a node, they may have a single end.
+    /// A fault has ended. It equals the one that began. If faults of one kind overlap at a node, they may
+    /// have a single end.
     Ended(InjectedFault),
     /// All faults have ended, and the run stays in its phase.
     AllEnded,
@@ -112,7 +115,8 @@ pub enum Phase {
         /// Whether the Byzantine nodes stay connected.
         byzantine_active: bool,
     },
-    /// The remaining nodes are healed too, and all must converge. If no node remains, a run does not report this phase.
+    /// The remaining nodes are healed too, and all must converge. If no node remains, a run does not report
+    /// this phase.
     #[non_exhaustive]
     Convergence {
         /// The nodes that were cut off until now, except those that have failed permanently.
@@ -139,10 +143,11 @@ pub enum ByzantineFault {
 }
 
 impl<N: Node> Step<'_, N> {
-    /// Returns the event of a [`StepKind::Fault`], given the `nodes` that the observer received with the step.
+    /// Returns the event of a [`StepKind::Fault`], given the `nodes` that the observer received with the
+    /// step.
     ///
-    /// `StepKind` cannot gain a field, so the event travels with `nodes`. For a step that was stored without it, the event is decoded from
-    /// the step's text.
+    /// `StepKind` cannot gain a field, so the event travels with `nodes`. For a step that was stored without
+    /// it, the event is decoded from the step's text.
     #[inline]
     pub fn fault_event<'n>(&self, nodes: Nodes<'n, N>) -> Option<Cow<'n, FaultEvent>> {
         let StepKind::Fault { what } = &self.what else { return None };

@@ -1,7 +1,7 @@
 //! The interface between an algorithm that replicates a user's state machine and the real node that hosts it.
 //!
-//! An algorithm cannot catch a panic or start a thread, so it asks its [`Host`]. Simulated nodes have none. A host never changes which
-//! commands a log executes, so nodes with and without one can form a cluster.
+//! An algorithm cannot catch a panic or start a thread, so it asks its [`Host`]. Simulated nodes have none. A
+//! host never changes which commands a log executes, so nodes with and without one can form a cluster.
 use alloc::{boxed::Box, vec::Vec};
 use core::{any::Any, fmt::Debug, panic::RefUnwindSafe, task::Poll, time::Duration};
 
@@ -18,7 +18,8 @@ pub type CallId = (ClientId, u64);
 
 /// The services of a real node. A position counts the entries, slots or updates of the log.
 pub trait Host: Debug + Send + Sync + RefUnwindSafe {
-    /// Runs the query of a confirmed read, and catches its panic. A caller that only asks for the read index gets that instead.
+    /// Runs the query of a confirmed read, and catches its panic. A caller that only asks for the read index
+    /// gets that instead.
     fn run_query(&self, caller: Caller, read_index: u64, query: &mut dyn FnMut());
 
     /// Notes a command that has taken effect.
@@ -44,7 +45,8 @@ pub struct Progress {
     pub holds_state: bool,
     /// The state machine has the commands up to here. This is `None` without a whole state.
     pub position: Option<u64>,
-    /// The leader and its term, which no other leader has. A node names itself only when it has applied what earlier leaders committed.
+    /// The leader and its term, which no other leader has. A node names itself only when it has applied what
+    /// earlier leaders committed.
     pub leader: Option<(NodeId, u64)>,
     /// An idle session keeps its output at least this long.
     pub output_lifetime: Option<Duration>,
@@ -58,7 +60,8 @@ pub trait HostedReplica: Replica {
     fn progress(&self) -> Progress;
     fn replicated(&self) -> &Replicated<Self::Machine>;
 
-    /// Confirms a read as for a query, or redirects the caller. The placeholder may be any command: it is neither executed nor sent.
+    /// Confirms a read as for a query, or redirects the caller. The placeholder may be any command: it is
+    /// neither executed nor sent.
     fn ask_read_index(&mut self, caller: Caller, placeholder: &CommandOf<Self>, out: &mut Effects<Self>);
 
     /// Calls [`Replicated::expire_outputs`].

@@ -34,9 +34,9 @@ impl fmt::Display for ClientId {
 
 /// One call by one client.
 ///
-/// A client has at most one call open, and numbers its calls 1, 2, 3, …. A retry keeps its number, so `(client, number)` identifies
-/// duplicates. A client that abandons a call may continue with its next number. Any node may answer a call, and the harness routes the
-/// response through `via`.
+/// A client has at most one call open, and numbers its calls 1, 2, 3, …. A retry keeps its number, so
+/// `(client, number)` identifies duplicates. A client that abandons a call may continue with its next number.
+/// Any node may answer a call, and the harness routes the response through `via`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Caller {
     /// The client that made the call.
@@ -52,9 +52,11 @@ pub struct Caller {
 pub enum Answer<R> {
     /// The call took effect, once, and this is its result.
     Done(R),
-    /// A redirect: the client should retry with the same call number at this node, or at any node if it is `None`.
+    /// A redirect: the client should retry with the same call number at this node, or at any node if it is
+    /// `None`.
     ///
-    /// A redirect says nothing about earlier attempts. A leader may have replicated the call before it stepped down, so the call may have
-    /// taken effect, or may do so later. With retries, it still takes effect only once.
+    /// A redirect says nothing about earlier attempts. A leader may have replicated the call before it
+    /// stepped down, so the call may have taken effect, or may do so later. With retries, it still takes
+    /// effect only once.
     Elsewhere(Option<NodeId>),
 }

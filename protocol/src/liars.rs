@@ -1,10 +1,11 @@
 //! Simulated Byzantine faults, as plain data: which nodes lie, and how.
 //!
-//! No attack is written by hand. A *twin* is a second copy of a node, with the same identity and its own state (Bano et al. 2021).
-//! A *mutation* makes a small change to a node's messages (Winter et al. 2023). Liars run the algorithm's own code.
+//! No attack is written by hand. A *twin* is a second copy of a node, with the same identity and its own
+//! state (Bano et al. 2021). A *mutation* makes a small change to a node's messages (Winter et al. 2023).
+//! Liars run the algorithm's own code.
 //!
-//! A cluster of n nodes with t twins has n + t *places*. Harnesses and steps name places, and nodes see only identities:
-//! [`Effects`](crate::Effects) translates between the two.
+//! A cluster of n nodes with t twins has n + t *places*. Harnesses and steps name places, and nodes see only
+//! identities: [`Effects`](crate::Effects) translates between the two.
 use alloc::{boxed::Box, format, string::String, vec::Vec};
 use core::{any::Any, fmt};
 
@@ -34,7 +35,8 @@ pub struct Liars {
     pub mutator: Mutator,
 }
 
-/// A period in which each node talks to only one copy of each twinned node. Links between other nodes are not affected.
+/// A period in which each node talks to only one copy of each twinned node. Links between other nodes are not
+/// affected.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Split {
     /// The end of the period on the sender's clock; `None`: the period lasts for ever.
@@ -78,19 +80,20 @@ pub enum Change {
     Repeat,
     /// A field gets the value that it had in another message.
     Earlier {
-        /// How many messages of earlier steps count, beside those of this step. The model checker remembers none. The highest value
-        /// is [`Change::COMPOSE`].
+        /// How many messages of earlier steps count, beside those of this step. The model checker remembers
+        /// none. The highest value is [`Change::COMPOSE`].
         remembers: u8,
     },
 }
 
 impl Change {
-    /// The liar keeps every message, and builds new ones from their signed parts. Only an algorithm that says how can have this change.
+    /// The liar keeps every message, and builds new ones from their signed parts. Only an algorithm that says
+    /// how can have this change.
     pub const COMPOSE: Change = Change::Earlier { remembers: u8::MAX };
 }
 
-/// Changes a message as a rule says. The arguments are the rule, the message, and a `Vec` of earlier messages. It returns `None` if the
-/// message has no part that the rule can change.
+/// Changes a message as a rule says. The arguments are the rule, the message, and a `Vec` of earlier
+/// messages. It returns `None` if the message has no part that the rule can change.
 pub type Mutate = fn(&Mutation, &dyn Any, &dyn Any) -> Option<Box<dyn Any>>;
 
 /// Holds a [`Mutate`] function, and takes no part in comparisons of plans.
@@ -143,13 +146,15 @@ impl Liars {
         (1..=self.nodes).map(NodeId).filter(|id| self.is_liar(*id)).collect()
     }
 
-    /// Returns the places of the liars, for [`Nodes::with_liars`](crate::Nodes::with_liars). Bit 0 stands for place 1.
+    /// Returns the places of the liars, for [`Nodes::with_liars`](crate::Nodes::with_liars). Bit 0 stands for
+    /// place 1.
     pub fn bits(&self) -> u32 {
         let places = 0..self.nodes_and_twins(self.nodes).min(MOST_PLACES);
         places.filter(|bit| self.is_liar(NodeId(bit + 1))).fold(0, |bits, bit| bits | 1 << bit)
     }
 
-    /// Returns the plan for a run without times. Such a run needs no periods, because it may leave any message undelivered.
+    /// Returns the plan for a run without times. Such a run needs no periods, because it may leave any
+    /// message undelivered.
     #[must_use]
     pub fn untimed(&self) -> Liars {
         let lasting = self.splits.first().filter(|split| split.until.is_none());

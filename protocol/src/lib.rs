@@ -1,8 +1,10 @@
-//! Defines the trait that every algorithm implements, and that the simulator, the model checker and real nodes all drive.
+//! Defines the trait that every algorithm implements, and that the simulator, the model checker and real
+//! nodes all drive.
 //!
-//! An algorithm is written once, as a [`Node`]: a sans-IO state machine that takes one input and fills an **ordered list of effects**. It
-//! uses no clock, random number generator, thread or I/O, and asks its harness for the time and for random choices ([`Effects::now`],
-//! [`Effects::choose`]). This crate and the algorithms' crates are `no_std`, so the compiler enforces that.
+//! An algorithm is written once, as a [`Node`]: a sans-IO state machine that takes one input and fills an
+//! **ordered list of effects**. It uses no clock, random number generator, thread or I/O, and asks its
+//! harness for the time and for random choices ([`Effects::now`], [`Effects::choose`]). This crate and the
+//! algorithms' crates are `no_std`, so the compiler enforces that.
 //!
 //! # A node in thirty lines
 //!
@@ -59,9 +61,10 @@
 //!
 //! # Where to read on
 //!
-//! [`Node`] states the **contract** between an algorithm and its harness, in eight rules. [`contract::Checker`] verifies that a harness
-//! keeps it, by re-executing the run from the [`Step`]s that the harness emits. This crate's tests break each rule in a small harness, and
-//! show that the checker notices.
+//! [`Node`] states the **contract** between an algorithm and its harness, in eight rules.
+//! [`contract::Checker`] verifies that a harness keeps it, by re-executing the run from the [`Step`]s that
+//! the harness emits. This crate's tests break each rule in a small harness, and show that the checker
+//! notices.
 #![no_std]
 #![warn(missing_docs)]
 extern crate alloc;

@@ -1,8 +1,9 @@
 //! Reliable FIFO channels over links that lose, duplicate and reorder.
 //!
-//! A [`Link`] is one node's end of its channels to and from all others. The sender numbers each message, persists it, and retransmits it
-//! until it is acknowledged. The receiver keeps what arrives in memory. It writes a record and acknowledges only when a message is
-//! [taken](Link::take), so a crash loses nothing that the sender has forgotten.
+//! A [`Link`] is one node's end of its channels to and from all others. The sender numbers each message,
+//! persists it, and retransmits it until it is acknowledged. The receiver keeps what arrives in memory. It
+//! writes a record and acknowledges only when a message is [taken](Link::take), so a crash loses nothing that
+//! the sender has forgotten.
 //!
 //! | guarantee | reason |
 //! |---|---|
@@ -13,13 +14,15 @@
 //!
 //! # Within another node
 //!
-//! A node that takes a message changes its own state, and may send others. A crash must keep all of that or none of it, so [`atomically`]
-//! combines the link's records and the outer node's into one. If channels need not survive a crash, as with TCP, the node uses
-//! [`Effects::nest`] and drops the records. It must then distinguish the packets of its incarnations itself.
+//! A node that takes a message changes its own state, and may send others. A crash must keep all of that or
+//! none of it, so [`atomically`] combines the link's records and the outer node's into one. If channels need
+//! not survive a crash, as with TCP, the node uses [`Effects::nest`] and drops the records. It must then
+//! distinguish the packets of its incarnations itself.
 //!
 //! # What is left out
 //!
-//! The retransmission timeout is fixed, and a sender's backlog has no limit. A node that lost its disk cannot use its channels again.
+//! The retransmission timeout is fixed, and a sender's backlog has no limit. A node that lost its disk cannot
+//! use its channels again.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     string::String,
@@ -36,16 +39,19 @@ use crate::{Caller, Data, Durable, Effect, Effects, Event, Message, Node, NodeId
 pub struct Link<M> {
     config: Config,
     ends: Stable<Ends<M>>,
-    /// Messages that have arrived and were not taken, by sender and number. A crash loses them, and they come again.
+    /// Messages that have arrived and were not taken, by sender and number. A crash loses them, and they come
+    /// again.
     arrived: BTreeMap<(NodeId, u64), M>,
 }
 
 /// The settings of a link. Both ends must have the same ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Config {
-    /// How many messages may be in flight to one node, counted from the first one that it has not acknowledged.
+    /// How many messages may be in flight to one node, counted from the first one that it has not
+    /// acknowledged.
     pub window: u32,
-    /// A sender that has waited between this time and twice this time for its oldest message sends the window again.
+    /// A sender that has waited between this time and twice this time for its oldest message sends the window
+    /// again.
     pub resend_after: Duration,
 }
 
@@ -77,9 +83,9 @@ pub enum Packet<M> {
         /// The message.
         body: M,
     },
-    /// Acknowledges that the message with this number was taken durably. A delayed acknowledgement cannot be mistaken for that of another
-    /// message, because the sender persists each number before sending it. Only a lost disk would make it reuse a number, and a link does
-    /// not survive that.
+    /// Acknowledges that the message with this number was taken durably. A delayed acknowledgement cannot be
+    /// mistaken for that of another message, because the sender persists each number before sending it. Only
+    /// a lost disk would make it reuse a number, and a link does not survive that.
     Ack {
         /// The sequence number of the acknowledged message.
         number: u64,
@@ -198,12 +204,14 @@ impl<M: Message> Link<M> {
         self.arrived(from).next().filter(|(number, _)| *number == self.taken_up_to(from) + 1)
     }
 
-    /// Returns all messages of this sender that have arrived and were not taken, for a receiver that needs no order.
+    /// Returns all messages of this sender that have arrived and were not taken, for a receiver that needs no
+    /// order.
     pub fn arrived(&self, from: NodeId) -> impl Iterator<Item = (u64, &M)> {
         self.arrived.range((from, 0)..=(from, u64::MAX)).map(|((_, number), body)| (*number, body))
     }
 
-    /// Durably consumes a message that has arrived. Only then is it acknowledged, so a receiver that takes nothing blocks its sender.
+    /// Durably consumes a message that has arrived. Only then is it acknowledged, so a receiver that takes
+    /// nothing blocks its sender.
     pub fn take(&mut self, from: NodeId, number: u64, out: &mut Effects<Self>) -> Option<M> {
         let body = self.arrived.remove(&(from, number))?;
         self.ends.write(Record::Taken { from, number }, out);
@@ -294,8 +302,9 @@ impl<M: Message> Link<M> {
 
 /// Runs a link within another node, and writes one record for all that it did.
 ///
-/// `record` makes the outer node's record of the link's records, or `None` if there is nothing to write. It is written before the link's
-/// other effects, which `translate` then gets in their order. The outer node's [`Durable::apply`] hands the link's records to its [`Ends`].
+/// `record` makes the outer node's record of the link's records, or `None` if there is nothing to write. It
+/// is written before the link's other effects, which `translate` then gets in their order. The outer node's
+/// [`Durable::apply`] hands the link's records to its [`Ends`].
 pub fn atomically<N: Node, M: Message, T>(
     out: &mut Effects<N>,
     run: impl FnOnce(&mut Effects<Link<M>>) -> T,

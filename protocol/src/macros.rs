@@ -1,10 +1,11 @@
-//! Derives `Message` and `Event` in a crate that depends on `synod-protocol`. Users of `synod` find the derives in its prelude.
+//! Derives `Message` and `Event` in a crate that depends on `synod-protocol`. Users of `synod` find the
+//! derives in its prelude.
 pub use synod_protocol_derive::{ProtocolEvent as Event, ProtocolMessage as Message};
 
 const MAX_KINDS: usize = 128;
 
-/// Joins the kinds of nested messages at compile time. The capacity is fixed, because the length of an array cannot depend on a type
-/// parameter.
+/// Joins the kinds of nested messages at compile time. The capacity is fixed, because the length of an array
+/// cannot depend on a type parameter.
 #[doc(hidden)]
 pub struct Kinds {
     kinds: [&'static str; MAX_KINDS],
@@ -55,7 +56,8 @@ const fn are_equal(one: &[u8], other: &[u8]) -> bool {
     at == one.len() && at == other.len()
 }
 
-/// `#[data]` requires this of a field that names a hash table or a float, so that the compiler says what to use instead.
+/// `#[data]` requires this of a field that names a hash table or a float, so that the compiler says what to
+/// use instead.
 #[doc(hidden)]
 #[diagnostic::on_unimplemented(
     message = "`{Self}` cannot be a field of a `#[data]` type",

@@ -1,4 +1,5 @@
-//! The description of an event for people: its text, its reason, its importance, and what it means for the node's role.
+//! The description of an event for people: its text, its reason, its importance, and what it means for the
+//! node's role.
 //!
 //! Diagrams, HTML timelines, run summaries and trace spans all take their text from one [`Note`].
 use alloc::{
@@ -33,7 +34,8 @@ macro_rules! note {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Note {
-    /// A short description. Words in capitals stand out in diagrams and timelines, and the run summary prints them in lower case.
+    /// A short description. Words in capitals stand out in diagrams and timelines, and the run summary prints
+    /// them in lower case.
     pub text: Option<Text>,
     /// Whether the text has a subject of its own. Otherwise it follows the name of the node.
     pub has_subject: bool,
@@ -119,7 +121,8 @@ impl fmt::Display for Term {
     }
 }
 
-/// The node's reply to the message that it handles, for that message's span in a trace. A span has room for thirty characters.
+/// The node's reply to the message that it handles, for that message's span in a trace. A span has room for
+/// thirty characters.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Reply {
     /// An agreement.
@@ -166,7 +169,8 @@ impl Note {
         self.major_if(false)
     }
 
-    /// Makes the event [`major`](Note::major) if the condition holds, and a [`detail`](Note::detail) otherwise.
+    /// Makes the event [`major`](Note::major) if the condition holds, and a [`detail`](Note::detail)
+    /// otherwise.
     pub fn major_if(self, condition: bool) -> Note {
         Note { importance: if condition { Importance::Major } else { Importance::Detail }, ..self }
     }
@@ -186,19 +190,22 @@ impl Note {
         Note { reply: Some(Reply::Yes), ..self }
     }
 
-    /// Says that the node answers no, and why: `it voted for n3`. This is also the reason, unless the text has one after a colon.
+    /// Says that the node answers no, and why: `it voted for n3`. This is also the reason, unless the text
+    /// has one after a colon.
     pub fn refuses(self, why: impl Into<Text>) -> Note {
         let why = why.into();
         let has_reason = self.text.as_ref().is_some_and(|text| text.contains(':'));
         Note { reply: Some(Reply::No(why.clone())), ..if has_reason { self } else { self.because(why) } }
     }
 
-    /// Says that the node answers neither yes nor no: `stored`. After a timer, this is what the node does by itself: `takes over`.
+    /// Says that the node answers neither yes nor no: `stored`. After a timer, this is what the node does by
+    /// itself: `takes over`.
     pub fn answers(self, what: impl Into<Text>) -> Note {
         Note { reply: Some(Reply::Other(what.into())), ..self }
     }
 
-    /// Says that the node asks whether it could win an election, by messages that traces call `question`: `pre-vote`.
+    /// Says that the node asks whether it could win an election, by messages that traces call `question`:
+    /// `pre-vote`.
     pub fn asks(self, question: &'static str) -> Note {
         self.role(RoleChange::Asks { question, term: None })
     }
@@ -228,7 +235,8 @@ impl Note {
         self.role(RoleChange::Misses(leader))
     }
 
-    /// Says that a leader or a candidate steps down, with a phrase that follows its name: `hears no majority`.
+    /// Says that a leader or a candidate steps down, with a phrase that follows its name:
+    /// `hears no majority`.
     pub fn resigns(self, why: &'static str) -> Note {
         self.role(RoleChange::Resigns { why })
     }

@@ -23,9 +23,10 @@ use crate::{Input, Node, NodeId, Step, Violation, compat::Members, fault::FaultE
 /// }
 /// ```
 ///
-/// With `not_checked`, an observer can also answer for convergence or for the promise to clients, as the lab's `Exemption` does. An
-/// observer that wraps others must pass that question on. In a model check, an invariant counts as not checked if it stops on any path,
-/// or starts on none. A scope's `Watch` has a `not_checked` of its own.
+/// With `not_checked`, an observer can also answer for convergence or for the promise to clients, as the
+/// lab's `Exemption` does. An observer that wraps others must pass that question on. In a model check, an
+/// invariant counts as not checked if it stops on any path, or starts on none. A scope's `Watch` has a
+/// `not_checked` of its own.
 pub trait Observer<N: Node> {
     /// Sees every step once, in order, with the nodes as they are after it.
     ///
@@ -33,30 +34,34 @@ pub trait Observer<N: Node> {
     /// Returns the property that this step violated, which ends the run.
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation>;
 
-    /// Describes an input for the report of a node that panics on it. With the default, `None`, the report uses `Debug`.
+    /// Describes an input for the report of a node that panics on it. With the default, `None`, the report
+    /// uses `Debug`.
     fn describe(&self, input: &Input<N>) -> Option<String> {
         let _ = input;
         None
     }
 
-    /// Explains why the steps so far were not all checked for this property, for example because a fault broke an assumption on which it
-    /// rests. Reports then give the property the verdict "not checked" with this reason, instead of "holds".
+    /// Explains why the steps so far were not all checked for this property, for example because a fault
+    /// broke an assumption on which it rests. Reports then give the property the verdict "not checked" with
+    /// this reason, instead of "holds".
     ///
-    /// Override this in every observer that can skip a check. The lab asks about each property of the algorithm, also about those
-    /// that other observers check; return `None` for them.
+    /// Override this in every observer that can skip a check. The lab asks about each property of the
+    /// algorithm, also about those that other observers check; return `None` for them.
     fn not_checked(&self, property: &str) -> Option<String> {
         let _ = property;
         None
     }
 
-    /// Says whether this observer allows for two processes with one id, of which the second is at [`Nodes::old_disk`]. If it does not, a
-    /// sweep stops showing it the steps of a run when a replaced disk boots again.
+    /// Says whether this observer allows for two processes with one id, of which the second is at
+    /// [`Nodes::old_disk`]. If it does not, a sweep stops showing it the steps of a run when a replaced disk
+    /// boots again.
     fn handles_old_disks(&self) -> bool {
         false
     }
 
-    /// Passes each invariant that needs only the nodes' current state to `add`, and returns whether the observer checks nothing else.
-    /// The model checker evaluates these on its states, and must replay paths for all others.
+    /// Passes each invariant that needs only the nodes' current state to `add`, and returns whether the
+    /// observer checks nothing else. The model checker evaluates these on its states, and must replay paths
+    /// for all others.
     #[doc(hidden)]
     fn list_stateless(&self, add: &mut dyn FnMut(&'static str, StatelessCheck<N>)) -> bool {
         let _ = add;
@@ -143,7 +148,8 @@ impl<N: Node, O: Observer<N>> Observer<N> for Option<O> {
     }
 }
 
-/// Runs two observers in order. Put recorders before checkers, so that a failing step is recorded. Pairs can be nested.
+/// Runs two observers in order. Put recorders before checkers, so that a failing step is recorded. Pairs can
+/// be nested.
 impl<N: Node, A: Observer<N>, B: Observer<N>> Observer<N> for (A, B) {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
         self.0.observe(step, nodes)?;
@@ -169,7 +175,8 @@ impl<N: Node, A: Observer<N>, B: Observer<N>> Observer<N> for (A, B) {
     }
 }
 
-/// The nodes of a run after a step. A node is `None` if it is down or not visible: in a real cluster, each node sees only itself.
+/// The nodes of a run after a step. A node is `None` if it is down or not visible: in a real cluster, each
+/// node sees only itself.
 #[derive(Debug)]
 pub struct Nodes<'a, N> {
     all: &'a [Option<N>],
@@ -199,7 +206,8 @@ impl<'a, N> Nodes<'a, N> {
         Nodes { all: nodes, liars: 0, hidden: 0, has_old_disk: false, fault_event: None }
     }
 
-    /// Attaches the event that [`Step::fault_event`] returns. A harness does this for each step that reports a fault.
+    /// Attaches the event that [`Step::fault_event`] returns. A harness does this for each step that reports
+    /// a fault.
     #[must_use]
     pub fn with_fault_event(self, fault_event: Option<&'a FaultEvent>) -> Self {
         Nodes { fault_event, ..self }
@@ -238,8 +246,9 @@ impl<'a, N> Nodes<'a, N> {
         Nodes { has_old_disk, ..self }
     }
 
-    /// Returns the place at which a replaced disk has booted again, if one has. It follows the last node. Steps name that process by this
-    /// place, while the process and its peers use the id of the node whose disk it was.
+    /// Returns the place at which a replaced disk has booted again, if one has. It follows the last node.
+    /// Steps name that process by this place, while the process and its peers use the id of the node whose
+    /// disk it was.
     pub fn old_disk(&self) -> Option<NodeId> {
         self.has_old_disk.then_some(NodeId(self.all.len() as u32))
     }
@@ -261,7 +270,8 @@ impl<'a, N> Nodes<'a, N> {
         let nodes = self.all;
         let hidden = self.hidden;
         let mut id = 0;
-        // This is a plain loop, because adapters would be compiled for each algorithm, in every place that looks at nodes.
+        // This is a plain loop, because adapters would be compiled for each algorithm, in every place that
+        // looks at nodes.
         core::iter::from_fn(move || {
             while let Some(node) = nodes.get(id) {
                 id += 1;

@@ -30,7 +30,8 @@ impl Quorum {
         Quorum { members: members.into(), size }
     }
 
-    /// Creates a system with quorums of `size`. Returns `None` if `size` is 0 or exceeds the number of members.
+    /// Creates a system with quorums of `size`. Returns `None` if `size` is 0 or exceeds the number of
+    /// members.
     pub fn of_size(size: usize, members: &[NodeId]) -> Option<Quorum> {
         let quorum = Quorum { size, ..Quorum::majority_of(members) };
         (1..=quorum.members.len()).contains(&size).then_some(quorum)
@@ -41,7 +42,8 @@ impl Quorum {
         &self.members
     }
 
-    /// Returns whether the node is a member. It scans all members, because clusters are small and an early exit would be mispredicted.
+    /// Returns whether the node is a member. It scans all members, because clusters are small and an early
+    /// exit would be mispredicted.
     #[inline]
     pub fn has(&self, node: NodeId) -> bool {
         self.members.iter().fold(false, |found, &member| found | (member == node))
@@ -83,8 +85,8 @@ impl Quorum {
         values.get_mut(self.size.checked_sub(1)?)?.take()
     }
 
-    /// Returns whether every quorum of this system intersects every quorum of the other. Two disjoint quorums exist exactly when they fit
-    /// together into the union of the members.
+    /// Returns whether every quorum of this system intersects every quorum of the other. Two disjoint quorums
+    /// exist exactly when they fit together into the union of the members.
     pub fn intersects(&self, other: &Quorum) -> bool {
         let theirs = other.members.iter().filter(|member| !self.members.contains(member)).count();
         self.size + other.size > self.members.len() + theirs

@@ -2,7 +2,8 @@
 use alloc::{format, string::String, vec::Vec};
 use core::fmt::Debug;
 
-/// Rewrites `Debug` output in the notation of the reports: `Vote { to: Some(NodeId(2)) }` becomes `Vote(to=n2)`.
+/// Rewrites `Debug` output in the notation of the reports: `Vote { to: Some(NodeId(2)) }` becomes
+/// `Vote(to=n2)`.
 ///
 /// Serde's output would not do, because it writes the ids of nodes and clients as plain numbers.
 pub fn readable(value: &dyn Debug) -> String {

@@ -1,4 +1,5 @@
-//! The common face of the algorithms that replicate a [`StateMachine`], for tests and clients that work with any of them.
+//! The common face of the algorithms that replicate a [`StateMachine`], for tests and clients that work with
+//! any of them.
 use crate::{Node, StateMachine};
 
 /// The command of a replica's state machine.
@@ -6,8 +7,8 @@ pub type CommandOf<N> = <<N as Replica>::Machine as StateMachine>::Command;
 /// The output of a replica's state machine.
 pub type OutputOf<N> = <<N as Replica>::Machine as StateMachine>::Output;
 
-/// A node that replicates a state machine. Its requests and responses may wrap commands and outputs, or be something else, such as a
-/// change of members.
+/// A node that replicates a state machine. Its requests and responses may wrap commands and outputs, or be
+/// something else, such as a change of members.
 pub trait Replica: Node {
     /// The application.
     type Machine: StateMachine;

@@ -1,7 +1,7 @@
 //! A replicated state machine, with client sessions that deduplicate calls.
 //!
-//! It depends on nothing but the state machine, so all algorithms that replicate one share it. When a call may be
-//! applied, and who answers it, is up to each of them.
+//! It depends on nothing but the state machine, so all algorithms that replicate one share it. When a call
+//! may be applied, and who answers it, is up to each of them.
 use alloc::collections::{BTreeMap, btree_map::Entry};
 use core::{cmp::Ordering, ops::Bound};
 
@@ -16,10 +16,11 @@ use session::Session;
 
 /// A state machine, with each client's latest call and its result.
 ///
-/// "If it receives a command whose serial number has already been executed, it responds immediately without re-executing the request" (Raft
-/// §8; the same table appears in *Viewstamped Replication*, 1988). The table is part of the replicated state: every server that applied the
-/// same commands has the same one, so the next leader knows as well what was executed. A call that comes again with another command under
-/// its number is the same call: it gets the first one's result.
+/// "If it receives a command whose serial number has already been executed, it responds immediately without
+/// re-executing the request" (Raft §8; the same table appears in *Viewstamped Replication*, 1988). The table
+/// is part of the replicated state: every server that applied the same commands has the same one, so the next
+/// leader knows as well what was executed. A call that comes again with another command under its number is
+/// the same call: it gets the first one's result.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub struct Replicated<S: StateMachine> {
@@ -29,7 +30,8 @@ pub struct Replicated<S: StateMachine> {
 
 type Sessions<O> = BTreeMap<ClientId, Session<O>>;
 
-/// A snapshot of the state machine and its client sessions. It is built once and shared, so keep it behind an `Arc`.
+/// A snapshot of the state machine and its client sessions. It is built once and shared, so keep it behind an
+/// `Arc`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub struct Image<S: StateMachine> {
@@ -51,8 +53,8 @@ pub enum Seen<'a, O> {
     Never,
     /// The call took effect with this result.
     Latest(&'a O),
-    /// A later call of the same client took effect, so the client no longer waits for this one. On a real node, the
-    /// call may also be so old that its output has expired.
+    /// A later call of the same client took effect, so the client no longer waits for this one. On a real
+    /// node, the call may also be so old that its output has expired.
     Outdated,
 }
 
@@ -79,8 +81,8 @@ impl<S: StateMachine> Replicated<S> {
         }
     }
 
-    /// Applies a committed command, unless its call was applied before. Returns the result of the call's only execution, if the session
-    /// still has it.
+    /// Applies a committed command, unless its call was applied before. Returns the result of the call's only
+    /// execution, if the session still has it.
     pub fn apply(&mut self, client: ClientId, number: u64, command: &S::Command) -> Option<S::Output> {
         let session = match self.sessions.entry(client) {
             Entry::Occupied(session) => session.into_mut(),
@@ -99,12 +101,14 @@ impl<S: StateMachine> Replicated<S> {
         }
     }
 
-    /// Returns each client that has a session, with the number of its latest call, in the order of the clients.
+    /// Returns each client that has a session, with the number of its latest call, in the order of the
+    /// clients.
     pub fn sessions(&self) -> impl ExactSizeIterator<Item = (ClientId, u64)> {
         self.sessions.iter().map(|(client, session)| (*client, session.number))
     }
 
-    /// Drops a session. The caller has to refuse that client from now on, or one of its calls could take effect twice.
+    /// Drops a session. The caller has to refuse that client from now on, or one of its calls could take
+    /// effect twice.
     pub fn forget(&mut self, client: ClientId) {
         self.sessions.remove(&client);
     }
@@ -115,9 +119,11 @@ impl<S: StateMachine> Replicated<S> {
         matches!(self.seen(client, number), Seen::Never)
     }
 
-    /// Drops the outputs of these calls. Their numbers stay, so the same commands take effect, and each replica may do this at its own time.
+    /// Drops the outputs of these calls. Their numbers stay, so the same commands take effect, and each
+    /// replica may do this at its own time.
     ///
-    /// A piece cannot carry a session without an output, so a machine that may be copied in pieces keeps them all.
+    /// A piece cannot carry a session without an output, so a machine that may be copied in pieces keeps them
+    /// all.
     #[doc(hidden)]
     pub fn expire_outputs(&mut self, calls: &[(ClientId, u64)]) {
         if self.state_machine.size().is_some() {
@@ -132,14 +138,16 @@ impl<S: StateMachine> Replicated<S> {
         }
     }
 
-    /// Returns the state machine's size, if it can be copied in pieces. Outputs may have expired before it began to report a size.
+    /// Returns the state machine's size, if it can be copied in pieces. Outputs may have expired before it
+    /// began to report a size.
     #[doc(hidden)]
     pub fn size_in_pieces(&self) -> Option<usize> {
         let size = self.state_machine.size()?;
         self.sessions.values().all(|session| session.output.is_some()).then_some(size)
     }
 
-    /// Returns the sessions of the clients after this one, each with the number and the result of its latest call.
+    /// Returns the sessions of the clients after this one, each with the number and the result of its latest
+    /// call.
     pub fn sessions_after(
         &self,
         client: Option<ClientId>,

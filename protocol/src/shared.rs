@@ -12,8 +12,9 @@ use crate::Digest;
 
 /// A reference-counted immutable value with a cached digest.
 ///
-/// A command appears in five logs, in their records and in the messages between them. A harness hashes each copy, and a checker compares
-/// them. With `Shared`, each of these costs one word, however large the command is. It serializes as the plain value.
+/// A command appears in five logs, in their records and in the messages between them. A harness hashes each
+/// copy, and a checker compares them. With `Shared`, each of these costs one word, however large the command
+/// is. It serializes as the plain value.
 pub struct Shared<T>(Arc<Digested<T>>);
 
 struct Digested<T> {

@@ -6,11 +6,12 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error};
 
 use crate::{Digest, NodeId};
 
-/// Proves to any node that one node made a statement. [`Effects::sign`](crate::Effects::sign) makes a signature, and
-/// [`Effects::verifies`](crate::Effects::verifies) checks it.
+/// Proves to any node that one node made a statement. [`Effects::sign`](crate::Effects::sign) makes a
+/// signature, and [`Effects::verifies`](crate::Effects::verifies) checks it.
 ///
-/// In simulation, a signature is a hash of the signer and the statement. No simulated liar can forge one: a node signs only in its
-/// own name, and mutations copy signatures but never edit them. Real nodes accept only Ed25519 signatures.
+/// In simulation, a signature is a hash of the signer and the statement. No simulated liar can forge one: a
+/// node signs only in its own name, and mutations copy signatures but never edit them. Real nodes accept only
+/// Ed25519 signatures.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Signature(Bytes);
 
@@ -24,14 +25,16 @@ enum Bytes {
 
 /// The secret key of one real node, and the public keys of all nodes.
 pub trait Keys: fmt::Debug + Send + Sync + RefUnwindSafe {
-    /// Signs in this node's name. Equal statements must give equal signatures, because steps are deterministic.
+    /// Signs in this node's name. Equal statements must give equal signatures, because steps are
+    /// deterministic.
     fn sign(&self, statement: &[u8]) -> [u8; 64];
     /// Returns whether `signer` made this signature of the statement. An unknown signer has made none.
     fn verifies(&self, signer: NodeId, statement: &[u8], signature: &[u8; 64]) -> bool;
 }
 
 impl Signature {
-    /// Attaches the proof that a statement is one of several which were signed at once. Only the result of `split` verifies.
+    /// Attaches the proof that a statement is one of several which were signed at once. Only the result of
+    /// `split` verifies.
     #[doc(hidden)]
     pub fn with_proof(&self, proof: Vec<u8>) -> Signature {
         Signature(Bytes::WithProof(Arc::new((self.split().0.clone(), proof))))

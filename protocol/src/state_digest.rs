@@ -1,7 +1,7 @@
 //! Digests by which replicas compare their states.
 //!
-//! Equal states may be written differently: a hash set has any order, and a later program has more fields. So a state has several digests,
-//! and a difference counts only if neither of these can explain it.
+//! Equal states may be written differently: a hash set has any order, and a later program has more fields. So
+//! a state has several digests, and a difference counts only if neither of these can explain it.
 use core::hash::{Hash, Hasher};
 
 use serde::{Deserialize, Serialize};
@@ -11,10 +11,12 @@ use crate::{Digest, StateMachine};
 mod serializer;
 use serializer::{Digester, Summary};
 
-/// The digests of one state. Nodes of different releases exchange them, so a change of the method needs new names for the fields.
+/// The digests of one state. Nodes of different releases exchange them, so a change of the method needs new
+/// names for the fields.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StateDigest {
-    /// This covers the snapshot's content, without the order of any collection. A field that is `None` counts as absent.
+    /// This covers the snapshot's content, without the order of any collection. A field that is `None` counts
+    /// as absent.
     unordered: u64,
     /// This also covers the order of lists.
     ordered: u64,

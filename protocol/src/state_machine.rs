@@ -18,11 +18,12 @@ pub trait StateMachine: Data + Default {
     /// Executes a command and returns its result.
     fn apply(&mut self, command: &Self::Command) -> Self::Output;
 
-    /// Returns whether this command never changes the state. If so, [`query`](StateMachine::query) may answer it without a log entry.
+    /// Returns whether this command never changes the state. If so, [`query`](StateMachine::query) may answer
+    /// it without a log entry.
     fn is_read_only(command: &Self::Command) -> bool;
 
-    /// Returns whether this update can change the result of that command. Commands on different objects do not interfere. The default,
-    /// `true`, is always safe.
+    /// Returns whether this update can change the result of that command. Commands on different objects do
+    /// not interfere. The default, `true`, is always safe.
     fn interferes(_update: &Self::Command, _with: &Self::Command) -> bool {
         true
     }
@@ -35,7 +36,8 @@ pub trait StateMachine: Data + Default {
     /// Rebuilds the state from a snapshot, so that `restore(&s.snapshot()) == s`.
     fn restore(snapshot: &Self::Snapshot) -> Self;
 
-    /// Writes what [`snapshot`](StateMachine::snapshot) returns. Override this to write a large state without copying it first.
+    /// Writes what [`snapshot`](StateMachine::snapshot) returns. Override this to write a large state without
+    /// copying it first.
     ///
     /// # Errors
     /// The serializer fails.
@@ -45,20 +47,23 @@ pub trait StateMachine: Data + Default {
 
     /// Returns the approximate size of the state in bytes. It must be fast, and equal for equal states.
     ///
-    /// A state machine that returns `Some` can be copied in chunks, so that a large state does not stall a server. It must also implement
-    /// [`commands_after`](StateMachine::commands_after), and its `clone` must be cheap: the copy should share its data.
+    /// A state machine that returns `Some` can be copied in chunks, so that a large state does not stall a
+    /// server. It must also implement [`commands_after`](StateMachine::commands_after), and its `clone` must
+    /// be cheap: the copy should share its data.
     fn size(&self) -> Option<usize> {
         None
     }
 
-    /// Lists the commands that [`rebuild`](StateMachine::rebuild) this state from `default()`, such as one put for each key. The
-    /// list goes on after `previous`, which is one of them. Equal states give equal lists.
+    /// Lists the commands that [`rebuild`](StateMachine::rebuild) this state from `default()`, such as one
+    /// put for each key. The list goes on after `previous`, which is one of them. Equal states give equal
+    /// lists.
     fn commands_after(&self, previous: Option<&Self::Command>) -> impl Iterator<Item = Self::Command> {
         let _ = previous;
         core::iter::empty()
     }
 
-    /// Takes the next command of [`commands_after`](StateMachine::commands_after). Override this if `apply` may refuse one.
+    /// Takes the next command of [`commands_after`](StateMachine::commands_after). Override this if `apply`
+    /// may refuse one.
     fn rebuild(&mut self, command: &Self::Command) {
         self.apply(command);
     }

@@ -3,9 +3,9 @@
 //! Simulator, model checker and runtime emit it; invariants, hashes, recorded traces, spans, diagrams
 //! and trace validation read it. The serialised form of a [`Step`] is one line of a trace file.
 //!
-//! An output leaves its node later than the step that asked for it, because it waits for the records before it. So leaving is a step of its
-//! own, [`StepKind::Sent`], which names the step and the effect that it sends. Early sends overtake outputs that wait, so an observer cannot
-//! rely on the order of these steps.
+//! An output leaves its node later than the step that asked for it, because it waits for the records before
+//! it. So leaving is a step of its own, [`StepKind::Sent`], which names the step and the effect that it
+//! sends. Early sends overtake outputs that wait, so an observer cannot rely on the order of these steps.
 use alloc::{borrow::Cow, format, string::String};
 use core::fmt;
 
@@ -66,7 +66,8 @@ impl fmt::Display for Loss {
 
 /// One thing that happened. Steps are numbered 0, 1, 2, … and their times never decrease.
 ///
-/// A step borrows its data while it is observed, and owns it ([`Step::into_owned`]) once it is recorded or deserialized.
+/// A step borrows its data while it is observed, and owns it ([`Step::into_owned`]) once it is recorded or
+/// deserialized.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub struct Step<'a, N: Node> {
@@ -112,7 +113,8 @@ pub enum StepKind<'a, N: Node> {
         /// The node's view after the step.
         view: N::View,
     },
-    /// A node sent the output with index `effect` of its step `cause`. A client's request is sent by [`StepKind::Called`] instead.
+    /// A node sent the output with index `effect` of its step `cause`. A client's request is sent by
+    /// [`StepKind::Called`] instead.
     Sent {
         /// The new packet.
         packet: PacketId,
@@ -152,7 +154,8 @@ pub enum StepKind<'a, N: Node> {
         /// A description of the disk failure.
         why: Cow<'a, str>,
     },
-    /// The disk of a crashed node was erased. It boots as a new node with the same id, and must join the cluster again.
+    /// The disk of a crashed node was erased. It boots as a new node with the same id, and must join the
+    /// cluster again.
     Wiped,
     /// A client sent a request: the first attempt of a call, or a retry with the same number.
     Called {
@@ -182,8 +185,9 @@ pub enum StepKind<'a, N: Node> {
         /// The event as text, in a form that does not change between releases: `cut n1 n3 | n2 n4 n5`.
         what: Cow<'a, str>,
     },
-    /// The node makes these random choices in its next step, which is a [`StepKind::Booted`] or a [`StepKind::Handled`]. That step is missing
-    /// if an assertion failed in it. An observer may already see the node as it is after that step.
+    /// The node makes these random choices in its next step, which is a [`StepKind::Booted`] or a
+    /// [`StepKind::Handled`]. That step is missing if an assertion failed in it. An observer may already see
+    /// the node as it is after that step.
     Chose {
         /// The choices in order: at least one.
         choices: Cow<'a, [Choice]>,

@@ -11,8 +11,8 @@ use crate::{Caller, ClientId, Never, NodeId, Stable};
 /// 1. A collection that is sorted by node id must be sorted by the new ids afterwards.
 /// 2. Values without node ids, such as requests, results and clients, stay unchanged.
 ///
-/// If an algorithm treats all nodes alike, renaming commutes with each step. Do not implement this trait for an algorithm that breaks ties
-/// by node id.
+/// If an algorithm treats all nodes alike, renaming commutes with each step. Do not implement this trait for
+/// an algorithm that breaks ties by node id.
 pub trait Renamed {
     /// Returns a copy with every node id permuted, for the model checker's symmetry reduction.
     fn renamed(&self, names: &Names) -> Self;

@@ -7,9 +7,9 @@ use crate::NodeId;
 
 /// A reading of a clock: nanoseconds since some start.
 ///
-/// A node's own clock may be wrong, never goes backwards while the node is up, and readings of two incarnations of a node cannot be
-/// compared, unless the node states a [bound](crate::Node::clock_bound). In a [`crate::Step`] it is also the harness's time: nanoseconds
-/// since the run began.
+/// A node's own clock may be wrong, never goes backwards while the node is up, and readings of two
+/// incarnations of a node cannot be compared, unless the node states a [bound](crate::Node::clock_bound). In
+/// a [`crate::Step`] it is also the harness's time: nanoseconds since the run began.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Time(pub u64);
@@ -28,14 +28,15 @@ impl Time {
         Time(self.0.saturating_sub(Time::ZERO.after(span).0))
     }
 
-    /// Returns the worst reading that a bound allows at this true time: odd nodes are ahead by the bound, and even nodes are behind.
-    /// Harnesses that draw no clocks use these readings.
+    /// Returns the worst reading that a bound allows at this true time: odd nodes are ahead by the bound, and
+    /// even nodes are behind. Harnesses that draw no clocks use these readings.
     pub fn skewed(self, node: NodeId, bound: Duration) -> Time {
         if node.0 % 2 == 1 { self.after(bound) } else { self.before(bound) }
     }
 }
 
-/// A span that contains the true time, both ends included: `TT.now()` of Spanner's TrueTime (Corbett et al. 2012, §3).
+/// A span that contains the true time, both ends included: `TT.now()` of Spanner's TrueTime (Corbett et al.
+/// 2012, §3).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Interval {
     /// The true time is not before this.

@@ -18,7 +18,8 @@ pub enum Verdict {
 }
 
 impl Verdict {
-    /// Returns [`NotChecked`](Verdict::NotChecked) if there is a reason for it, and otherwise [`Holds`](Verdict::Holds).
+    /// Returns [`NotChecked`](Verdict::NotChecked) if there is a reason for it, and otherwise
+    /// [`Holds`](Verdict::Holds).
     pub fn holds_unless_unchecked(reason: Option<impl Into<String>>) -> Verdict {
         reason.map_or(Verdict::Holds, |reason| Verdict::NotChecked(reason.into()))
     }
@@ -36,8 +37,8 @@ impl Verdict {
 /// assert_eq!(verdicts.not_checked(), [("Fresh Reads".to_owned(), "no client has read")]);
 /// ```
 ///
-/// In JSON, this is a list of objects with the keys `property`, `verdict` (`holds`, `violated` or `not-checked`) and, unless the
-/// property holds, `reason`.
+/// In JSON, this is a list of objects with the keys `property`, `verdict` (`holds`, `violated` or
+/// `not-checked`) and, unless the property holds, `reason`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Verdicts(Vec<(String, Verdict)>);
 
@@ -76,7 +77,8 @@ impl Verdicts {
         self.iter().filter(|(_, verdict)| **verdict == Verdict::Holds).map(|(name, _)| name).collect()
     }
 
-    /// Groups the properties that were not checked by their reason. Each entry has their names, separated by commas, and the reason.
+    /// Groups the properties that were not checked by their reason. Each entry has their names, separated by
+    /// commas, and the reason.
     pub fn not_checked(&self) -> Vec<(String, &str)> {
         let mut groups: Vec<(String, &str)> = Vec::new();
         for (name, verdict) in self.iter() {

@@ -97,7 +97,8 @@ pub enum ViolationKind<'a> {
 pub struct NodePanic<'a> {
     /// The node that panicked.
     pub node: NodeId,
-    /// What the node was doing, for display: `handling Vote from n2`. Only simulated runs record this separately.
+    /// What the node was doing, for display: `handling Vote from n2`. Only simulated runs record this
+    /// separately.
     pub activity: Option<&'a str>,
     /// The source file and line: `src/lib.rs:12`.
     pub location: Option<&'a str>,

@@ -1,8 +1,9 @@
 //! The size of a value, for limits in bytes.
 use core::hash::{Hash, Hasher};
 
-/// Returns how many bytes the value holds, whatever format carries it: texts and bytes count with their length, numbers with their width,
-/// and the length of a list or the variant of an enum with 8. The result is the same on every machine.
+/// Returns how many bytes the value holds, whatever format carries it: texts and bytes count with their
+/// length, numbers with their width, and the length of a list or the variant of an enum with 8. The result is
+/// the same on every machine.
 ///
 /// It counts what the value feeds to a hasher, so it costs a step for each field and none for each byte. A
 /// [`Shared`](crate::Shared) value counts as its digest: weigh what it points to.

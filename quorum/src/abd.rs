@@ -1,7 +1,7 @@
 //! Atomic registers (Attiya, Bar-Noy & Dolev 1995), with many writers (Lynch & Shvartsman 1997).
 //!
-//! Every server keeps a copy of each register, with a [`Tag`], and replaces it only by one with a greater tag. The server that
-//! a client asks runs the call in two phases:
+//! Every server keeps a copy of each register, with a [`Tag`], and replaces it only by one with a greater
+//! tag. The server that a client asks runs the call in two phases:
 //!
 //! ```text
 //!          query a read quorum            store at a write quorum
@@ -10,15 +10,16 @@
 //! ```
 //!
 //! 1. A call is answered only when a write quorum has its tag or a greater one.
-//! 2. Every read quorum intersects that write quorum, so a later call finds such a tag: a read returns nothing older, and a write goes
-//!    after it.
+//! 2. Every read quorum intersects that write quorum, so a later call finds such a tag: a read returns
+//!    nothing older, and a write goes after it.
 //! 3. So the order of the tags, with each read after the write of its tag, agrees with real time.
 //!
-//! A read must store, too. It may have found a write that has reached one server only, and the next read may miss that server.
+//! A read must store, too. It may have found a write that has reached one server only, and the next read may
+//! miss that server.
 //!
-//! Deviation: in the papers the client runs the phases. Here a server does, and a client may try a call again. A write that ran twice would
-//! get two tags, and readers could see a, b, a. So each client has one server for its writes ([`Config::server_of`]), which persists the
-//! tag before it uses it.
+//! Deviation: in the papers the client runs the phases. Here a server does, and a client may try a call
+//! again. A write that ran twice would get two tags, and readers could see a, b, a. So each client has one
+//! server for its writes ([`Config::server_of`]), which persists the tag before it uses it.
 //!
 //! A tag is the logical timestamp of a write: a number, with the client as a tie-breaker.
 mod config;

@@ -1,4 +1,5 @@
-//! Both algorithms share these types for calls: their names, their keys, and how long a server waits for answers.
+//! Both algorithms share these types for calls: their names, their keys, and how long a server waits for
+//! answers.
 use alloc::{format, string::String};
 use core::{fmt, ops::Range, time::Duration};
 

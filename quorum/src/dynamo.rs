@@ -10,16 +10,18 @@
 //! | `tree.rs`, `compare.rs` | §4.7 | homes compare hash trees, and fetch the keys that differ |
 //! | `collect.rs` | | a delete writes a *tombstone*, which goes when no server has a value of its key |
 //!
-//! Versions are joined and never overwritten, so every message that carries them may be lost, delayed or duplicated.
+//! Versions are joined and never overwritten, so every message that carries them may be lost, delayed or
+//! duplicated.
 //!
 //! Section numbers in the source refer to DeCandia et al. (2007).
 //!
 //! # Terms
 //!
 //! * The homes of a key are its N replicas on the hash ring.
-//! * A stand-in is another server that substitutes for an unresponsive home, and keeps its writes as a hint to hand off later.
-//! * Before tombstones are collected, a census asks all servers whether they still have a value of those keys. Each census starts a
-//!   numbered era, and versions sent in earlier eras are rejected.
+//! * A stand-in is another server that substitutes for an unresponsive home, and keeps its writes as a hint
+//!   to hand off later.
+//! * Before tombstones are collected, a census asks all servers whether they still have a value of those
+//!   keys. Each census starts a numbered era, and versions sent in earlier eras are rejected.
 mod config;
 pub use config::Config;
 

@@ -1,7 +1,9 @@
-//! Embeds Raft in a program that owns the disk, the network and the clock: `cargo run -p synod-raft --example embedded`.
+//! Embeds Raft in a program that owns the disk, the network and the clock:
+//! `cargo run -p synod-raft --example embedded`.
 //!
-//! A server does no I/O. It takes one input and lists its effects, which correspond to the `Ready` of raft-rs. `Host::perform` carries them
-//! out. The files are real. The network is a queue and the clock is a counter, so every run is the same.
+//! A server does no I/O. It takes one input and lists its effects, which correspond to the `Ready` of
+//! raft-rs. `Host::perform` carries them out. The files are real. The network is a queue and the clock is a
+//! counter, so every run is the same.
 //!
 //! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014).
 use std::{
@@ -59,7 +61,8 @@ impl Host {
         let mut wal = File::options().create(true).truncate(false).read(true).write(true).open(path)?;
         let mut bytes = Vec::new();
         wal.read_to_end(&mut bytes)?;
-        // A crash may tear the last record, on which no message depends yet. A production log also needs checksums.
+        // A crash may tear the last record, on which no message depends yet. A production log also needs
+        // checksums.
         let whole = bytes.iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end + 1);
         wal.set_len(whole as u64)?;
         wal.seek(SeekFrom::End(0))?;
@@ -82,8 +85,8 @@ impl Host {
         self.perform(now, network)
     }
 
-    /// Performs the effects in order, so no message or reply leaves before the records ahead of it are durable. After an error, the
-    /// server must stop: its memory is ahead of its disk.
+    /// Performs the effects in order, so no message or reply leaves before the records ahead of it are
+    /// durable. After an error, the server must stop: its memory is ahead of its disk.
     fn perform(&mut self, now: Time, network: &mut Network) -> io::Result<()> {
         let id = self.raft.id();
         for effect in self.effects.drain() {
@@ -95,8 +98,8 @@ impl Host {
                 Effect::Send(to, message) => network.inputs.push_back((to, Input::Message(id, message))),
                 Effect::Reply(caller, answer) => _ = network.answers.insert(caller, answer),
                 Effect::SetTimer(timer, range) => {
-                    // A real program draws the delay at random (§5.2), and takes the start of an empty range. Here each
-                    // server has its own point in the range.
+                    // A real program draws the delay at random (§5.2), and takes the start of an empty range.
+                    // Here each server has its own point in the range.
                     let delay = range.start + (range.end - range.start) * id.0 / 4;
                     self.deadlines.insert(timer, now.after(delay));
                 }
@@ -131,7 +134,8 @@ impl Cluster {
         Ok(())
     }
 
-    /// Lets 10 ms pass: fires the timers that are due, and delivers all messages. Those to a crashed server are lost.
+    /// Lets 10 ms pass: fires the timers that are due, and delivers all messages. Those to a crashed server
+    /// are lost.
     fn tick(&mut self) -> io::Result<()> {
         self.now = self.now.after(Duration::from_millis(10));
         for host in self.hosts.values_mut() {
@@ -149,7 +153,8 @@ impl Cluster {
         Ok(())
     }
 
-    /// Asks the servers in turn, and returns the one that acknowledges. A retry keeps its call's `number`, so it takes effect once (§8).
+    /// Asks the servers in turn, and returns the one that acknowledges. A retry keeps its call's `number`, so
+    /// it takes effect once (§8).
     fn write(&mut self, number: u64, letter: char) -> io::Result<NodeId> {
         for via in MEMBERS.into_iter().cycle().take(100) {
             let caller = Caller { client: ClientId(1), number, via };

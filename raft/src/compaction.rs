@@ -1,4 +1,5 @@
-//! Compacts the log at an operator's request. Otherwise deleted values would stay on the disk until later writes outweigh them.
+//! Compacts the log at an operator's request. Otherwise deleted values would stay on the disk until later
+//! writes outweigh them.
 use synod_protocol::{Caller, Effects, StateMachine};
 
 use crate::{Denial, Index, Members, RaftEvent, Response, Server, node::Role};
@@ -16,7 +17,8 @@ impl<S: StateMachine> Server<S> {
         if let Some(earlier) = self.compaction.replace(compaction).filter(|it| it.caller != from) {
             out.redirect(earlier.caller, None);
         }
-        // A leader may have kept entries before its snapshot for a follower. Only a later snapshot drops them, which needs a later entry.
+        // A leader may have kept entries before its snapshot for a follower. Only a later snapshot drops
+        // them, which needs a later entry.
         if let Role::Leader(leadership) = &self.role
             && leadership.change.is_none()
             && self.log().base() < compaction.up_to

@@ -75,7 +75,8 @@ pub(crate) fn deployment<S: StateMachine>() -> Deployment<Server<S>> {
     deployment
 }
 
-/// Records hold a snapshot's state and sessions as text, so reading the log does not show whether those fit the program's types.
+/// Records hold a snapshot's state and sessions as text, so reading the log does not show whether those fit
+/// the program's types.
 pub(crate) fn check_snapshots<S: StateMachine>(durable: &Persistent<S::Command>) -> Result<(), String> {
     let log = &durable.log;
     let whole = log.snapshot().filter(|snapshot| !snapshot.is_in_pieces());

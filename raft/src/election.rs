@@ -103,7 +103,8 @@ impl<S: StateMachine> Server<S> {
         if granted {
             let is_repeated = self.voted_for().is_some();
             if self.voted_for().is_none() {
-                // The vote is written before the reply is sent. Otherwise a crash could let this server vote again in this term.
+                // The vote is written before the reply is sent. Otherwise a crash could let this server vote
+                // again in this term.
                 self.persistent.write(Record::Vote { current_term, voted_for: Some(from) }, out);
             }
             self.become_follower(None, out);
@@ -113,15 +114,16 @@ impl<S: StateMachine> Server<S> {
         self.send(from, Body::vote_reply(candidacy.disk, granted), out);
     }
 
-    /// Returns whether the candidate's log is at least as up-to-date as ours (§5.4.1). This ensures Leader Completeness: a majority stores
-    /// each committed entry, a majority elects the leader, and the two share a server. That server votes for no log that is behind its own,
-    /// or behind the log on a disk that it lost (`rejoin.rs`).
+    /// Returns whether the candidate's log is at least as up-to-date as ours (§5.4.1). This ensures Leader
+    /// Completeness: a majority stores each committed entry, a majority elects the leader, and the two share
+    /// a server. That server votes for no log that is behind its own, or behind the log on a disk that it
+    /// lost (`rejoin.rs`).
     pub(crate) fn is_up_to_date(&self, last_log: LastLog) -> bool {
         last_log >= self.log().last() && Some(last_log) >= self.log().floor()
     }
 
-    /// Returns the first reason for a refused vote, for traces: a later term, a vote for another candidate, a live leader, a lease, or a
-    /// more up-to-date log.
+    /// Returns the first reason for a refused vote, for traces: a later term, a vote for another candidate, a
+    /// live leader, a lease, or a more up-to-date log.
     pub(crate) fn refusal(
         &self,
         term: Term,

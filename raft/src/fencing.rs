@@ -1,17 +1,19 @@
 //! Keeps a replaced disk from counting, if its machine boots again beside the replacement (`rejoin.rs`).
 //!
-//! The entry that admits a disk names it in the [`Members`](crate::Members). As with any members, a server goes by the latest ones in its
-//! log, committed or not. It counts no vote, acknowledgement or lease grant of an earlier disk, and not its own vote if it has such a disk.
-//! That suffices, although some servers lack the entry:
+//! The entry that admits a disk names it in the [`Members`](crate::Members). As with any members, a server
+//! goes by the latest ones in its log, committed or not. It counts no vote, acknowledgement or lease grant of
+//! an earlier disk, and not its own vote if it has such a disk. That suffices, although some servers lack the
+//! entry:
 //!
-//! 1. The new disk takes part only after a quorum *without* that server has committed the entry. So each quorum that contains the old disk
-//!    also contains another server that has the entry.
-//! 2. By the election restriction, a candidate that gets this other server's vote has the entry too, and ignores the old disk.
-//! 3. A leader without the entry has an earlier term than that server, so it commits nothing and confirms no read. Its lease had ended
-//!    before a later leader was elected.
+//! 1. The new disk takes part only after a quorum *without* that server has committed the entry. So each
+//!    quorum that contains the old disk also contains another server that has the entry.
+//! 2. By the election restriction, a candidate that gets this other server's vote has the entry too, and
+//!    ignores the old disk.
+//! 3. A leader without the entry has an earlier term than that server, so it commits nothing and confirms no
+//!    read. Its lease had ended before a later leader was elected.
 //!
-//! If the entry is overwritten instead, the new disk has never taken part, and the old one counts again. It may even be the leader that
-//! overwrites the entry. So only its replies are fenced, and not its requests.
+//! If the entry is overwritten instead, the new disk has never taken part, and the old one counts again. It
+//! may even be the leader that overwrites the entry. So only its replies are fenced, and not its requests.
 use alloc::sync::Arc;
 
 use synod_protocol::{DiskId, NodeId, StateMachine};
@@ -28,7 +30,8 @@ impl<S: StateMachine> Server<S> {
         self.members.disk(self.id).supersedes(self.disk)
     }
 
-    /// Returns whether the log has yet to name this disk. That is also so if a leader of an earlier release has admitted it.
+    /// Returns whether the log has yet to name this disk. That is also so if a leader of an earlier release
+    /// has admitted it.
     pub(crate) fn is_unnamed(&self, server: NodeId, disk: DiskId) -> bool {
         let named = self.members.disk(server);
         disk.number > 0 && disk > named && !named.supersedes(disk)
@@ -43,8 +46,9 @@ impl<S: StateMachine> Server<S> {
         }
     }
 
-    /// Returns whether a quorum answers without this server, and without those whose admissions are not committed. Otherwise its
-    /// admission might never commit, and would only shut out an old disk that may still save the cluster.
+    /// Returns whether a quorum answers without this server, and without those whose admissions are not
+    /// committed. Otherwise its admission might never commit, and would only shut out an old disk that may
+    /// still save the cluster.
     pub(crate) fn can_commit_without(&self, server: NodeId) -> bool {
         let Role::Leader(leadership) = &self.role else { return false };
         let answers = |voter| leadership.followers.get(voter).is_some_and(|progress| progress.heard);

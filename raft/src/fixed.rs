@@ -1,4 +1,5 @@
-//! Raft for a cluster whose members never change: requests are the state machine's commands, and the whole log is kept.
+//! Raft for a cluster whose members never change: requests are the state machine's commands, and the whole
+//! log is kept.
 use core::{convert::identity, fmt, ops::Deref};
 
 use synod_protocol::{
@@ -12,8 +13,9 @@ use crate::{
 
 /// A [`Server`] with nothing but a [`Config`]: Figure 2, pre-vote, sessions that never expire, and ReadIndex.
 ///
-/// It reads no clock, sends nothing before an fsync or to itself, takes no snapshots, and applies entries in the step that commits them.
-/// That suits a lecture, and a group with few writes that is embedded in another algorithm.
+/// It reads no clock, sends nothing before an fsync or to itself, takes no snapshots, and applies entries in
+/// the step that commits them. That suits a lecture, and a group with few writes that is embedded in another
+/// algorithm.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Raft<S: StateMachine> {
     server: Server<S>,
@@ -37,7 +39,8 @@ impl<S: StateMachine> fmt::Debug for Raft<S> {
     }
 }
 
-/// A node that is a [`Server`] or wraps one. Invariants and other observers access the server through this trait.
+/// A node that is a [`Server`] or wraps one. Invariants and other observers access the server through this
+/// trait.
 pub trait AsServer<S: StateMachine>:
     Node<
         Message = RaftMessage<S::Command>,
@@ -135,7 +138,8 @@ fn translate<S: StateMachine>(effect: Effect<Server<S>>, out: &mut Effects<Raft<
     match out.push_mapped(effect, identity, identity, identity, identity) {
         Some((to, Answer::Done(Response::Output(output)))) => out.reply(to, output),
         Some((to, Answer::Elsewhere(hint))) => out.redirect(to, hint),
-        // A command gets a different response only if its session has expired, and sessions never expire here.
+        // A command gets a different response only if its session has expired, and sessions never expire
+        // here.
         Some((_, Answer::Done(_))) | None => {}
     }
 }

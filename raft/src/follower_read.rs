@@ -1,10 +1,10 @@
 //! Reads at followers and learners (Ongaro's dissertation §6.4).
 //!
-//! The follower asks the leader, which confirms its leadership as for a read of its own, and answers with its commit index. The
-//! follower runs the query when it has applied that much.
+//! The follower asks the leader, which confirms its leadership as for a read of its own, and answers with its
+//! commit index. The follower runs the query when it has applied that much.
 //!
-//! The request and its reply both carry the call. So a reply is never mistaken for that of a later read, even after a restart, and a
-//! follower keeps no state for a lost request: the client retries.
+//! The request and its reply both carry the call. So a reply is never mistaken for that of a later read, even
+//! after a restart, and a follower keeps no state for a lost request: the client retries.
 use synod_protocol::{Caller, Effects, NodeId, Shared, StateMachine};
 
 use crate::{Body, Index, LastLog, RaftEvent, Response, Server, Term};
@@ -23,7 +23,8 @@ impl<S: StateMachine> Server<S> {
     /// Spec: RaftFollowerReads!ForwardRead · dissertation §6.4
     pub(crate) fn forward_read(&self, caller: Caller, command: &S::Command, out: &mut Effects<Self>) {
         match self.leader() {
-            // `caller.via` is the server that the client asked. A read is forwarded only from there, and so at most once.
+            // `caller.via` is the server that the client asked. A read is forwarded only from there, and so
+            // at most once.
             Some(leader) if self.settings.follower_reads && caller.via == self.id => {
                 self.send(leader, Body::ReadIndex { caller, command: Shared::new(command.clone()) }, out);
             }
@@ -39,7 +40,8 @@ impl<S: StateMachine> Server<S> {
         command: &S::Command,
         out: &mut Effects<Self>,
     ) {
-        // The setting may differ between servers. A leader that has it off runs the query itself, and responds through the follower.
+        // The setting may differ between servers. A leader that has it off runs the query itself, and
+        // responds through the follower.
         if caller.via != from || !S::is_read_only(command) {
             out.note(RaftEvent::IgnoredNonsense { from });
         } else if self.is_leader() {
@@ -47,7 +49,8 @@ impl<S: StateMachine> Server<S> {
         }
     }
 
-    /// Answers a read that the leader may answer now: its own with the result, and a follower's with the commit index.
+    /// Answers a read that the leader may answer now: its own with the result, and a follower's with the
+    /// commit index.
     pub(crate) fn answer_read(&self, caller: Caller, command: &S::Command, out: &mut Effects<Self>) {
         if self.settings.follower_reads && caller.via != self.id {
             let command = Shared::new(command.clone());
@@ -84,7 +87,8 @@ impl<S: StateMachine> Server<S> {
             command: command.clone(),
             index: committed.last_log_index,
         });
-        // `committed` is the leader's last committed entry. If this log has it, the read need not wait for the next heartbeat.
+        // `committed` is the leader's last committed entry. If this log has it, the read need not wait for
+        // the next heartbeat.
         self.commit_if_present(committed, out);
         self.answer_follower_reads(out);
     }
@@ -99,7 +103,8 @@ impl<S: StateMachine> Server<S> {
         }
     }
 
-    /// Redirects the waiting reads, because a follower without a leader may never get the entries that they need.
+    /// Redirects the waiting reads, because a follower without a leader may never get the entries that they
+    /// need.
     pub(crate) fn redirect_follower_reads(&mut self, out: &mut Effects<Self>) {
         for read in self.follower_reads.drain(..) {
             out.redirect(read.caller, None);

@@ -1,11 +1,13 @@
-//! The leader's state for each follower: nextIndex\[\] and matchIndex\[\] (Figure 2), and what pipelining adds.
+//! The leader's state for each follower: nextIndex\[\] and matchIndex\[\] (Figure 2), and what pipelining
+//! adds.
 use alloc::{collections::VecDeque, vec::Vec};
 
 use synod_protocol::{Names, NodeId, Renamed, StateMachine, Time};
 
 use crate::{Index, Server, Settings, install::Sending, node::Role, settings::reaches, snapshot::Lag};
 
-/// The progress of each follower, sorted by id. It is a list, because clusters are small and every reply needs a lookup.
+/// The progress of each follower, sorted by id. It is a list, because clusters are small and every reply
+/// needs a lookup.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Followers(Vec<(NodeId, Progress)>);
 
@@ -92,9 +94,11 @@ pub(crate) struct Progress {
     /// "Index of the next log entry to send to that server." While replicating it runs ahead of the
     /// acknowledgements (dissertation §10.2.1).
     pub(crate) next_index: Index,
-    /// Whether the leader is still searching for the last matching entry. If so, it sends one message at a time and keeps `next_index`.
+    /// Whether the leader is still searching for the last matching entry. If so, it sends one message at a
+    /// time and keeps `next_index`.
     pub(crate) probing: bool,
-    /// The last index and the bytes of each AppendEntries with entries that was not answered yet, in ascending order.
+    /// The last index and the bytes of each AppendEntries with entries that was not answered yet, in
+    /// ascending order.
     pub(crate) in_flight: VecDeque<(Index, usize)>,
     /// A heartbeat interval began with something in flight, and nothing was acknowledged since.
     pub(crate) stalled: bool,
@@ -106,7 +110,8 @@ pub(crate) struct Progress {
     pub(crate) granted_until: Time,
     /// The snapshot being sent to the follower, because the leader has dropped entries that it lacks.
     pub(crate) sending: Option<Sending>,
-    /// The follower's backlog at the leader's recent snapshots, which decides whether compaction keeps entries for it.
+    /// The follower's backlog at the leader's recent snapshots, which decides whether compaction keeps
+    /// entries for it.
     pub(crate) lag: Lag,
 }
 
@@ -147,8 +152,8 @@ impl Progress {
             self.sending = None;
         }
         if index >= self.match_index {
-            // A match ends the probing. The probe no longer counts as in flight: if it was lost, its entries are sent again, because
-            // probing does not advance `next_index`.
+            // A match ends the probing. The probe no longer counts as in flight: if it was lost, its entries
+            // are sent again, because probing does not advance `next_index`.
             if core::mem::take(&mut self.probing) {
                 self.in_flight.clear();
                 self.stalled = false;

@@ -1,7 +1,8 @@
 //! Heartbeats (§5.2), and how a leader finds out that a message was lost (§5.3).
 //!
-//! In Figure 2 a heartbeat is an AppendEntries without entries. Its reply acknowledges entries, and so waits for the follower's disk.
-//! With early sends (`slow_disk.rs`) there is [`Body::Heartbeat`] instead, whose reply says nothing about the log and waits for nothing.
+//! In Figure 2 a heartbeat is an AppendEntries without entries. Its reply acknowledges entries, and so waits
+//! for the follower's disk. With early sends (`slow_disk.rs`) there is [`Body::Heartbeat`] instead, whose
+//! reply says nothing about the log and waits for nothing.
 use alloc::sync::Arc;
 
 use synod_protocol::{Effects, NodeId, StateMachine, round::Round};
@@ -32,10 +33,12 @@ impl<S: StateMachine> Server<S> {
         self.answer_reads(out);
     }
 
-    /// "If followers crash or run slowly, or if network packets are lost, the leader retries AppendEntries RPCs indefinitely" (§5.3).
+    /// "If followers crash or run slowly, or if network packets are lost, the leader retries AppendEntries
+    /// RPCs indefinitely" (§5.3).
     ///
-    /// A probe is repeated once. Any other retry carries no entries: it follows the last one that was sent, and so asks whether that
-    /// arrived. Entries go out again to a follower that says it lacks them, and not to one that is down, slow, or behind a narrow link.
+    /// A probe is repeated once. Any other retry carries no entries: it follows the last one that was sent,
+    /// and so asks whether that arrived. Entries go out again to a follower that says it lacks them, and not
+    /// to one that is down, slow, or behind a narrow link.
     pub(crate) fn heartbeat_to(&mut self, follower: NodeId, out: &mut Effects<Self>) {
         let Role::Leader(leadership) = &mut self.role else { return };
         let Some(progress) = leadership.followers.get_mut(follower) else { return };
@@ -45,8 +48,8 @@ impl<S: StateMachine> Server<S> {
             self.send_heartbeat(follower, matched, out);
             return self.ask_about_snapshot(follower, out);
         }
-        // The leader is in doubt about the follower's log while it probes, or when the follower is `stalled`: a whole heartbeat interval
-        // has passed without an acknowledgement of what was sent.
+        // The leader is in doubt about the follower's log while it probes, or when the follower is `stalled`:
+        // a whole heartbeat interval has passed without an acknowledgement of what was sent.
         let is_in_doubt = progress.probing || progress.stalled;
         let repeats_probe = progress.probing && !progress.stalled && sent < self.persistent.log.last_index();
         progress.stalled = progress.probing || matched < sent;
@@ -98,7 +101,8 @@ impl<S: StateMachine> Server<S> {
         }
     }
 
-    /// The reply says that this server has voted in no later term. That is true of its disk too, which is never ahead of its memory.
+    /// The reply says that this server has voted in no later term. That is true of its disk too, which is
+    /// never ahead of its memory.
     ///
     /// Spec: RaftEarly!HandleHeartbeat · §5.2
     pub(crate) fn on_heartbeat(

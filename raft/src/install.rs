@@ -1,7 +1,9 @@
-//! InstallSnapshot (§7, Figure 13): a follower that lacks entries which the leader has dropped gets its snapshot, in chunks.
+//! InstallSnapshot (§7, Figure 13): a follower that lacks entries which the leader has dropped gets its
+//! snapshot, in chunks.
 //!
-//! The follower writes each chunk to its disk, and always replies with the number of bytes that it has. The leader begins with an empty
-//! chunk, and continues from the reply. So the transfer resumes after a crash of either side, and an unresponsive follower is sent no data.
+//! The follower writes each chunk to its disk, and always replies with the number of bytes that it has. The
+//! leader begins with an empty chunk, and continues from the reply. So the transfer resumes after a crash of
+//! either side, and an unresponsive follower is sent no data.
 use alloc::{string::String, sync::Arc, vec::Vec};
 
 use serde::{Deserialize, Serialize};
@@ -41,13 +43,15 @@ pub(crate) struct Sending {
     pub(crate) snapshot: Snapshot,
     /// Where the last chunk ended.
     pub(crate) sent: usize,
-    /// A heartbeat has asked about that chunk. Only then is a chunk sent again, so that repeated answers do not multiply chunks.
+    /// A heartbeat has asked about that chunk. Only then is a chunk sent again, so that repeated answers do
+    /// not multiply chunks.
     pub(crate) is_in_doubt: bool,
 }
 
 /// The leader's side.
 impl<S: StateMachine> Server<S> {
-    /// Asks how much of the snapshot the follower has. A snapshot that the log no longer continues is given up for the latest.
+    /// Asks how much of the snapshot the follower has. A snapshot that the log no longer continues is given
+    /// up for the latest.
     pub(crate) fn ask_about_snapshot(&mut self, follower: NodeId, out: &mut Effects<Self>) {
         let (term, log) = (self.current_term(), &self.persistent.log);
         let Role::Leader(leadership) = &mut self.role else { return };
@@ -115,7 +119,8 @@ impl Sending {
     }
 }
 
-/// The follower's side. Its last reply is an AppendEntries reply, because its log now matches the leader's up to the snapshot.
+/// The follower's side. Its last reply is an AppendEntries reply, because its log now matches the leader's up
+/// to the snapshot.
 impl<S: StateMachine> Server<S> {
     /// Spec: RaftSnapshots!HandleChunk · §7
     pub(crate) fn on_install_snapshot(
@@ -134,7 +139,8 @@ impl<S: StateMachine> Server<S> {
             return self.send(from, Body::AppendEntriesReply { round: 0, outcome: Outcome::StaleTerm }, out);
         }
         self.follow(from, out);
-        // Rule 6 of Figure 13: installing a snapshot of a prefix of the log would drop entries that were acknowledged.
+        // Rule 6 of Figure 13: installing a snapshot of a prefix of the log would drop entries that were
+        // acknowledged.
         if index <= self.commit_index || self.log().has(chunk.head.last) {
             out.note(RaftEvent::IgnoredSnapshot { from, index, why: SnapshotRefusal::OlderThanTheLog });
             return self.send(
@@ -157,7 +163,8 @@ impl<S: StateMachine> Server<S> {
         );
     }
 
-    /// Rules 7 and 8 of Figure 13: the snapshot replaces the whole log, the state machine and the members, in one record.
+    /// Rules 7 and 8 of Figure 13: the snapshot replaces the whole log, the state machine and the members, in
+    /// one record.
     ///
     /// Spec: RaftSnapshots!InstallSnapshot · §7
     fn install(&mut self, leader: NodeId, last: &Chunk, out: &mut Effects<Self>) {
@@ -167,7 +174,8 @@ impl<S: StateMachine> Server<S> {
         let index = snapshot.index();
         let Some(state) = snapshot.read() else {
             out.note(RaftEvent::IgnoredSnapshot { from: leader, index, why: SnapshotRefusal::Damaged });
-            // Any of the chunks may be the damaged one, so the transfer starts over when the leader next asks.
+            // Any of the chunks may be the damaged one, so the transfer starts over when the leader next
+            // asks.
             let nothing = Chunk { head: snapshot.head, offset: 0, data: Shared::new(String::new()) };
             self.persistent.write(Record::Chunk(nothing), out);
             return self.free_abandoned_state(out);

@@ -1,7 +1,8 @@
 //! Figure 3: "Raft guarantees that each of these properties is true at all times."
 //!
-//! Five functions check them on the current states of all servers. [`crate::Watch`] covers what those states cannot show, because it
-//! happened earlier or on a server that is down. Where a snapshot has replaced entries, the resulting state is compared instead.
+//! Five functions check them on the current states of all servers. [`crate::Watch`] covers what those states
+//! cannot show, because it happened earlier or on a server that is down. Where a snapshot has replaced
+//! entries, the resulting state is compared instead.
 use alloc::{format, vec::Vec};
 
 use synod_protocol::{Nodes, StateMachine, Violation};
@@ -105,8 +106,9 @@ pub fn log_matching<S: StateMachine>(a: &Server<S>, b: &Server<S>) -> Checked {
     Ok(())
 }
 
-/// 4. "If a log entry is committed in a given term, then that entry will be present in the logs of the leaders for all higher-numbered
-///    terms" (§5.4): a leader has every entry that a server in its term, or in an earlier one, knows to be committed.
+/// 4. "If a log entry is committed in a given term, then that entry will be present in the logs of the
+///    leaders for all higher-numbered terms" (§5.4): a leader has every entry that a server in its term, or
+///    in an earlier one, knows to be committed.
 ///
 /// # Errors
 /// The leader lacks such an entry.

@@ -19,7 +19,8 @@ use crate::{
     symmetry::all_renamed,
 };
 
-/// A snapshot in pieces costs no encoding, so it is due when the log outweighs a quarter of it. That bounds the log's memory.
+/// A snapshot in pieces costs no encoding, so it is due when the log outweighs a quarter of it. That bounds
+/// the log's memory.
 const SNAPSHOT_RATE: usize = 4;
 
 /// The approximate size of a session in a snapshot.
@@ -84,7 +85,8 @@ impl<S: StateMachine> Server<S> {
         self.large.cutter.is_some()
     }
 
-    /// Begins a snapshot of the current state. Entries that are applied before it is complete do not change its head.
+    /// Begins a snapshot of the current state. Entries that are applied before it is complete do not change
+    /// its head.
     pub(crate) fn begin_pieces(&mut self, piece_bytes: usize, out: &mut Effects<Self>) {
         let index = self.last_applied;
         let last = self.log().up_to(index);
@@ -107,7 +109,8 @@ impl<S: StateMachine> Server<S> {
             self.fail_snapshot(index, out);
         } else if cutter.is_done() {
             let pieces = cutter.pieces();
-            // The log is compacted up to `base`. A leader keeps some entries before the snapshot's end for followers that lack them.
+            // The log is compacted up to `base`. A leader keeps some entries before the snapshot's end for
+            // followers that lack them.
             let base = self.first_needed().min(index);
             out.note(RaftEvent::TookSnapshot { index, base, bytes: pieces[0].head.bytes });
             self.keep_what_is_being_sent(out);
@@ -122,7 +125,8 @@ impl<S: StateMachine> Server<S> {
         self.plan_snapshot(out);
     }
 
-    /// Keeps the snapshot that is about to be replaced, if it is still being sent. Otherwise no transfer would finish under load.
+    /// Keeps the snapshot that is about to be replaced, if it is still being sent. Otherwise no transfer
+    /// would finish under load.
     pub(crate) fn keep_what_is_being_sent(&mut self, out: &mut Effects<Self>) {
         let is_being_sent = |index| match &self.role {
             Role::Leader(leadership) => leadership
@@ -179,7 +183,8 @@ impl<S: StateMachine> Server<S> {
         self.send(from, Body::InstallSnapshotReply { index, end, received }, out);
     }
 
-    /// Frees the partly built state after a chunk or a later snapshot has made the log drop the received pieces.
+    /// Frees the partly built state after a chunk or a later snapshot has made the log drop the received
+    /// pieces.
     pub(crate) fn free_abandoned_state(&mut self, out: &mut Effects<Self>) {
         if self.log().arriving().is_empty()
             && let Some(state) = self.large.arriving.take()
@@ -188,7 +193,8 @@ impl<S: StateMachine> Server<S> {
         }
     }
 
-    /// Adds a received piece; a first piece begins a new state. Returns `None`, and changes nothing, if the piece is damaged.
+    /// Adds a received piece; a first piece begins a new state. Returns `None`, and changes nothing, if the
+    /// piece is damaged.
     fn add_arriving(&mut self, piece: &SnapshotPiece<S::Command>, out: &mut Effects<Self>) -> Option<()> {
         if piece.offset > 0 {
             return add_piece(self.large.arriving.as_deref_mut()?, piece);

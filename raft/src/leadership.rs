@@ -8,7 +8,8 @@ use crate::{
     read::Reads, rejoin::Admission, slow_disk::OwnDisk, transfer::Transfer,
 };
 
-/// "Volatile state on leaders (reinitialized after election)", and the calls that the leader has yet to answer.
+/// "Volatile state on leaders (reinitialized after election)", and the calls that the leader has yet to
+/// answer.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Leadership<C> {
     pub(crate) followers: Followers,
@@ -52,7 +53,8 @@ impl<S: StateMachine> Server<S> {
         }
     }
 
-    /// Stops the leader's timers, and redirects all waiting calls except writes, which may still be committed.
+    /// Stops the leader's timers, and redirects all waiting calls except writes, which may still be
+    /// committed.
     pub(crate) fn end_leadership(&self, leadership: Leadership<S::Command>, out: &mut Effects<Self>) {
         out.cancel_timer(Timer::Heartbeat);
         out.cancel_timer(Timer::CheckQuorum);
@@ -65,8 +67,8 @@ impl<S: StateMachine> Server<S> {
         }
     }
 
-    /// "A leader steps down if an election timeout elapses without a successful round of heartbeats to a majority of its cluster". Its
-    /// clients can then look for another leader.
+    /// "A leader steps down if an election timeout elapses without a successful round of heartbeats to a
+    /// majority of its cluster". Its clients can then look for another leader.
     ///
     /// Spec: RaftPreVote!StepDown · dissertation §6.2
     pub(crate) fn check_quorum(&mut self, out: &mut Effects<Self>) {
@@ -77,7 +79,8 @@ impl<S: StateMachine> Server<S> {
         if self.members.is_quorum(|member| member == me || heard(member)) {
             leadership.followers.iter_mut().for_each(|progress| progress.heard = false);
             self.arm_check_quorum(out);
-            // Two other periodic checks share this timer: whether new voters keep up with the log, and whether this server's disk hangs.
+            // Two other periodic checks share this timer: whether new voters keep up with the log, and
+            // whether this server's disk hangs.
             self.move_catch_up_target();
             self.check_own_disk(out);
         } else {

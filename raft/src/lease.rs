@@ -1,15 +1,19 @@
-//! Lease reads (Ongaro's dissertation §6.4.1) need no messages, but rely on bounded clock drift. Servers may differ in their settings.
+//! Lease reads (Ongaro's dissertation §6.4.1) need no messages, but rely on bounded clock drift. Servers may
+//! differ in their settings.
 //!
-//! 1. A follower that hears from the leader pledges not to vote, even for itself, during its shortest election timeout.
-//! 2. Its reply *grants* the leader that time, less what two clocks can drift apart by the greater of the bounds that the two state. It
-//!    has pledged *after the round began*, so the grant counts from the beginning of the round, however long the reply took.
-//! 3. The leader holds a lease while the grants of a quorum of its latest members last, and no longer than its own settings allow. It
-//!    needs no grant of its own, because it steps down before it votes.
-//! 4. A server that boots does not know when it last pledged, and pledges again. Its settings may have changed, so the length of the
-//!    pledge is durable before it is granted. A lost disk loses that too, so the leader drops a server's grants before it readmits it.
+//! 1. A follower that hears from the leader pledges not to vote, even for itself, during its shortest
+//!    election timeout.
+//! 2. Its reply *grants* the leader that time, less what two clocks can drift apart by the greater of the
+//!    bounds that the two state. It has pledged *after the round began*, so the grant counts from the
+//!    beginning of the round, however long the reply took.
+//! 3. The leader holds a lease while the grants of a quorum of its latest members last, and no longer than
+//!    its own settings allow. It needs no grant of its own, because it steps down before it votes.
+//! 4. A server that boots does not know when it last pledged, and pledges again. Its settings may have
+//!    changed, so the length of the pledge is durable before it is granted. A lost disk loses that too, so
+//!    the leader drops a server's grants before it readmits it.
 //!
-//! A leader without a valid lease has its reads confirmed by a quorum. If clocks drift further than stated, or stand still while a
-//! process is paused, reads can be stale; writes are safe whatever clocks do.
+//! A leader without a valid lease has its reads confirmed by a quorum. If clocks drift further than stated,
+//! or stand still while a process is paused, reads can be stale; writes are safe whatever clocks do.
 use core::time::Duration;
 
 use synod_protocol::{
@@ -22,7 +26,8 @@ use crate::{RaftMessage, Record, Server, Term, node::Role, rpc::Candidacy};
 /// A server's pledge not to vote.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct VotePledge {
-    /// A leader's lease may depend on this server until this time. Without a pledge, the server needs no clock.
+    /// A leader's lease may depend on this server until this time. Without a pledge, the server needs no
+    /// clock.
     until: Option<Time>,
     /// Whether the disk is known to have a length that covers the pledges of the current settings.
     is_durable: bool,
@@ -56,7 +61,8 @@ pub(crate) struct Lease {
     is_renounced: bool,
 }
 
-/// Returns how long a pledge surely lasts on the leader's clock, which may be too slow while the follower's is too fast.
+/// Returns how long a pledge surely lasts on the leader's clock, which may be too slow while the follower's
+/// is too fast.
 pub(crate) fn less_drift(pledge: Duration, drift_ppm: u32) -> Duration {
     const MILLION: u32 = 1_000_000;
     let drift = drift_ppm.min(MILLION);
@@ -81,13 +87,15 @@ impl<S: StateMachine> Server<S> {
     fn pledge_for(&mut self, length: Duration, out: &mut Effects<Self>) {
         if !length.is_zero() {
             let now = out.now();
-            // An earlier pledge may end later. It never has more left than the stored length, even if the clock was set back.
+            // An earlier pledge may end later. It never has more left than the stored length, even if the
+            // clock was set back.
             let earlier = self.pledge.until.min(Some(now.after(self.log().pledge().length)));
             self.pledge.until = earlier.max(Some(now.after(length)));
         }
     }
 
-    /// Returns the length of the pledge that the server made with earlier settings, while that is longer than the present one.
+    /// Returns the length of the pledge that the server made with earlier settings, while that is longer than
+    /// the present one.
     #[doc(hidden)]
     pub fn longer_promise(&self) -> Option<Duration> {
         Some(self.log().pledge().length).filter(|stored| *stored > self.pledge_length())
@@ -97,19 +105,22 @@ impl<S: StateMachine> Server<S> {
         self.settings.lease_drift_ppm.map_or(Duration::ZERO, |_| self.settings.election_timeout.start)
     }
 
-    /// Returns whether the pledge not to vote still holds. It outlasts a change of term, which the leader may not know of.
+    /// Returns whether the pledge not to vote still holds. It outlasts a change of term, which the leader may
+    /// not know of.
     ///
     /// Spec: RaftLeases!RefuseForLease · dissertation §6.4.1
     pub(crate) fn is_bound_by_lease(&self, out: &mut Effects<Self>) -> bool {
         self.pledge.until.is_some_and(|until| out.now() < until)
     }
 
-    /// Returns whether the pledge forbids a vote for this candidate. A leader gives up its lease before it names a successor.
+    /// Returns whether the pledge forbids a vote for this candidate. A leader gives up its lease before it
+    /// names a successor.
     pub(crate) fn is_pledged_against(&self, candidacy: Candidacy, out: &mut Effects<Self>) -> bool {
         !candidacy.is_successor && self.is_bound_by_lease(out)
     }
 
-    /// Stores the length of the pledge if it is new. A shorter one has to wait until it covers what is left of the earlier pledges.
+    /// Stores the length of the pledge if it is new. A shorter one has to wait until it covers what is left
+    /// of the earlier pledges.
     pub(crate) fn store_pledge(&mut self, out: &mut Effects<Self>) {
         let Some(until) = self.pledge.until else { return };
         let length = self.pledge_length();
@@ -122,8 +133,8 @@ impl<S: StateMachine> Server<S> {
 
     /// Returns the round of the reply to the leader, with a grant if the leader has asked for one.
     ///
-    /// The reply may leave before the fsync. So the server grants nothing until a message to itself, which waits for the fsync, has shown
-    /// that the length is durable.
+    /// The reply may leave before the fsync. So the server grants nothing until a message to itself, which
+    /// waits for the fsync, has shown that the length is durable.
     pub(crate) fn round_with_grant(&self, round: Round, out: &mut Effects<Self>) -> Round {
         let Round { number, lease } = round;
         let (Some(Terms::Asked { drift_ppm }), Some(own_ppm)) = (lease, self.settings.lease_drift_ppm) else {
@@ -203,8 +214,8 @@ impl<S: StateMachine> Server<S> {
         }
     }
 
-    /// Gives up leases for the rest of the term, because a named successor gets votes despite the pledges. This holds even if the transfer
-    /// is abandoned, because TimeoutNow may arrive at any later time.
+    /// Gives up leases for the rest of the term, because a named successor gets votes despite the pledges.
+    /// This holds even if the transfer is abandoned, because TimeoutNow may arrive at any later time.
     pub(crate) fn renounce_lease(&mut self) {
         if let Role::Leader(leadership) = &mut self.role {
             leadership.lease.is_renounced = true;

@@ -4,8 +4,9 @@
 //! that was answered took effect exactly once, in an order that all servers share and that agrees with
 //! real time; reads too.
 //!
-//! For a first reading, `raft/basic-lab/src/raft.rs` in the repository has Figure 2 alone, in one file. Citations in this crate refer to
-//! the extended Raft paper (Ongaro & Ousterhout 2014), or to Ongaro's dissertation (2014) where they say so.
+//! For a first reading, `raft/basic-lab/src/raft.rs` in the repository has Figure 2 alone, in one file.
+//! Citations in this crate refer to the extended Raft paper (Ongaro & Ousterhout 2014), or to Ongaro's
+//! dissertation (2014) where they say so.
 //!
 //! ```
 //! use synod_raft::{Answer, Caller, ClientId, Effect, Effects, Input, NodeId, StateMachine, Time};
@@ -41,14 +42,15 @@
 //!
 //! # How it works
 //!
-//! 1. **Terms** are a logical clock (§5.1). Each message carries its sender's term. A server that sees a later term adopts it and becomes a
-//!    follower. One function does that for all messages: `Server::on_message`.
-//! 2. **One leader per term** (§5.2): a server votes once in a term, and makes the vote durable before it replies. A candidate needs a
-//!    majority. Before a server begins a new term, it asks whether it could win (pre-vote), so that it does not disrupt a working leader.
-//!    Only replies to its latest request count.
-//! 3. **The log** (§5.3): the leader appends commands and replicates them. A follower accepts entries only after one that it has in common
-//!    with the leader; by induction, logs that agree anywhere agree up to there. Where they do not, the leader's log wins, one conflicting
-//!    term at a time.
+//! 1. **Terms** are a logical clock (§5.1). Each message carries its sender's term. A server that sees a
+//!    later term adopts it and becomes a follower. One function does that for all messages:
+//!    `Server::on_message`.
+//! 2. **One leader per term** (§5.2): a server votes once in a term, and makes the vote durable before it
+//!    replies. A candidate needs a majority. Before a server begins a new term, it asks whether it could win
+//!    (pre-vote), so that it does not disrupt a working leader. Only replies to its latest request count.
+//! 3. **The log** (§5.3): the leader appends commands and replicates them. A follower accepts entries only
+//!    after one that it has in common with the leader; by induction, logs that agree anywhere agree up to
+//!    there. Where they do not, the leader's log wins, one conflicting term at a time.
 //! 4. **Commitment** (§5.4): an entry *of the leader's own term* that a majority stores is committed, and
 //!    everything before it. A later leader has it, because no majority votes for a log that lacks it.
 //! 5. **Clients** (§8): the state that is replicated includes, per client, the latest call and its result,
@@ -59,7 +61,8 @@
 //!
 //! # Invariants
 //!
-//! [`invariants`] checks Figure 3 on the current states of all servers, and [`Watch`] checks it over a whole run.
+//! [`invariants`] checks Figure 3 on the current states of all servers, and [`Watch`] checks it over a whole
+//! run.
 //!
 //! | | property | |
 //! |---|---|---|
@@ -71,9 +74,10 @@
 //!
 //! # Beyond Figure 2
 //!
-//! [`Raft`] has fixed members and keeps its whole log. It wraps [`Server`], which is the type for a long-running cluster: its [`Settings`]
-//! add snapshots, early sends for slow disks, leases, follower reads, limits and expiring sessions, and its [`Request`]s change the members
-//! and transfer the leadership. Each of these has a file of its own, which the handlers of Figure 2 call into.
+//! [`Raft`] has fixed members and keeps its whole log. It wraps [`Server`], which is the type for a
+//! long-running cluster: its [`Settings`] add snapshots, early sends for slow disks, leases, follower reads,
+//! limits and expiring sessions, and its [`Request`]s change the members and transfer the leadership. Each of
+//! these has a file of its own, which the handlers of Figure 2 call into.
 //!
 //! # What is left out
 //!

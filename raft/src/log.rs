@@ -13,7 +13,8 @@ use compacted::{Compacted, Pieces};
 ///
 /// 1. Indexes have no holes: entry i is at position i − base − 1.
 /// 2. Terms never decrease along the log, and no entry's term is later than the server's current term.
-/// 3. A server changes its log only by a record: truncate after some index, then append. So a crash leaves it as it was before some record.
+/// 3. A server changes its log only by a record: truncate after some index, then append. So a crash leaves it
+///    as it was before some record.
 /// 4. Entries up to the commit index are never truncated ([`crate::Server`] asserts it).
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "C: Data")]
@@ -65,8 +66,8 @@ impl<C: Clone + PartialEq> Log<C> {
         self.entries.get(usize::try_from(index.0.checked_sub(self.base().next().0)?).ok()?)
     }
 
-    /// Returns the term of the entry at `index`: 0 at the beginning, `None` past the end and before the base. The two must not be mixed up,
-    /// or an absent entry would match an empty log.
+    /// Returns the term of the entry at `index`: 0 at the beginning, `None` past the end and before the base.
+    /// The two must not be mixed up, or an absent entry would match an empty log.
     pub fn term(&self, index: Index) -> Option<Term> {
         if index == self.base() {
             Some(self.base.last_log_term)
@@ -118,8 +119,8 @@ impl<C: Clone + PartialEq> Log<C> {
         (self.term(index) == Some(term) && index != Index::ZERO).then_some(index)
     }
 
-    /// Returns how many of `entries`, which follow `after`, are in the log already: up to the first that is absent or has another term. By
-    /// Log Matching, an entry of the same index and term is the same.
+    /// Returns how many of `entries`, which follow `after`, are in the log already: up to the first that is
+    /// absent or has another term. By Log Matching, an entry of the same index and term is the same.
     pub fn count_present(&self, after: Index, entries: &[Entry<C>]) -> usize {
         // Dropped entries are committed, so the leader has the same ones.
         let dropped = self.base().0.saturating_sub(after.0).min(entries.len() as u64) as usize;

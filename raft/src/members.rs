@@ -20,15 +20,15 @@ pub struct Members {
     /// The voters of C_old during joint consensus, when `voters` holds C_new. Empty at any other time.
     pub(crate) outgoing: Vec<NodeId>,
     pub(crate) learners: Vec<NodeId>,
-    /// The latest call of each client that has changed the members lately, the oldest first. Without it, a late copy of a request
-    /// would undo the changes after it.
+    /// The latest call of each client that has changed the members lately, the oldest first. Without it, a
+    /// late copy of a request would undo the changes after it.
     pub(crate) calls: Vec<(ClientId, u64)>,
     pub(crate) addresses: Addresses,
     pub(crate) disks: Disks,
 }
 
-/// The latest admitted disk of each server that no longer has its first, in the order of their ids. A removed server stays in the list,
-/// because its id may be used again.
+/// The latest admitted disk of each server that no longer has its first, in the order of their ids. A removed
+/// server stays in the list, because its id may be used again.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Disks(pub(crate) Vec<(NodeId, DiskId)>);
 
@@ -52,7 +52,8 @@ impl Addresses {
     }
 }
 
-/// An entry's weight is what it hashes. An empty list adds nothing, so that recorded runs without addresses replay exactly.
+/// An entry's weight is what it hashes. An empty list adds nothing, so that recorded runs without addresses
+/// replay exactly.
 impl Hash for Addresses {
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.0.iter().for_each(|address| address.hash(state));
@@ -119,8 +120,8 @@ impl Members {
         Members { disks: Disks::default(), ..self.clone() }
     }
 
-    /// Returns whether these members follow the `previous` ones by an admission, and not by a step of a change. `None` stands for the
-    /// first members.
+    /// Returns whether these members follow the `previous` ones by an admission, and not by a step of a
+    /// change. `None` stands for the first members.
     pub(crate) fn is_admission(&self, previous: Option<&Members>) -> bool {
         match previous {
             None => !self.disks().is_empty() && self.calls.is_empty(),
@@ -145,7 +146,8 @@ impl Members {
         all
     }
 
-    /// Returns whether the servers of which `holds` is true are a quorum. Joint consensus needs a majority of C_old and one of C_new.
+    /// Returns whether the servers of which `holds` is true are a quorum. Joint consensus needs a majority of
+    /// C_old and one of C_new.
     pub fn is_quorum(&self, holds: impl Fn(NodeId) -> bool) -> bool {
         let has_majority = |voters: &[NodeId]| {
             voters.iter().filter(|&&voter| holds(voter)).count() >= majority(voters.len())
@@ -164,7 +166,8 @@ impl Members {
         (greatest > known).then_some(greatest)
     }
 
-    /// Returns the first step from these members to the `wanted` ones: C_old,new. Learners are in no quorum, and change in one step.
+    /// Returns the first step from these members to the `wanted` ones: C_old,new. Learners are in no quorum,
+    /// and change in one step.
     pub(crate) fn towards(&self, wanted: &Members, by: Caller) -> Members {
         let outgoing = if self.voters == wanted.voters { Vec::new() } else { self.voters.clone() };
         let mut calls = self.calls.clone();
@@ -191,7 +194,8 @@ impl Members {
         self.calls.last() == Some(&(call.client, call.number))
     }
 
-    /// Returns whether a correct leader could have created them: there is a voter, and no server is listed twice.
+    /// Returns whether a correct leader could have created them: there is a voter, and no server is listed
+    /// twice.
     pub(crate) fn is_well_formed(&self) -> bool {
         !self.voters.is_empty()
             && [&self.voters, &self.outgoing].iter().all(|list| list.is_sorted_by(|a, b| a < b))
@@ -216,8 +220,8 @@ impl Renamed for Members {
     }
 }
 
-/// `n1 n2 n3`; in joint consensus `n1 n2 n3 → n2 n3 n4`; with learners `n1 n2 n3 (learning: n4)`; after an admission
-/// `n1 n2 n3, n3 on disk 1`.
+/// `n1 n2 n3`; in joint consensus `n1 n2 n3 → n2 n3 n4`; with learners `n1 n2 n3 (learning: n4)`; after an
+/// admission `n1 n2 n3, n3 on disk 1`.
 impl fmt::Display for Members {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let list = |nodes: &[NodeId]| {

@@ -6,7 +6,8 @@
 //!                  └── too late, or cancelled ──▶ denied
 //! ```
 //!
-//! A server uses the latest members in its log, committed or not. Two leaders of one term are still impossible:
+//! A server uses the latest members in its log, committed or not. Two leaders of one term are still
+//! impossible:
 //!
 //! 1. each quorum of C_old,new intersects each quorum of C_old, and each one of C_new;
 //! 2. C_new is appended only when C_old,new is committed, and then no server that knows only C_old can win;
@@ -20,9 +21,9 @@ use crate::{Denial, Index, Members, MembersEdit, Payload, RaftEvent, Response, S
 /// The change that a leader is making.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Change {
-    /// The new voters get the log first, or nothing could be committed until they have it (dissertation §4.2.1). They have caught up
-    /// when they store `target`, which is at least what was committed an election timeout ago, and have answered since the last check
-    /// of the quorum.
+    /// The new voters get the log first, or nothing could be committed until they have it (dissertation
+    /// §4.2.1). They have caught up when they store `target`, which is at least what was committed an
+    /// election timeout ago, and have answered since the last check of the quorum.
     CatchingUp { caller: Caller, wanted: Arc<Members>, target: Index },
     /// If an earlier leader began the change, it has no caller until its client retries.
     InLog { caller: Option<Caller> },
@@ -42,7 +43,8 @@ impl<S: StateMachine> Server<S> {
         self.log().members_at(index).unwrap_or(&self.first_members)
     }
 
-    /// Returns the members for the server's view, unless they are the first ones. An admission is no change of the members.
+    /// Returns the members for the server's view, unless they are the first ones. An admission is no change
+    /// of the members.
     pub(crate) fn changed_members(&self) -> Option<Arc<Members>> {
         if self.members.disks().is_empty() {
             return (self.members != self.first_members).then(|| self.members.clone());
@@ -50,8 +52,9 @@ impl<S: StateMachine> Server<S> {
         Some(Arc::new(self.members.without_disks())).filter(|members| *members != self.first_members)
     }
 
-    /// Returns whether this server may campaign. Voters may, and so may a removed server until its removal is committed: it may be the only
-    /// one with the latest log (dissertation §4.2.2). Its own vote does not count.
+    /// Returns whether this server may campaign. Voters may, and so may a removed server until its removal is
+    /// committed: it may be the only one with the latest log (dissertation §4.2.2). Its own vote does not
+    /// count.
     pub(crate) fn may_campaign(&self) -> bool {
         let changed_at = self.log().last_change();
         let is_leaving =
@@ -59,7 +62,8 @@ impl<S: StateMachine> Server<S> {
         (self.members.votes(self.id) || is_leaving) && self.has_joined() && !self.is_replaced()
     }
 
-    /// Returns the members that an unfinished change leads to. Until the new voters have caught up, only the leader knows of it.
+    /// Returns the members that an unfinished change leads to. Until the new voters have caught up, only the
+    /// leader knows of it.
     pub fn pending_members(&self) -> Option<&Members> {
         if let Role::Leader(leadership) = &self.role
             && let Some(Change::CatchingUp { wanted, .. }) = &leadership.change
@@ -84,12 +88,14 @@ impl<S: StateMachine> Server<S> {
         }
         let knows_all = self.has_committed_in_its_term();
         let Role::Leader(leadership) = &mut self.role else { return out.redirect(from, self.leader()) };
-        // Until it has committed in its term, a leader cannot tell whether an earlier leader's change is still under way.
+        // Until it has committed in its term, a leader cannot tell whether an earlier leader's change is
+        // still under way.
         if !knows_all {
             return out.redirect(from, None);
         }
         match &mut leadership.change {
-            // The first three arms handle a retried call: its change is being committed, is complete, or still waits for new voters.
+            // The first three arms handle a retried call: its change is being committed, is complete, or
+            // still waits for new voters.
             Some(Change::InLog { caller }) if self.members.stem_from(from) => *caller = Some(from),
             _ if self.members.includes_call(from) => out.reply(from, Response::MembersChanged),
             Some(Change::CatchingUp { caller, .. }) if *caller == from => {}
@@ -104,7 +110,8 @@ impl<S: StateMachine> Server<S> {
         }
     }
 
-    /// An edit that lists exactly the present members also cancels a change that still waits for its new voters.
+    /// An edit that lists exactly the present members also cancels a change that still waits for its new
+    /// voters.
     pub(crate) fn on_edit_members(&mut self, from: Caller, edit: &MembersEdit, out: &mut Effects<Self>) {
         if edit.restates(&self.members) && !self.members.includes_call(from) {
             self.cancel_catch_up(out);
@@ -126,8 +133,9 @@ impl<S: StateMachine> Server<S> {
         for newcomer in newcomers {
             self.heartbeat_to(newcomer, out);
         }
-        // A server that this leader has replicated to may have the whole log and be down, and its replies may still be in flight.
-        // So it has to store a new entry, which repeats the present members. No earlier reply acknowledges that.
+        // A server that this leader has replicated to may have the whole log and be down, and its replies may
+        // still be in flight. So it has to store a new entry, which repeats the present members. No earlier
+        // reply acknowledges that.
         let target = if needs_new_entry {
             self.append_members(Members::clone(&self.members), None, out);
             last_index.next()
@@ -220,7 +228,8 @@ impl<S: StateMachine> Server<S> {
         self.replicate(batch, out);
     }
 
-    /// C_new is committed. A leader that is not in it has led until now without counting itself, and steps down (§6).
+    /// C_new is committed. A leader that is not in it has led until now without counting itself, and steps
+    /// down (§6).
     ///
     /// Spec: RaftPreVote!StepDown · §6
     fn finish_change(&mut self, caller: Option<Caller>, out: &mut Effects<Self>) {
@@ -237,14 +246,16 @@ impl<S: StateMachine> Server<S> {
         self.announce_commit(out);
         self.end_change();
         if !self.members.votes(self.id) {
-            // Tell a remaining voter to campaign at once, so that the cluster need not wait for an election timeout.
+            // Tell a remaining voter to campaign at once, so that the cluster need not wait for an election
+            // timeout.
             self.name_successor(out);
             out.note(RaftEvent::WasRemoved { term });
             self.become_follower(None, out);
         }
     }
 
-    /// Raises the target after each election timeout, because a server that stays equally far behind has not caught up.
+    /// Raises the target after each election timeout, because a server that stays equally far behind has not
+    /// caught up.
     pub(crate) fn move_catch_up_target(&mut self) {
         if let Role::Leader(leadership) = &mut self.role
             && let Some(Change::CatchingUp { target, .. }) = &mut leadership.change
@@ -268,7 +279,8 @@ impl<S: StateMachine> Server<S> {
         self.end_change();
     }
 
-    /// A denied change may leave an entry with members behind, which has to be committed before the next change begins.
+    /// A denied change may leave an entry with members behind, which has to be committed before the next
+    /// change begins.
     fn end_change(&mut self) {
         let unfinished = self.unfinished_change();
         let Role::Leader(leadership) = &mut self.role else { return };
@@ -280,7 +292,8 @@ impl<S: StateMachine> Server<S> {
 }
 
 impl Change {
-    /// Drops the change when the leader steps down. The next leader finishes it, or restarts it when the client retries.
+    /// Drops the change when the leader steps down. The next leader finishes it, or restarts it when the
+    /// client retries.
     pub(crate) fn abandon<S: StateMachine>(self, out: &mut Effects<Server<S>>) {
         out.cancel_timer(Timer::CatchUp);
         if let Change::CatchingUp { caller, .. } | Change::InLog { caller: Some(caller) } = self {

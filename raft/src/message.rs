@@ -1,7 +1,7 @@
 //! Raft's messages: first the RPCs of Figure 2, then those that go beyond it.
 //!
-//! Each message carries its sender's current term, so the rule for all servers (§5.1) is independent of the message's kind. A request and
-//! its reply are two messages, and no server blocks on either.
+//! Each message carries its sender's current term, so the rule for all servers (§5.1) is independent of the
+//! message's kind. A request and its reply are two messages, and no server blocks on either.
 use alloc::sync::Arc;
 
 use serde::{Deserialize, Serialize};
@@ -26,32 +26,35 @@ pub struct RaftMessage<C> {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Message)]
 #[serde(bound = "C: Data")]
 pub enum Body<C> {
-    /// "Would you vote for me?" (dissertation §9.6). The request begins no new term. This is the sender's first campaign in its term.
+    /// "Would you vote for me?" (dissertation §9.6). The request begins no new term. This is the sender's
+    /// first campaign in its term.
     PreVote(LastLog),
-    /// The term and the campaign tie this to its request. Both can repeat after a crash or a lost disk. A late yes can then start an
-    /// election, which is never unsafe.
+    /// The term and the campaign tie this to its request. Both can repeat after a crash or a lost disk. A
+    /// late yes can then start an election, which is never unsafe.
     PreVoteReply {
         /// Whether the voter would grant its vote (dissertation §9.6).
         granted: bool,
     },
     /// Invoked by candidates to gather votes (§5.2).
     RequestVote(LastLog),
-    /// The term ties a vote to its request. RequestVote is never sent early, so it leaves only when its term is durable, and its sender
-    /// does not campaign in that term again with the same disk. With another disk it may: see [`Body::RequestVoteWithDisk`].
+    /// The term ties a vote to its request. RequestVote is never sent early, so it leaves only when its term
+    /// is durable, and its sender does not campaign in that term again with the same disk. With another disk
+    /// it may: see [`Body::RequestVoteWithDisk`].
     RequestVoteReply {
         /// Whether the answer is yes: voteGranted in Figure 2.
         granted: bool,
     },
     /// Invoked by the leader to replicate log entries (§5.3); also used as heartbeat (§5.2).
     AppendEntries(AppendEntries<C>),
-    /// The term ties this to a leadership, and the index and the round to a request in it. Only one leadership of a term is ever heard
-    /// of: a leader sends nothing before its term is durable, and does not lead it again with a new disk (`rejoin.rs`).
+    /// The term ties this to a leadership, and the index and the round to a request in it. Only one
+    /// leadership of a term is ever heard of: a leader sends nothing before its term is durable, and does not
+    /// lead it again with a new disk (`rejoin.rs`).
     ///
-    /// The reply waits for the follower's disk. If that disk is lost later, the acknowledgement still counts, because the follower's floor
-    /// then comes after every entry that it acknowledged.
+    /// The reply waits for the follower's disk. If that disk is lost later, the acknowledgement still counts,
+    /// because the follower's floor then comes after every entry that it acknowledged.
     ///
-    /// The index also ties it to a change of members. A new voter that may have replied to this leader before has to acknowledge an
-    /// entry that was appended after the change was asked for (`membership.rs`).
+    /// The index also ties it to a change of members. A new voter that may have replied to this leader before
+    /// has to acknowledge an entry that was appended after the change was asked for (`membership.rs`).
     AppendEntriesReply {
         /// Echoes the round of the request.
         round: u64,
@@ -66,7 +69,8 @@ pub enum Body<C> {
         /// The end of the candidate's log, for the up-to-date check (§5.4.1).
         last_log: LastLog,
     },
-    /// The answer to [`Body::PreVoteAgain`]. The term and the campaign tie it to its request, as for [`Body::PreVoteReply`].
+    /// The answer to [`Body::PreVoteAgain`]. The term and the campaign tie it to its request, as for
+    /// [`Body::PreVoteReply`].
     #[message(kind = "PreVoteReply")]
     PreVoteAgainReply {
         /// Echoes the campaign of the request.
@@ -81,19 +85,22 @@ pub enum Body<C> {
         /// Counts the leader's rounds of confirming its leadership.
         round: u64,
     },
-    /// The answer to a heartbeat, which confirms reads and leases. The term and the round tie it to its request.
+    /// The answer to a heartbeat, which confirms reads and leases. The term and the round tie it to its
+    /// request.
     ///
-    /// The reply only says that its sender has voted in no later term. A crash cannot make that false, so the reply may leave before its
-    /// term is durable. A lost disk could hide such a vote. But if that vote has elected a leader, no leader of an earlier term can
-    /// readmit the voter (`rejoin.rs`), so the voter sends it no such reply.
+    /// The reply only says that its sender has voted in no later term. A crash cannot make that false, so the
+    /// reply may leave before its term is durable. A lost disk could hide such a vote. But if that vote has
+    /// elected a leader, no leader of an earlier term can readmit the voter (`rejoin.rs`), so the voter sends
+    /// it no such reply.
     ///
-    /// A late reply may be from a server that is down by now, so it never shows that a new voter has caught up.
+    /// A late reply may be from a server that is down by now, so it never shows that a new voter has caught
+    /// up.
     HeartbeatReply {
         /// Echoes the round of the request.
         round: u64,
     },
-    /// A leader sends this to itself. When it arrives, the leader's log is durable up to here. It may arrive after a crash, and then its
-    /// term is one that the server does not lead again.
+    /// A leader sends this to itself. When it arrives, the leader's log is durable up to here. It may arrive
+    /// after a crash, and then its term is one that the server does not lead again.
     ///
     /// With leases, a follower sends itself one of term 0, to learn that the length of its pledge is durable.
     Stored {
@@ -104,8 +111,9 @@ pub enum Body<C> {
     InstallSnapshot(Chunk),
     /// The follower has `received` bytes of the snapshot up to `index`. `end` echoes the end of the chunk.
     ///
-    /// The term, the index and `end` can repeat, and `received` may be that of a lost disk. That only costs a chunk: the follower accepts
-    /// only the next bytes, and acknowledges the whole snapshot with a [`Body::AppendEntriesReply`].
+    /// The term, the index and `end` can repeat, and `received` may be that of a lost disk. That only costs a
+    /// chunk: the follower accepts only the next bytes, and acknowledges the whole snapshot with a
+    /// [`Body::AppendEntriesReply`].
     InstallSnapshotReply {
         /// The last entry that the snapshot includes.
         index: Index,
@@ -114,8 +122,9 @@ pub enum Body<C> {
         /// The offset at which the leader should go on.
         received: usize,
     },
-    /// The leader names the receiver as its successor (dissertation §3.10). It counts in its own term, however late or often it
-    /// comes. That is as safe as an early timeout, because its sender uses no lease for the rest of the term.
+    /// The leader names the receiver as its successor (dissertation §3.10). It counts in its own term,
+    /// however late or often it comes. That is as safe as an early timeout, because its sender uses no lease
+    /// for the rest of the term.
     TimeoutNow,
     /// The successor's [`Body::RequestVote`]. No lease binds its voters.
     #[message(kind = "RequestVote")]
@@ -127,8 +136,8 @@ pub enum Body<C> {
         /// The read-only command, which the reply brings back to the follower.
         command: Shared<C>,
     },
-    /// The call ties this to its request. A client never uses a number twice, so the index is from after the call began, whatever the
-    /// follower has forgotten since.
+    /// The call ties this to its request. A client never uses a number twice, so the index is from after the
+    /// call began, whatever the follower has forgotten since.
     ReadIndexReply {
         /// The call to answer.
         caller: Caller,
@@ -144,16 +153,18 @@ pub enum Body<C> {
     },
     /// The leader has committed the entry `floor` of its term since it heard of that disk.
     ///
-    /// The disk ties this to a [`Body::Join`]. No crash repeats that number, because it is given when the disk is replaced. Each
-    /// new disk of a server must have a higher number, because a leader takes a `Join` with a lower one for a late message.
+    /// The disk ties this to a [`Body::Join`]. No crash repeats that number, because it is given when the
+    /// disk is replaced. Each new disk of a server must have a higher number, because a leader takes a `Join`
+    /// with a lower one for a late message.
     Admit {
         /// Echoes the disk of the request.
         disk: u64,
         /// The entry of the admission. The admitted server votes for no log that ends before it.
         floor: Index,
     },
-    /// The [`Body::RequestVote`] of a server whose disk was replaced `disk` times. The server may have campaigned in this term with an
-    /// earlier disk and an older log, and votes for that log may still be in flight.
+    /// The [`Body::RequestVote`] of a server whose disk was replaced `disk` times. The server may have
+    /// campaigned in this term with an earlier disk and an older log, and votes for that log may still be in
+    /// flight.
     #[message(kind = "RequestVote")]
     RequestVoteWithDisk {
         /// How often the server's disk has been replaced.
@@ -163,7 +174,8 @@ pub enum Body<C> {
         /// Whether the leader named this candidate, as in [`Body::RequestVoteAsSuccessor`].
         is_successor: bool,
     },
-    /// The term and the disk tie this vote to its request. A [`Body::RequestVoteReply`] answers a request of disk 0.
+    /// The term and the disk tie this vote to its request. A [`Body::RequestVoteReply`] answers a request of
+    /// disk 0.
     #[message(kind = "RequestVoteReply")]
     RequestVoteWithDiskReply {
         /// Echoes the disk of the request.
@@ -206,8 +218,8 @@ pub struct AppendEntries<C> {
 }
 
 impl<C> AppendEntries<C> {
-    /// Returns whether a correct leader of this term could have sent it. Terms never decrease along a log, and never exceed the leader's.
-    /// Term 0 has no leader.
+    /// Returns whether a correct leader of this term could have sent it. Terms never decrease along a log,
+    /// and never exceed the leader's. Term 0 has no leader.
     pub(crate) fn is_well_formed(&self, term: Term) -> bool {
         let terms = self.entries.iter().map(|entry| entry.term);
         term > Term(0)
@@ -223,7 +235,8 @@ impl<C> AppendEntries<C> {
 /// The result of an AppendEntries, in its receiver's term.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Outcome {
-    /// The follower's log equals the leader's up to here: the last entry *that the request covered*, which need not be the follower's last.
+    /// The follower's log equals the leader's up to here: the last entry *that the request covered*, which
+    /// need not be the follower's last.
     Matched {
         /// The end of the common prefix, which raises the leader's matchIndex.
         index: Index,

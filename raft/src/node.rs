@@ -24,14 +24,15 @@ use crate::{
 ///
 /// Your own harness must keep the contract of `Node`. Four parts of it matter only for this type:
 ///
-/// - The harness delivers a server's messages to itself, after the earlier records are durable. The leader counts its own copy of an entry
-///   only then.
+/// - The harness delivers a server's messages to itself, after the earlier records are durable. The leader
+///   counts its own copy of an entry only then.
 /// - It fires timers of length zero. They apply the next entries, and take snapshots.
-/// - Before it boots a server whose disk was ever replaced, it passes the number of replacements to `Effects::set_disk`. A server cannot
-///   tell an empty disk from its first boot, and one that votes again after forgetting its votes can lose committed writes. Admissions and
-///   votes identify the disk by this number, so it must increase with each new disk.
-/// - If a replaced disk could boot again, it sends each server's disk with its messages, and drops those for which the receiver's
-///   `Node::fences` returns true. `fencing.rs` has the argument.
+/// - Before it boots a server whose disk was ever replaced, it passes the number of replacements to
+///   `Effects::set_disk`. A server cannot tell an empty disk from its first boot, and one that votes again
+///   after forgetting its votes can lose committed writes. Admissions and votes identify the disk by this
+///   number, so it must increase with each new disk.
+/// - If a replaced disk could boot again, it sends each server's disk with its messages, and drops those for
+///   which the receiver's `Node::fences` returns true. `fencing.rs` has the argument.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Server<S: StateMachine> {
     pub(crate) id: NodeId,
@@ -67,7 +68,8 @@ pub struct Server<S: StateMachine> {
     /// The work in progress on snapshots of a large state.
     pub(crate) large: LargeState<S>,
     pub(crate) compaction: Option<Compaction>,
-    /// The call whose change of members this server cancelled last. A retry of that call must not begin the change again.
+    /// The call whose change of members this server cancelled last. A retry of that call must not begin the
+    /// change again.
     pub(crate) cancelled: Option<(ClientId, u64)>,
 }
 
@@ -96,8 +98,8 @@ pub(crate) enum Role<C> {
 /// | leader | `Heartbeat`, `CheckQuorum` |
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Timer {
-    /// Runs for the shortest election timeout after each message from the leader. While it runs, the server does not help to depose that
-    /// leader (dissertation §4.2.3, §9.6).
+    /// Runs for the shortest election timeout after each message from the leader. While it runs, the server
+    /// does not help to depose that leader (dissertation §4.2.3, §9.6).
     LeaderContact,
     /// The randomised election timeout (§5.2). When it fires, the server begins a campaign.
     Election,
@@ -130,7 +132,8 @@ impl<S: StateMachine> Node for Server<S> {
     type Durable = Persistent<S::Command>;
     type View = Status;
 
-    /// Small values for the byte limit of one apply step and for `snapshot_after_bytes`, which some simulated runs use to reach them.
+    /// Small values for the byte limit of one apply step and for `snapshot_after_bytes`, which some simulated
+    /// runs use to reach them.
     const THRESHOLDS: &'static [(&'static str, usize)] = &[("apply_bytes", 100), ("snapshot_bytes", 100)];
 
     /// "When servers start up, they begin as followers" (§5.2).
@@ -189,8 +192,8 @@ impl<S: StateMachine> Node for Server<S> {
         crate::pieces::expanded::<S>(&durable.log, &record).unwrap_or(record)
     }
 
-    /// "If RPC request or response contains term T > currentTerm: set currentTerm = T, convert to follower" (§5.1). Then dispatches the
-    /// message. Each handler deals with stale terms itself.
+    /// "If RPC request or response contains term T > currentTerm: set currentTerm = T, convert to follower"
+    /// (§5.1). Then dispatches the message. Each handler deals with stale terms itself.
     fn on_message(&mut self, from: NodeId, message: &Self::Message, out: &mut Effects<Self>) {
         let (term, rpc) = (message.term, message.decode());
         if let Some(ignored) = self.reason_to_ignore(from, &rpc) {
@@ -311,7 +314,8 @@ impl<S: StateMachine> Server<S> {
         self.id
     }
 
-    /// Returns the configuration whose quorums this server needs to be elected, to commit and to answer a read.
+    /// Returns the configuration whose quorums this server needs to be elected, to commit and to answer a
+    /// read.
     pub fn members(&self) -> &Members {
         &self.members
     }
@@ -366,7 +370,8 @@ impl<S: StateMachine> Server<S> {
         }
     }
 
-    /// Returns whether this server considers itself the leader. It may have been replaced without knowing it yet.
+    /// Returns whether this server considers itself the leader. It may have been replaced without knowing it
+    /// yet.
     pub fn is_leader(&self) -> bool {
         matches!(self.role, Role::Leader(_))
     }
@@ -395,8 +400,9 @@ impl<S: StateMachine> Server<S> {
         self.settings.members.len() + self.settings.spares.len() == 1
     }
 
-    /// Returns why a message is ignored, term and all: it is from an unknown node or from another cluster. Membership does not matter,
-    /// because this server's log may lack the change that added the sender (dissertation §4.1).
+    /// Returns why a message is ignored, term and all: it is from an unknown node or from another cluster.
+    /// Membership does not matter, because this server's log may lack the change that added the sender
+    /// (dissertation §4.1).
     fn reason_to_ignore(&self, from: NodeId, rpc: &Rpc<'_, S::Command>) -> Option<RaftEvent> {
         // A server sends only these messages to itself, and never sends them to another.
         let is_to_itself = matches!(rpc, Rpc::LogStored { .. } | Rpc::PledgeStored(_));

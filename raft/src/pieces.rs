@@ -1,7 +1,8 @@
 //! A snapshot in pieces: the commands that rebuild the state machine, and then the sessions.
 //!
-//! The commands share their values with the state and with the log, so the snapshot takes little memory. Nothing is encoded before a piece
-//! goes to a disk or to a follower. `large_state.rs` takes and installs such snapshots.
+//! The commands share their values with the state and with the log, so the snapshot takes little memory.
+//! Nothing is encoded before a piece goes to a disk or to a follower. `large_state.rs` takes and installs
+//! such snapshots.
 use alloc::{string::String, sync::Arc, vec::Vec};
 use core::hash::Hasher;
 
@@ -96,7 +97,8 @@ impl<S: StateMachine> Cutter<S> {
         self.next == NextPiece::None
     }
 
-    /// Cuts at most `pieces` pieces. Returns `None` if a session does not survive a round trip through its encoding.
+    /// Cuts at most `pieces` pieces. Returns `None` if a session does not survive a round trip through its
+    /// encoding.
     pub(crate) fn cut(&mut self, pieces: usize) -> Option<()> {
         let until = self.cut.len().saturating_add(pieces);
         while self.cut.len() < until {
@@ -133,7 +135,8 @@ impl<S: StateMachine> Cutter<S> {
         Some(if is_last { NextPiece::None } else { NextPiece::Sessions { after, calls: done } })
     }
 
-    /// Returns the pieces. Servers that cut the same state in the same places have equal heads, so one can continue another's transfer.
+    /// Returns the pieces. Servers that cut the same state in the same places have equal heads, so one can
+    /// continue another's transfer.
     pub(crate) fn pieces(&self) -> Arc<[SnapshotPiece<S::Command>]> {
         let mut digest = Digest::new(0);
         self.cut.iter().for_each(|(bytes, _)| digest.write_usize(*bytes));
@@ -149,7 +152,8 @@ impl<S: StateMachine> Cutter<S> {
     }
 }
 
-/// Adds a piece to the state that the pieces before it have built. `None`: the piece is damaged, and the state is unchanged.
+/// Adds a piece to the state that the pieces before it have built. `None`: the piece is damaged, and the
+/// state is unchanged.
 pub(crate) fn add_piece<S: StateMachine>(
     state: &mut WholeState<S>,
     piece: &SnapshotPiece<S::Command>,
@@ -182,7 +186,8 @@ pub(crate) fn rebuilt<S: StateMachine>(pieces: &[SnapshotPiece<S::Command>]) -> 
 }
 
 impl<C: Data> Log<C> {
-    /// Returns the state before the log's entries, or `None` if the snapshot is damaged or belongs to another state machine.
+    /// Returns the state before the log's entries, or `None` if the snapshot is damaged or belongs to another
+    /// state machine.
     pub(crate) fn read_snapshot<S: StateMachine<Command = C>>(&self) -> Option<WholeState<S>> {
         match (self.pieces(), self.snapshot()) {
             (Some(pieces), _) => rebuilt(pieces),

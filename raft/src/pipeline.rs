@@ -1,11 +1,13 @@
-//! Batching and pipelining (dissertation §10.2.2): a leader sends many entries in a message, and several messages before the first reply.
+//! Batching and pipelining (dissertation §10.2.2): a leader sends many entries in a message, and several
+//! messages before the first reply.
 use alloc::sync::Arc;
 
 use synod_protocol::{Data, Effects, StateMachine};
 
 use crate::{Entry, Index, Log, Server, Settings, node::Role};
 
-/// The batch of entries that was last appended, or copied from the log for sending. Followers usually lack the same entries.
+/// The batch of entries that was last appended, or copied from the log for sending. Followers usually lack
+/// the same entries.
 pub(crate) struct Batch<C> {
     pub(crate) after: Index,
     pub(crate) bytes: usize,

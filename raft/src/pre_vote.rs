@@ -1,7 +1,8 @@
-//! Pre-vote (dissertation §4.2.3, §9.6) keeps a server that cannot win an election from deposing a working leader.
+//! Pre-vote (dissertation §4.2.3, §9.6) keeps a server that cannot win an election from deposing a working
+//! leader.
 //!
-//! A server whose election timeout elapses first asks the others whether they would vote for it. Each such attempt is a *campaign*. The
-//! answers are counted as votes are, and a quorum of them starts the election.
+//! A server whose election timeout elapses first asks the others whether they would vote for it. Each such
+//! attempt is a *campaign*. The answers are counted as votes are, and a quorum of them starts the election.
 //!
 //! ```text
 //!                  no word from the leader          election timeout
@@ -16,9 +17,10 @@
 //!                                   later term, or no quorum heard
 //! ```
 //!
-//! The election timeout has two parts. A server must not help to replace a leader that it heard from within the *shortest* timeout, and it
-//! has no clock that says how long ago that was. So one timer runs for the shortest timeout, and a second one for the random rest. If a
-//! server kept its leader for its own whole timeout instead, a failover would wait for the timers of a majority.
+//! The election timeout has two parts. A server must not help to replace a leader that it heard from within
+//! the *shortest* timeout, and it has no clock that says how long ago that was. So one timer runs for the
+//! shortest timeout, and a second one for the random rest. If a server kept its leader for its own whole
+//! timeout instead, a failover would wait for the timers of a majority.
 use alloc::collections::BTreeSet;
 use core::time::Duration;
 
@@ -27,8 +29,8 @@ use synod_protocol::{Effects, NodeId, StateMachine};
 use crate::{Body, LastLog, RaftEvent, Server, Term, Timer, Why, node::Role};
 
 impl<S: StateMachine> Server<S> {
-    /// Forgets a leader that was silent for the shortest election timeout. This server now grants pre-votes, and campaigns itself after a
-    /// random delay. The two waits add up to the paper's election timeout.
+    /// Forgets a leader that was silent for the shortest election timeout. This server now grants pre-votes,
+    /// and campaigns itself after a random delay. The two waits add up to the paper's election timeout.
     ///
     /// Spec: RaftPreVote!ForgetLeader · dissertation §4.2.3
     pub(crate) fn forget_leader(&mut self, out: &mut Effects<Self>) {
@@ -40,8 +42,8 @@ impl<S: StateMachine> Server<S> {
         out.set_timer(Timer::Election, Duration::ZERO..timeout.end - timeout.start);
     }
 
-    /// Asks for pre-votes, so that the server begins a new term only if it could win. A partitioned server therefore returns with its old
-    /// term, and does not disrupt the leader.
+    /// Asks for pre-votes, so that the server begins a new term only if it could win. A partitioned server
+    /// therefore returns with its old term, and does not disrupt the leader.
     ///
     /// Spec: RaftPreVote!StartPreVote · dissertation §9.6
     pub(crate) fn start_pre_vote(&mut self, out: &mut Effects<Self>) {
@@ -64,10 +66,11 @@ impl<S: StateMachine> Server<S> {
         self.count_votes(out);
     }
 
-    /// Answers a pre-vote request. A pre-vote is not binding: nothing is stored and no timer is reset, so a server that can never win
-    /// cannot keep others from campaigning.
+    /// Answers a pre-vote request. A pre-vote is not binding: nothing is stored and no timer is reset, so a
+    /// server that can never win cannot keep others from campaigning.
     ///
-    /// The reply carries our term. A server with an earlier term must learn it, or it would be refused forever.
+    /// The reply carries our term. A server with an earlier term must learn it, or it would be refused
+    /// forever.
     ///
     /// Spec: RaftPreVote!HandlePreVoteRequest · dissertation §9.6
     pub(crate) fn on_pre_vote(
@@ -91,12 +94,13 @@ impl<S: StateMachine> Server<S> {
 
     /// Counts a pre-vote, but only in the campaign that requested it.
     ///
-    /// A yes says that its sender heard no leader at that moment, and binds it to nothing. A server may campaign several times in one term,
-    /// with a working leader in between. If a late yes to an earlier campaign counted in a later one, the server would begin a new term and
-    /// depose that leader, although no other server would vote for it now.
+    /// A yes says that its sender heard no leader at that moment, and binds it to nothing. A server may
+    /// campaign several times in one term, with a working leader in between. If a late yes to an earlier
+    /// campaign counted in a later one, the server would begin a new term and depose that leader, although no
+    /// other server would vote for it now.
     ///
-    /// The number of the campaign is not on disk, so a late yes to a request from before a crash may still count. That can cost an
-    /// election, never safety, and does not justify a write for each campaign.
+    /// The number of the campaign is not on disk, so a late yes to a request from before a crash may still
+    /// count. That can cost an election, never safety, and does not justify a write for each campaign.
     pub(crate) fn on_pre_vote_reply(
         &mut self,
         from: NodeId,

@@ -2,15 +2,17 @@
 //!
 //! A leader may answer a read from its state machine when
 //!
-//! 1. it has committed an entry of its own term, so that it knows everything that is committed (its first entry ensures that), and
-//! 2. *after* the read arrived, a quorum confirmed that it still leads, so no later leader had committed anything before the read began.
+//! 1. it has committed an entry of its own term, so that it knows everything that is committed (its first
+//!    entry ensures that), and
+//! 2. *after* the read arrived, a quorum confirmed that it still leads, so no later leader had committed
+//!    anything before the read began.
 //!
 //! The confirmation is a round of AppendEntries, numbered so that a late reply of an earlier round
 //! confirms nothing; reads that come while a round is under way share the next one. Each leadership counts
 //! its rounds from 1, so a reply must also be one to this leadership: `Outcome::answers_its_own_term`.
 //!
-//! The dissertation's readIndex needs no variable: a leader answers only when it has applied all that is committed,
-//! which is no less than was committed when the read came.
+//! The dissertation's readIndex needs no variable: a leader answers only when it has applied all that is
+//! committed, which is no less than was committed when the read came.
 use alloc::vec::Vec;
 
 use synod_protocol::{Caller, Effects, NodeId, StateMachine};
@@ -55,13 +57,13 @@ impl<C> Reads<C> {
 }
 
 impl Outcome {
-    /// Returns whether this answers a request of the term that the reply carries. Only such a reply, in the leader's current term, confirms
-    /// that leader.
+    /// Returns whether this answers a request of the term that the reply carries. Only such a reply, in the
+    /// leader's current term, confirms that leader.
     ///
-    /// 1. A server leads a term at most once: it stands for election only in a new term, which is on its disk before another server hears
-    ///    of it. So a request of the current term is one of this leadership.
-    /// 2. A follower matches or finds a conflict only in its own term, which the reply carries. In the leader's term, its sender accepted
-    ///    this leadership as the current one *after* the round began.
+    /// 1. A server leads a term at most once: it stands for election only in a new term, which is on its disk
+    ///    before another server hears of it. So a request of the current term is one of this leadership.
+    /// 2. A follower matches or finds a conflict only in its own term, which the reply carries. In the
+    ///    leader's term, its sender accepted this leadership as the current one *after* the round began.
     /// 3. A follower calls a request stale if its own term is later. In the leader's term, the refusal
     ///    therefore answers a request of an *earlier* term. That may be one of this very server, which led
     ///    before, and round 1 of that leadership says nothing about round 1 of this one: a third server may

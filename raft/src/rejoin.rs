@@ -1,23 +1,26 @@
 //! Lets a server rejoin after it lost its disk.
 //!
-//! It has forgotten whom it voted for and what it acknowledged. If it simply went on, it could vote twice in a term, or for a candidate
-//! that lacks a committed entry. So a server whose disk was replaced ([`Effects::disk`]) is *blank*: it sends only `Join`. The leader
-//! appends an entry, commits it without that server, and admits it. From then on the server votes as if that entry, its *floor*, were in
-//! its log. That makes up for what it forgot:
+//! It has forgotten whom it voted for and what it acknowledged. If it simply went on, it could vote twice in
+//! a term, or for a candidate that lacks a committed entry. So a server whose disk was replaced
+//! ([`Effects::disk`]) is *blank*: it sends only `Join`. The leader appends an entry, commits it without that
+//! server, and admits it. From then on the server votes as if that entry, its *floor*, were in its log. That
+//! makes up for what it forgot:
 //!
-//! 1. The floor was committed after the disk was lost, so everything that the old disk helped to commit precedes it. A candidate that lacks
-//!    any of it is less up-to-date than the floor, and gets no vote.
-//! 2. A candidate that got a vote of the old disk lacks the floor. By Leader Completeness it cannot win a later term than the floor's,
-//!    so that a second vote in such a term makes no second leader. In the floor's own term, no candidate has the floor.
-//! 3. The server may itself have been that candidate. It is then admitted in an earlier term, gets the floor, and may campaign in the same
-//!    term again. Votes for its old log must not help the new one, or 2. would be false. So its requests name its disk, and it counts only
-//!    votes that echo this disk.
-//! 4. The server never *leads* a term twice. Had it won a term with the old disk, no leader of an earlier term could commit the floor.
-//!    So the term is enough to tie a reply to a leadership.
+//! 1. The floor was committed after the disk was lost, so everything that the old disk helped to commit
+//!    precedes it. A candidate that lacks any of it is less up-to-date than the floor, and gets no vote.
+//! 2. A candidate that got a vote of the old disk lacks the floor. By Leader Completeness it cannot win a
+//!    later term than the floor's, so that a second vote in such a term makes no second leader. In the
+//!    floor's own term, no candidate has the floor.
+//! 3. The server may itself have been that candidate. It is then admitted in an earlier term, gets the floor,
+//!    and may campaign in the same term again. Votes for its old log must not help the new one, or 2. would
+//!    be false. So its requests name its disk, and it counts only votes that echo this disk.
+//! 4. The server never *leads* a term twice. Had it won a term with the old disk, no leader of an earlier
+//!    term could commit the floor. So the term is enough to tie a reply to a leadership.
 //!
 //! The floor also names the new disk, in case the old one is not lost after all (`fencing.rs`).
 //!
-//! Deviation: the dissertation (§3.8) has such a server come back under a new name, by a change of members. That works here too.
+//! Deviation: the dissertation (§3.8) has such a server come back under a new name, by a change of members.
+//! That works here too.
 use synod_protocol::{DiskId, Effects, NodeId, StateMachine, Time};
 
 use crate::{
@@ -41,17 +44,20 @@ impl<S: StateMachine> Server<S> {
         self.disk.number > 0 && self.log().floor().is_none()
     }
 
-    /// Returns whether the server has all that an earlier disk of it may have held. Until then it does not stand for election.
+    /// Returns whether the server has all that an earlier disk of it may have held. Until then it does not
+    /// stand for election.
     pub fn has_joined(&self) -> bool {
         !self.is_blank() && self.log().floor() <= Some(self.log().last())
     }
 
-    /// Returns what this server says of itself in a RequestVote, unless the leader has named it as its successor.
+    /// Returns what this server says of itself in a RequestVote, unless the leader has named it as its
+    /// successor.
     pub(crate) fn candidacy(&self) -> Candidacy {
         Candidacy { disk: self.disk.number, is_successor: false }
     }
 
-    /// A server that lost its disk may campaign twice in one term, so a vote counts only for the disk that asked.
+    /// A server that lost its disk may campaign twice in one term, so a vote counts only for the disk that
+    /// asked.
     pub(crate) fn on_request_vote_reply(
         &mut self,
         from: NodeId,
@@ -91,7 +97,8 @@ impl<S: StateMachine> Server<S> {
         }
     }
 
-    /// A server that an earlier release has admitted answers heartbeats with `Join` too, until the log names its disk.
+    /// A server that an earlier release has admitted answers heartbeats with `Join` too, until the log names
+    /// its disk.
     pub(crate) fn ask_to_be_named(&self, from: NodeId, rpc: &Rpc<'_, S::Command>, out: &mut Effects<Self>) {
         let is_heartbeat = match rpc {
             Rpc::AppendEntries { append, .. } => append.entries.is_empty(),
@@ -111,7 +118,8 @@ impl<S: StateMachine> Server<S> {
 
 /// The leader.
 impl<S: StateMachine> Server<S> {
-    /// A leader sends no `Join`, so it puts its own disk into the log if an earlier release has admitted that disk.
+    /// A leader sends no `Join`, so it puts its own disk into the log if an earlier release has admitted that
+    /// disk.
     pub(crate) fn name_own_disk(&mut self, out: &mut Effects<Self>) {
         if self.is_leader() && self.is_unnamed(self.id, self.disk) {
             self.append_admission(self.id, self.disk, out);
@@ -124,7 +132,8 @@ impl<S: StateMachine> Server<S> {
         self.replicate(batch, out);
     }
 
-    /// The blank server answers each heartbeat with `Join`. The first one begins its admission, and a later one ends it.
+    /// The blank server answers each heartbeat with `Join`. The first one begins its admission, and a later
+    /// one ends it.
     ///
     /// Spec: RaftRejoin!HandleJoin, RaftRejoin!SendAdmit
     pub(crate) fn on_join(&mut self, from: NodeId, its_term: Term, disk: DiskId, out: &mut Effects<Self>) {
@@ -149,7 +158,8 @@ impl<S: StateMachine> Server<S> {
                 out.note(RaftEvent::BeganAdmission { term, server: from, floor });
                 progress.match_index = Index::ZERO;
                 progress.probe_from(floor);
-                // The server has forgotten its pledge. A grant of the lost disk may still be in flight, so only later rounds count.
+                // The server has forgotten its pledge. A grant of the lost disk may still be in flight, so
+                // only later rounds count.
                 progress.granted_until = Time::ZERO;
                 leadership.lease.grants_from = None;
                 leadership.admissions.insert(from, Admission { disk, floor });
@@ -160,8 +170,8 @@ impl<S: StateMachine> Server<S> {
 }
 
 impl Progress {
-    /// Resets a matchIndex that a conflict at `prev_log_index` disproves. Below the floor, a late acknowledgement of the follower's lost
-    /// disk may have raised it.
+    /// Resets a matchIndex that a conflict at `prev_log_index` disproves. Below the floor, a late
+    /// acknowledgement of the follower's lost disk may have raised it.
     pub(crate) fn forget_lost_entries(&mut self, admission: Option<&Admission>, prev_log_index: Index) {
         if admission.is_some_and(|it| (prev_log_index..it.floor).contains(&self.match_index)) {
             self.match_index = Index::ZERO;

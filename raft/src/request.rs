@@ -28,7 +28,8 @@ pub enum Request<C> {
     EditMembers(Box<MembersEdit>),
     /// Ends a change of members that still waits for its new voters.
     CancelMembersChange,
-    /// Makes the server that is asked replace its applied entries up to this one by a snapshot (§7), even if a follower lacks them.
+    /// Makes the server that is asked replace its applied entries up to this one by a snapshot (§7), even if
+    /// a follower lacks them.
     CompactLog(Index),
 }
 
@@ -56,7 +57,8 @@ pub enum Response<O> {
     LogCompacted,
 }
 
-/// The reason why this attempt at a call was not executed. Another attempt at the same call may be, or may have been.
+/// The reason why this attempt at a call was not executed. Another attempt at the same call may be, or may
+/// have been.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Denial {

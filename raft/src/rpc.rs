@@ -1,9 +1,11 @@
-//! A message as the handlers see it, with one variant for each meaning. `compat` decodes a [`RaftMessage`](crate::RaftMessage) into this.
+//! A message as the handlers see it, with one variant for each meaning. `compat` decodes a
+//! [`RaftMessage`](crate::RaftMessage) into this.
 use synod_protocol::{Caller, DiskId, Shared, round::Round};
 
 use crate::{AppendEntries, Chunk, Index, LastLog, Outcome, SnapshotPiece, lease::PledgeId};
 
-/// A request or a reply. It borrows from the message, so decoding copies no data. [`Body`](crate::Body) documents the fields.
+/// A request or a reply. It borrows from the message, so decoding copies no data. [`Body`](crate::Body)
+/// documents the fields.
 #[derive(Debug, PartialEq)]
 pub(crate) enum Rpc<'a, C> {
     RequestVote { last_log: LastLog, candidacy: Candidacy },

@@ -1,11 +1,13 @@
 //! Sessions expire (Ongaro's dissertation §6.3), or their table would grow with each client that ever wrote.
 //!
-//! All servers must drop a session at the same log index, so entries mark the time: once in each `session_timeout` the leader appends
-//! [`Payload::ExpireSessions`], which drops the sessions without a write since the last such entry. Every server runs that timer, from the
-//! last such entry that it applied, so that sessions expire also where leaders change more often.
+//! All servers must drop a session at the same log index, so entries mark the time: once in each
+//! `session_timeout` the leader appends [`Payload::ExpireSessions`], which drops the sessions without a write
+//! since the last such entry. Every server runs that timer, from the last such entry that it applied, so that
+//! sessions expire also where leaders change more often.
 //!
-//! A client without a session may be new, or may repeat a call that took effect before its session expired. Clients are therefore
-//! numbered in the order in which they come: one number, that of the latest client that expired, tells which to refuse.
+//! A client without a session may be new, or may repeat a call that took effect before its session expired.
+//! Clients are therefore numbered in the order in which they come: one number, that of the latest client that
+//! expired, tells which to refuse.
 use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
@@ -22,7 +24,8 @@ pub(crate) struct Expiry {
 }
 
 impl Expiry {
-    /// Applies a client's command, unless its session has expired. Returns the answer, if the client may still wait for it.
+    /// Applies a client's command, unless its session has expired. Returns the answer, if the client may
+    /// still wait for it.
     pub(crate) fn apply<S: StateMachine>(
         &self,
         replicated: &mut Replicated<S>,
@@ -79,8 +82,8 @@ impl<S: StateMachine> Server<S> {
     /// Spec: RaftSessions!AppendExpiry · dissertation §6.3
     pub(crate) fn on_session_timeout(&mut self, out: &mut Effects<Self>) {
         self.arm_session_timeout(out);
-        // The log may hold such an entry that is not applied yet, of this leader or an earlier one. A second one could be applied
-        // right after it, and drop sessions that have just written.
+        // The log may hold such an entry that is not applied yet, of this leader or an earlier one. A second
+        // one could be applied right after it, and drop sessions that have just written.
         let unapplied = self.log().slice(self.last_applied, self.log().last_index());
         let is_pending = || unapplied.iter().any(|entry| matches!(entry.payload, Payload::ExpireSessions));
         if self.is_leader() && !is_pending() && self.replicated.sessions().len() > 0 {

@@ -9,8 +9,9 @@ use crate::{Config, ConfigError};
 
 /// The settings of a cluster, the same for all its servers.
 ///
-/// [`Settings::new`] suits a long-running cluster. `Settings::from(config)` turns everything off that a [`Config`] lacks, and so does a
-/// file that leaves a setting out. A limit of `None` is no limit. Bytes are those of [`Entry::weight`](crate::Entry::weight).
+/// [`Settings::new`] suits a long-running cluster. `Settings::from(config)` turns everything off that a
+/// [`Config`] lacks, and so does a file that leaves a setting out. A limit of `None` is no limit. Bytes are
+/// those of [`Entry::weight`](crate::Entry::weight).
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Settings {
@@ -34,17 +35,20 @@ pub struct Settings {
     /// A change of members is refused if its new voters have not caught up after this time.
     pub catch_up_timeout: Option<Duration>,
 
-    /// The leader writes its log while the followers write theirs, and heartbeats wait for no disk (dissertation §10.2.1).
+    /// The leader writes its log while the followers write theirs, and heartbeats wait for no disk
+    /// (dissertation §10.2.1).
     #[serde(default)]
     pub send_early: bool,
-    /// How often the election timeout may double while elections end without a leader. Above 0, a campaign also resends its requests once
-    /// in each heartbeat interval.
+    /// How often the election timeout may double while elections end without a leader. Above 0, a campaign
+    /// also resends its requests once in each heartbeat interval.
     #[serde(default)]
     pub max_backoffs: u8,
 
-    /// A snapshot is taken when the entries since the last one outweigh it, and have at least this many bytes. `None`: never.
+    /// A snapshot is taken when the entries since the last one outweigh it, and have at least this many
+    /// bytes. `None`: never.
     pub snapshot_after_bytes: Option<usize>,
-    /// The maximum number of entries that one step applies. With a limit, a step also ends after 8 MiB of entries.
+    /// The maximum number of entries that one step applies. With a limit, a step also ends after 8 MiB of
+    /// entries.
     pub max_entries_per_apply: Option<usize>,
     /// The maximum bytes of entries or snapshot data in one message. A larger entry travels alone.
     pub max_bytes_per_message: Option<usize>,
@@ -55,8 +59,8 @@ pub struct Settings {
     /// The same limit in bytes, for the entries of the leader's own term.
     pub max_uncommitted_bytes: Option<usize>,
 
-    /// Turns lease reads on, and states their assumption: no clock drifts by more than this many parts per million. `None`: each read is
-    /// confirmed by a quorum, which needs no clock.
+    /// Turns lease reads on, and states their assumption: no clock drifts by more than this many parts per
+    /// million. `None`: each read is confirmed by a quorum, which needs no clock.
     pub lease_drift_ppm: Option<u32>,
     /// Followers answer reads, with a commit index that they get from the leader (dissertation §6.4).
     #[serde(default)]
@@ -64,8 +68,9 @@ pub struct Settings {
     /// A session without a write expires after one to two times this. `None`: never.
     pub session_timeout: Option<Duration>,
 
-    /// A state of more bytes than this is copied and sent in pieces of this size, if its state machine can do that
-    /// ([`StateMachine::size`](synod_protocol::StateMachine::size)). `None`: each snapshot is taken in one step.
+    /// A state of more bytes than this is copied and sent in pieces of this size, if its state machine can do
+    /// that ([`StateMachine::size`](synod_protocol::StateMachine::size)). `None`: each snapshot is taken in
+    /// one step.
     #[serde(default)]
     pub snapshot_piece_bytes: Option<usize>,
 }
@@ -73,7 +78,8 @@ pub struct Settings {
 const MIB: usize = 1 << 20;
 
 impl Settings {
-    /// Uses the timeouts of [`Config::new`], with snapshots, early sends and all limits. Leases and follower reads are off.
+    /// Uses the timeouts of [`Config::new`], with snapshots, early sends and all limits. Leases and follower
+    /// reads are off.
     pub fn new(members: impl IntoIterator<Item = NodeId>) -> Settings {
         Settings {
             catch_up_timeout: Some(Duration::from_secs(60)),
@@ -96,8 +102,9 @@ impl Settings {
         self.members.contains(&node) || self.spares.contains(&node)
     }
 
-    /// Returns how long a lease lasts on the leader's clock. Followers pledge the shortest election timeout on theirs, which may be too
-    /// fast while the leader's is too slow. Followers with other settings may grant less.
+    /// Returns how long a lease lasts on the leader's clock. Followers pledge the shortest election timeout
+    /// on theirs, which may be too fast while the leader's is too slow. Followers with other settings may
+    /// grant less.
     pub fn lease(&self) -> Option<Duration> {
         Some(crate::lease::less_drift(self.election_timeout.start, self.lease_drift_ppm?))
     }

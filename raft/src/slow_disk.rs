@@ -1,8 +1,10 @@
-//! Slow disks: the leader writes in parallel with its followers (dissertation §10.2.1), and elections back off.
+//! Slow disks: the leader writes in parallel with its followers (dissertation §10.2.1), and elections back
+//! off.
 //!
-//! A leader's messages promise nothing about its disk, so they are sent *early*, before the fsync. Then followers may store an entry that
-//! the leader loses in a crash, and the leader must not count its own copy before that is durable. It finds out by a message to itself,
-//! [`Body::Stored`], which waits for the records before it as any ordinary message does.
+//! A leader's messages promise nothing about its disk, so they are sent *early*, before the fsync. Then
+//! followers may store an entry that the leader loses in a crash, and the leader must not count its own copy
+//! before that is durable. It finds out by a message to itself, [`Body::Stored`], which waits for the records
+//! before it as any ordinary message does.
 //!
 //! ```text
 //!   leader     append ─┬─ sync ───────── Stored ──┐
@@ -24,22 +26,25 @@ pub(crate) struct OwnDisk {
     in_flight: VecDeque<Index>,
     /// A heartbeat interval began with something in flight, and nothing became durable since.
     stalled: bool,
-    /// The number of consecutive quorum checks at which the followers had committed without this disk, and it had made no progress.
+    /// The number of consecutive quorum checks at which the followers had committed without this disk, and it
+    /// had made no progress.
     late_checks: u8,
-    /// The number of consecutive checks at which another voter stored more than this disk, and it had made no progress.
+    /// The number of consecutive checks at which another voter stored more than this disk, and it had made no
+    /// progress.
     checks_behind: u32,
 }
 
 /// A disk that is late at this many checks counts as hung.
 const HUNG_AFTER: u8 = 3;
 
-/// A disk that is only behind counts as hung after this many of the longest election timeouts that back-off allows.
+/// A disk that is only behind counts as hung after this many of the longest election timeouts that back-off
+/// allows.
 const HUNG_AFTER_TIMEOUTS: u32 = 4;
 
 impl<S: StateMachine> Server<S> {
-    /// Sends a message of the leader, early if its term is durable: a server that lost its term in a crash could lead it again, with other
-    /// entries. A vote from another server proves that the term is durable: it answers a RequestVote of this disk, which waited for the
-    /// term.
+    /// Sends a message of the leader, early if its term is durable: a server that lost its term in a crash
+    /// could lead it again, with other entries. A vote from another server proves that the term is durable:
+    /// it answers a RequestVote of this disk, which waited for the term.
     pub(crate) fn send_as_leader(&self, to: NodeId, body: Body<S::Command>, out: &mut Effects<Self>) {
         let Role::Leader(leadership) = &self.role else { return };
         if leadership.was_voted_for || leadership.own_disk.stored > Index::ZERO {
@@ -55,8 +60,9 @@ impl<S: StateMachine> Server<S> {
         if self.settings.send_early { out.send_early(to, message) } else { out.send(to, message) }
     }
 
-    /// Without early sends, a follower's acknowledgement shows that the leader's disk has the entry too. A leader that needs no
-    /// acknowledgement has to ask its disk as well, unless there is no other server that could ever hear of its commit index.
+    /// Without early sends, a follower's acknowledgement shows that the leader's disk has the entry too. A
+    /// leader that needs no acknowledgement has to ask its disk as well, unless there is no other server that
+    /// could ever hear of its commit index.
     fn asks_own_disk(&self) -> bool {
         self.settings.send_early || (self.is_only_voter() && !self.is_only_server())
     }
@@ -117,12 +123,14 @@ impl<S: StateMachine> Server<S> {
         self.continue_change(out);
     }
 
-    /// A leader whose disk hangs answers no client, because replies wait for its records, and its early heartbeats keep the others
-    /// from replacing it. It steps down if its disk makes no progress, in two cases:
+    /// A leader whose disk hangs answers no client, because replies wait for its records, and its early
+    /// heartbeats keep the others from replacing it. It steps down if its disk makes no progress, in two
+    /// cases:
     ///
     /// 1. The others commit without it. They can replace it, so it waits only a few checks.
-    /// 2. Another voter stores more. The others may be a quorum that it cannot reach, but they may also be down or just as slow, and then
-    ///    no server can replace it. So it waits for longer than an fsync can take on a disk that still wins elections.
+    /// 2. Another voter stores more. The others may be a quorum that it cannot reach, but they may also be
+    ///    down or just as slow, and then no server can replace it. So it waits for longer than an fsync can
+    ///    take on a disk that still wins elections.
     ///
     /// It stays if no voter stores more, or if every quorum needs its disk.
     ///
@@ -147,8 +155,9 @@ impl<S: StateMachine> Server<S> {
         }
     }
 
-    /// Returns how long to wait for the election that this server votes in. An election takes two fsyncs, the candidate's and the voter's.
-    /// If these take longer than the timeout, no election ever ends, so the timeout doubles with each one until a leader is heard.
+    /// Returns how long to wait for the election that this server votes in. An election takes two fsyncs, the
+    /// candidate's and the voter's. If these take longer than the timeout, no election ever ends, so the
+    /// timeout doubles with each one until a leader is heard.
     pub(crate) fn back_off(&mut self) -> Range<Duration> {
         let factor = 2_u32.saturating_pow(self.backoffs.into());
         self.backoffs = self.backoffs.saturating_add(1).min(self.settings.max_backoffs);
@@ -156,14 +165,16 @@ impl<S: StateMachine> Server<S> {
         timeout.start.saturating_mul(factor)..timeout.end.saturating_mul(factor)
     }
 
-    /// Restarts the timer after a vote. A repeated vote belongs to the same election, whose timeout is running and must not double again.
+    /// Restarts the timer after a vote. A repeated vote belongs to the same election, whose timeout is
+    /// running and must not double again.
     pub(crate) fn restart_election_timer(&mut self, is_repeated: bool, out: &mut Effects<Self>) {
         if !is_repeated || self.backoffs == 0 {
             out.set_timer(Timer::Election, self.back_off());
         }
     }
 
-    /// Schedules a resend. With back-off a failed election costs seconds, so one lost message must not make it fail.
+    /// Schedules a resend. With back-off a failed election costs seconds, so one lost message must not make
+    /// it fail.
     pub(crate) fn plan_to_ask_again(&self, out: &mut Effects<Self>) {
         if self.settings.max_backoffs > 0 {
             out.set_timer(

@@ -1,10 +1,11 @@
 //! Snapshots and compaction (§7): each server replaces applied entries by the state that they lead to.
 //!
-//! A snapshot is due when the entries since the last one outweigh it (dissertation §5.1.3). So the time for snapshots is in proportion
-//! to what clients write, and the disk holds a few times the state, however large that is.
+//! A snapshot is due when the entries since the last one outweigh it (dissertation §5.1.3). So the time for
+//! snapshots is in proportion to what clients write, and the disk holds a few times the state, however large
+//! that is.
 //!
-//! This file takes a snapshot in one step, as JSON. `large_state.rs` takes that of a large state in many steps, and
-//! `snapshot/background.rs` that of a user's state on another thread of a real node.
+//! This file takes a snapshot in one step, as JSON. `large_state.rs` takes that of a large state in many
+//! steps, and `snapshot/background.rs` that of a user's state on another thread of a real node.
 use alloc::{string::String, sync::Arc};
 use core::{hash::Hasher, time::Duration};
 
@@ -24,12 +25,14 @@ mod background;
 pub struct Snapshot {
     /// Says which entries the snapshot replaces, and how to verify its state.
     pub head: Arc<SnapshotHead>,
-    /// The state machine and the sessions, as JSON. Without the sessions, a call that is tried again would take effect twice.
-    /// A snapshot in pieces has an empty text here, and its content is in [`Log::pieces`](crate::Log::pieces).
+    /// The state machine and the sessions, as JSON. Without the sessions, a call that is tried again would
+    /// take effect twice. A snapshot in pieces has an empty text here, and its content is in
+    /// [`Log::pieces`](crate::Log::pieces).
     pub state: Shared<String>,
 }
 
-/// A snapshot's metadata, which is known before all data has arrived. Servers that take one at the same index have equal heads.
+/// A snapshot's metadata, which is known before all data has arrived. Servers that take one at the same index
+/// have equal heads.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct SnapshotHead {
     /// The cluster's id. A server refuses the snapshots of another cluster.
@@ -47,11 +50,13 @@ pub struct SnapshotHead {
 /// The state that decides whether a leader keeps entries for a follower that is behind its last snapshot.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Lag {
-    /// The follower's smallest backlog at a snapshot since it fell behind: whether it lacked a snapshot, and then how many entries.
+    /// The follower's smallest backlog at a snapshot since it fell behind: whether it lacked a snapshot, and
+    /// then how many entries.
     best: (bool, u64),
     /// The number of snapshots that the leader has taken since then.
     snapshots_without_gain: usize,
-    /// The last snapshot that it has asked for chunks of. This is forgotten when it lacks nothing at a snapshot.
+    /// The last snapshot that it has asked for chunks of. This is forgotten when it lacks nothing at a
+    /// snapshot.
     transfer: Option<Index>,
 }
 
@@ -85,7 +90,8 @@ impl Snapshot {
         self.decode().ok()
     }
 
-    /// Refuses a field that the state machine does not know: a server of an older program would drop a part of the state.
+    /// Refuses a field that the state machine does not know: a server of an older program would drop a part
+    /// of the state.
     pub(crate) fn decode<S: StateMachine>(&self) -> Result<(Replicated<S>, Expiry), String> {
         let state: State<S> = synod_protocol_codec::from_text_strictly(&self.state)?;
         Ok((Replicated::restore(&state.replicated), state.expiry))
@@ -93,7 +99,8 @@ impl Snapshot {
 }
 
 impl SnapshotHead {
-    /// Returns whether a correct leader of this term could have sent it. No real log comes near the maximum index.
+    /// Returns whether a correct leader of this term could have sent it. No real log comes near the maximum
+    /// index.
     pub(crate) fn is_well_formed(&self, term: Term) -> bool {
         (Term(1)..=term).contains(&self.last.last_log_term)
             && self.last.last_log_index < Index(u64::MAX / 2)
@@ -108,7 +115,8 @@ fn checksum(state: &str) -> u64 {
 }
 
 impl<S: StateMachine> Server<S> {
-    /// A snapshot is taken in a step of its own, so that the replies for the entries that made it due do not wait for it.
+    /// A snapshot is taken in a step of its own, so that the replies for the entries that made it due do not
+    /// wait for it.
     pub(crate) fn plan_snapshot(&self, out: &mut Effects<Self>) {
         if self.is_snapshot_due() {
             out.set_timer(Timer::Snapshot, Duration::ZERO..Duration::ZERO);
@@ -121,7 +129,8 @@ impl<S: StateMachine> Server<S> {
         }
         let Some(min_bytes) = self.settings.snapshot_after_bytes else { return false };
         let last = self.log().snapshot().map_or(0, |snapshot| snapshot.head.bytes) / self.snapshot_rate();
-        // Compaction moves the entries that stay. While a long log is applied, it waits until it drops at least as many.
+        // Compaction moves the entries that stay. While a long log is applied, it waits until it drops at
+        // least as many.
         let (dropped, staying) =
             (self.last_applied.0 - self.log().base().0, self.commit_index.0 - self.last_applied.0);
         self.applied_bytes >= min_bytes
@@ -151,8 +160,8 @@ impl<S: StateMachine> Server<S> {
         self.free_abandoned_state(out);
     }
 
-    /// Compaction is irreversible, so a snapshot counts only if it reads back as the very same state. JSON cannot carry a map whose keys
-    /// are tuples, nor tell `Some(None)` from `None`.
+    /// Compaction is irreversible, so a snapshot counts only if it reads back as the very same state. JSON
+    /// cannot carry a map whose keys are tuples, nor tell `Some(None)` from `None`.
     fn make_snapshot(&self) -> Option<Snapshot> {
         let state = State { replicated: self.replicated.image(), expiry: self.expiry.clone() };
         let state = serde_json::to_string(&state).ok()?;
@@ -167,16 +176,18 @@ impl<S: StateMachine> Server<S> {
         snapshot.read().is_some_and(|(read, _)| read == self.replicated).then_some(snapshot)
     }
 
-    /// Returns the index after which entries stay. A leader keeps the entries that a follower lacks in two cases:
+    /// Returns the index after which entries stay. A leader keeps the entries that a follower lacks in two
+    /// cases:
     ///
-    /// 1. The follower is no further behind than the last snapshot. Otherwise the slowest one would get each snapshot in place of a few
-    ///    entries.
-    /// 2. Its backlog is the smallest so far. A follower that has begun a transfer may also go a few snapshots without gain. Otherwise each
-    ///    transfer under load would be abandoned for a newer snapshot.
+    /// 1. The follower is no further behind than the last snapshot. Otherwise the slowest one would get each
+    ///    snapshot in place of a few entries.
+    /// 2. Its backlog is the smallest so far. A follower that has begun a transfer may also go a few
+    ///    snapshots without gain. Otherwise each transfer under load would be abandoned for a newer snapshot.
     ///
-    /// Chunks travel one at a time, and entries `max_appends_in_flight` messages at a time. So a follower that can keep up with the log
-    /// receives a snapshot while the leader takes about that many. It gets twice as long, and two more snapshots for the first and the
-    /// last message. A slower follower could never catch up, and must not make the leader's log grow.
+    /// Chunks travel one at a time, and entries `max_appends_in_flight` messages at a time. So a follower
+    /// that can keep up with the log receives a snapshot while the leader takes about that many. It gets
+    /// twice as long, and two more snapshots for the first and the last message. A slower follower could
+    /// never catch up, and must not make the leader's log grow.
     pub(crate) fn first_needed(&mut self) -> Index {
         let (base, last_snapshot, applied) =
             (self.log().base(), self.log().snapshot_index(), self.last_applied);
@@ -190,7 +201,8 @@ impl<S: StateMachine> Server<S> {
             let backlog = (sending.is_some(), applied.0.saturating_sub(will_have.0));
             let transfer = sending.as_ref().filter(|it| it.sent > 0).map(|it| it.snapshot.index());
             let is_close = will_have >= last_snapshot;
-            // The follower lacks nothing, or has begun to receive a newer snapshot, so its record starts afresh.
+            // The follower lacks nothing, or has begun to receive a newer snapshot, so its record starts
+            // afresh.
             if backlog == (false, 0) || transfer > lag.transfer {
                 *lag = Lag { best: backlog, snapshots_without_gain: 0, transfer };
             } else if backlog <= lag.best || (is_close && sending.is_none()) {

@@ -1,9 +1,10 @@
 //! Symmetry: servers differ only in their ids, and no rule of Raft compares ids.
 //!
-//! A vote goes to the first candidate that asks, timing breaks ties, and a leader only counts the followers that have an entry. So the
-//! model checker needs only one of the states that differ by a permutation of ids.
+//! A vote goes to the first candidate that asks, timing breaks ties, and a leader only counts the followers
+//! that have an entry. So the model checker needs only one of the states that differ by a permutation of ids.
 //!
-//! That does not hold where a client names servers, or where a leader picks its successor among equally long logs.
+//! That does not hold where a client names servers, or where a leader picks its successor among equally long
+//! logs.
 use alloc::{boxed::Box, sync::Arc};
 
 use synod_protocol::{Names, Renamed, Shared, StateMachine};

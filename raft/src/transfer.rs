@@ -1,7 +1,8 @@
 //! Leadership transfer (Ongaro's dissertation §3.10).
 //!
-//! The leader accepts no more writes, waits until its successor has the whole log, and tells it to stand for election at once. That is as
-//! safe as an election timeout that comes early. If the successor has not taken over after two election timeouts, the leader goes on.
+//! The leader accepts no more writes, waits until its successor has the whole log, and tells it to stand for
+//! election at once. That is as safe as an election timeout that comes early. If the successor has not taken
+//! over after two election timeouts, the leader goes on.
 use synod_protocol::{Caller, Effects, NodeId, StateMachine};
 
 use crate::{Body, Denial, RaftEvent, Response, Server, Term, Timer, node::Role, rpc::Candidacy};
@@ -42,7 +43,8 @@ impl<S: StateMachine> Server<S> {
         }
     }
 
-    /// A leader that is about to step down picks the voter with the longest log, which spares the cluster an election timeout.
+    /// A leader that is about to step down picks the voter with the longest log, which spares the cluster an
+    /// election timeout.
     pub(crate) fn name_successor(&mut self, out: &mut Effects<Self>) {
         let Role::Leader(leadership) = &self.role else { return };
         let others = self.members.voters().iter().copied().filter(|voter| *voter != self.id);

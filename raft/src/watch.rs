@@ -8,14 +8,14 @@ use crate::{
     invariants::{self, Checked, name},
 };
 
-/// Checks the five properties after each step, and keeps the history that they need: "at most one leader *can be elected*", "no other
-/// server will *ever* apply".
+/// Checks the five properties after each step, and keeps the history that they need: "at most one leader *can
+/// be elected*", "no other server will *ever* apply".
 ///
-/// An entry counts as committed as the paper defines it: when a quorum stores it in its own term (§5.3, §5.4.2), even if no server
-/// ever learns that.
+/// An entry counts as committed as the paper defines it: when a quorum stores it in its own term (§5.3,
+/// §5.4.2), even if no server ever learns that.
 ///
-/// The check of a step is incremental. A full check of the current states runs every 1,024 steps, and less often as the logs grow, so that
-/// it does not dominate a long run.
+/// The check of a step is incremental. A full check of the current states runs every 1,024 steps, and less
+/// often as the logs grow, so that it does not dominate a long run.
 #[derive(Clone, Debug)]
 pub struct Watch<S: StateMachine> {
     /// The leader of each term, and where its log ended when it was elected.
@@ -24,12 +24,13 @@ pub struct Watch<S: StateMachine> {
     unopposed: BTreeMap<Term, NodeId>,
     /// Every entry that ever was in a log at this position, one per term, and the term before it.
     created: Vec<Vec<(Entry<S::Command>, Term)>>,
-    /// For each term and server, the last entry of that term that the server stored while it was in that term, and the members as of that
-    /// entry. A crash that loses the entry removes it here.
+    /// For each term and server, the last entry of that term that the server stored while it was in that
+    /// term, and the members as of that entry. A crash that loses the entry removes it here.
     stored: BTreeMap<Term, BTreeMap<NodeId, (Index, Arc<Members>)>>,
     /// The entries known to be committed, with the term in which that was first known.
     committed: Vec<(Entry<S::Command>, Term)>,
-    /// The last observed state of each process since its boot, by its place. Only an old disk's place differs from its id.
+    /// The last observed state of each process since its boot, by its place. Only an old disk's place differs
+    /// from its id.
     seen: BTreeMap<NodeId, Seen>,
     steps: u64,
     /// The step of the next full check.
@@ -39,8 +40,8 @@ pub struct Watch<S: StateMachine> {
 /// The minimum number of node steps between two full checks.
 const MOMENT_EVERY: u64 = 1024;
 
-/// A restarted server applies its log from the beginning. This many of the newest entries are compared with those applied before. The next
-/// full check covers the others.
+/// A restarted server applies its log from the beginning. This many of the newest entries are compared with
+/// those applied before. The next full check covers the others.
 const APPLIED_AGAIN: usize = 1024;
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -89,8 +90,8 @@ impl<S: StateMachine, N: AsServer<S>> Observer<N> for Watch<S> {
 }
 
 impl<S: StateMachine> Watch<S> {
-    /// A sole voter is elected before its term is durable, and a sole server even commits before the fsync, since no other node can see it
-    /// yet. Whatever a crash loses of that counts as never having happened.
+    /// A sole voter is elected before its term is durable, and a sole server even commits before the fsync,
+    /// since no other node can see it yet. Whatever a crash loses of that counts as never having happened.
     fn booted(&mut self, place: NodeId, node: &Server<S>) -> Checked {
         let term = node.current_term();
         let last_index = node.log().last_index();
@@ -105,7 +106,8 @@ impl<S: StateMachine> Watch<S> {
             .extract_if(.., |led, by| *led > term && *by == node.id())
             .map(|(led, _)| led)
             .collect();
-        // A server that is rejoining has lost its whole disk. Its terms may have been durable and seen by others, so they still count.
+        // A server that is rejoining has lost its whole disk. Its terms may have been durable and seen by
+        // others, so they still count.
         if !lost.is_empty() && node.has_joined() {
             self.leaders.retain(|led, _| !lost.contains(led));
             self.created
@@ -178,8 +180,8 @@ impl<S: StateMachine> Watch<S> {
         self.applied(node, before.commit_index)
     }
 
-    /// Checks State Machine Safety: a snapshot ends in a committed entry. By Log Matching it covers only such entries, so other checks skip
-    /// them.
+    /// Checks State Machine Safety: a snapshot ends in a committed entry. By Log Matching it covers only such
+    /// entries, so other checks skip them.
     fn compacted(&self, node: &Server<S>, snapshot: &SnapshotHead) -> Checked {
         let index = snapshot.last.last_log_index;
         let term = snapshot.last.last_log_term;
@@ -193,7 +195,8 @@ impl<S: StateMachine> Watch<S> {
         Err(Violation::new(name::STATE_MACHINE_SAFETY, message))
     }
 
-    /// Checks Election Safety and Leader Completeness: the term had no leader before, and the new one has all earlier commits.
+    /// Checks Election Safety and Leader Completeness: the term had no leader before, and the new one has all
+    /// earlier commits.
     fn elected(&mut self, leader: &Server<S>, term: Term, last_index: Index) -> Checked {
         let id = leader.id();
         let last = leader.log().up_to(last_index);
@@ -232,7 +235,8 @@ impl<S: StateMachine> Watch<S> {
         Ok(())
     }
 
-    /// The server has appended entries. They may be committed now, although a leader of a later term was elected before.
+    /// The server has appended entries. They may be committed now, although a leader of a later term was
+    /// elected before.
     fn stores(&mut self, node: &Server<S>) -> Checked {
         let LastLog { last_log_term: of, last_log_index } = node.log().last();
         if of != node.current_term() {
@@ -243,8 +247,9 @@ impl<S: StateMachine> Watch<S> {
         later.try_for_each(|(&term, &leader)| self.has_what_is_stored(term, leader, of))
     }
 
-    /// Checks Leader Completeness for the entries of the term `of` that a quorum stores. A log that ends before such an entry lacks it. A
-    /// log that ends in a later term has it from the leader of that term, which is checked too.
+    /// Checks Leader Completeness for the entries of the term `of` that a quorum stores. A log that ends
+    /// before such an entry lacks it. A log that ends in a later term has it from the leader of that term,
+    /// which is checked too.
     fn has_what_is_stored(&self, term: Term, (leader, last): (NodeId, LastLog), of: Term) -> Checked {
         let servers = &self.stored[&of];
         for (index, members) in servers.values().filter(|(index, _)| entry_at(of, *index) > last) {
@@ -258,7 +263,8 @@ impl<S: StateMachine> Watch<S> {
         Ok(())
     }
 
-    /// Checks Log Matching by induction: all entries with one index and term are equal, and follow entries of the same term.
+    /// Checks Log Matching by induction: all entries with one index and term are equal, and follow entries of
+    /// the same term.
     fn matching(&mut self, node: &Server<S>, after: Index) -> Checked {
         let new = node.log().slice(after, node.log().last_index());
         for (entry, position) in new.iter().zip(after.0 as usize..) {
@@ -285,7 +291,8 @@ impl<S: StateMachine> Watch<S> {
         Ok(())
     }
 
-    /// Checks State Machine Safety: the newly applied entries equal those that any server applied at these indexes.
+    /// Checks State Machine Safety: the newly applied entries equal those that any server applied at these
+    /// indexes.
     fn applied(&mut self, node: &Server<S>, before: Index) -> Checked {
         let known = self.committed.len().min(node.commit_index().0 as usize);
         let before =
@@ -312,7 +319,8 @@ impl<S: StateMachine> Watch<S> {
     }
 }
 
-/// Checks that a server's pieces rebuild its state (State Machine Safety). The server itself has no time for that.
+/// Checks that a server's pieces rebuild its state (State Machine Safety). The server itself has no time for
+/// that.
 fn can_be_rebuilt<S: StateMachine>(node: &Server<S>) -> Checked {
     let mut rebuilt = S::default();
     let mut previous = None;

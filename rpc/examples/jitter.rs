@@ -1,7 +1,7 @@
 //! The table of kinds of jitter, in the model of Brooker's "Exponential Backoff And Jitter" (2015).
 //!
-//! 100 clients each want to update one row once. A client reads the row's version and then writes; the write fails if the version has
-//! changed, and the client backs off. A message takes 10 ± 2 ms.
+//! 100 clients each want to update one row once. A client reads the row's version and then writes; the write
+//! fails if the version has changed, and the client backs off. A message takes 10 ± 2 ms.
 use std::{cmp::Reverse, collections::BinaryHeap, time::Duration};
 
 use synod_protocol::mix64;

@@ -1,11 +1,13 @@
-//! A caller has a circuit breaker for each callee. One breaker for all would turn the outage of one server into an outage of all.
+//! A caller has a circuit breaker for each callee. One breaker for all would turn the outage of one server
+//! into an outage of all.
 use synod_protocol::{Effects, NodeId};
 use synod_rpc_policies::{Breaker, Ticket};
 
 use crate::{AttemptId, Failure, Rpc, RpcEvent, Timer};
 
 impl Rpc {
-    /// Asks the callee's breaker whether an attempt may be sent. Without breakers, the attempt needs no ticket.
+    /// Asks the callee's breaker whether an attempt may be sent. Without breakers, the attempt needs no
+    /// ticket.
     ///
     /// Spec: Breaker!Admit, Breaker!Reject
     pub(crate) fn admit(

@@ -2,8 +2,8 @@
 //!
 //! Every open call has an attempt under way or waits for its [`Timer::Retry`], and so every call ends.
 //!
-//! Callers form a chain of layers, and the last one calls the servers. A caller identifies each of its open calls by a local `serial`
-//! number.
+//! Callers form a chain of layers, and the last one calls the servers. A caller identifies each of its open
+//! calls by a local `serial` number.
 use alloc::vec::Vec;
 use core::time::Duration;
 
@@ -64,7 +64,8 @@ impl Rpc {
         self.attempt_or_fail(serial, out);
     }
 
-    /// A caller that refuses its own attempt does not retry: failing fast is the point of a breaker and of a bulkhead.
+    /// A caller that refuses its own attempt does not retry: failing fast is the point of a breaker and of a
+    /// bulkhead.
     pub(crate) fn attempt_or_fail(&mut self, serial: u64, out: &mut Effects<Self>) {
         match self.attempt(serial, out) {
             Ok(()) => self.arm_hedge(serial, out),
@@ -88,7 +89,8 @@ impl Rpc {
         open.made += 1;
         open.under_way.push(Attempt { id: attempt, to, ticket });
         out.note(RpcEvent::Attempted { call, attempt, to });
-        // A tenth is kept back for the network. Otherwise a full queue serves just the attempts whose answers come too late.
+        // A tenth is kept back for the network. Otherwise a full queue serves just the attempts whose answers
+        // come too late.
         let left = deadline.map(|_| wait - wait / 10);
         out.send(to, Message::Try { call, attempt, left });
         out.set_timer(Timer::Timeout(attempt), wait..wait);
@@ -102,8 +104,9 @@ impl Rpc {
         (!left.is_zero()).then_some(left.min(self.config.timeout))
     }
 
-    /// Picks the receiver of an attempt: the next caller, or one of the servers. Only the server that saw a call can recognise its
-    /// duplicates, so a retry moves to another server only with at-least-once semantics.
+    /// Picks the receiver of an attempt: the next caller, or one of the servers. Only the server that saw a
+    /// call can recognise its duplicates, so a retry moves to another server only with at-least-once
+    /// semantics.
     fn callee(&self, call: CallId, made: u32) -> NodeId {
         if self.id.0 < self.config.layers {
             return NodeId(self.id.0 + 1);
@@ -114,7 +117,8 @@ impl Rpc {
         NodeId(self.id.0 + 1 + (offset % u128::from(self.config.nodes - self.id.0)) as u32)
     }
 
-    /// An answer to an attempt that has timed out is dropped, as on a closed connection: the work for it was wasted.
+    /// An answer to an attempt that has timed out is dropped, as on a closed connection: the work for it was
+    /// wasted.
     pub(crate) fn on_answer(
         &mut self,
         call: CallId,
@@ -192,7 +196,8 @@ impl Rpc {
     fn try_hedge(&mut self, serial: u64, out: &mut Effects<Self>) -> bool {
         let open = &self.calls[&serial];
         let breaker = self.breakers.get(&self.callee(open.id, open.made));
-        // The loser of a race is abandoned, and an abandoned probe opens its breaker again. So a probe does not join a race.
+        // The loser of a race is abandoned, and an abandoned probe opens its breaker again. So a probe does
+        // not join a race.
         if !open.under_way.is_empty() && breaker.is_some_and(|it| it.circuit() == Circuit::HalfOpen) {
             return false;
         }
@@ -204,7 +209,8 @@ impl Rpc {
         is_sent
     }
 
-    /// Stores the call's new hedging state, and acts on its decision. With `Next::Send`, the attempt has already been sent.
+    /// Stores the call's new hedging state, and acts on its decision. With `Next::Send`, the attempt has
+    /// already been sent.
     fn follow(&mut self, serial: u64, hedge: Hedge, next: Next, why: Failure, out: &mut Effects<Self>) {
         self.call(serial).hedge = Some(hedge);
         match next {

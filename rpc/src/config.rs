@@ -18,7 +18,8 @@ use crate::{Semantics, server::Job};
 pub struct Config {
     /// The size of the cluster.
     pub nodes: u32,
-    /// The first nodes are callers, and each calls the next. The last caller calls the other nodes, which are servers.
+    /// The first nodes are callers, and each calls the next. The last caller calls the other nodes, which are
+    /// servers.
     pub layers: u32,
     /// Decides whether a server executes a call again when it gets a further attempt.
     pub semantics: Semantics,
@@ -31,7 +32,8 @@ pub struct Config {
     pub timeout: Duration,
     /// The maximum number of attempts at a call on each layer, the first included.
     pub attempts: u32,
-    /// How long a call may take with all its attempts. If this is set, each attempt carries the time that it has left.
+    /// How long a call may take with all its attempts. If this is set, each attempt carries the time that it
+    /// has left.
     pub deadline: Option<Duration>,
     /// Waits before each retry, exponentially longer, with this jitter.
     pub backoff: Option<Jitter>,
@@ -88,7 +90,8 @@ pub enum Service {
     Constant,
     /// The times are memoryless, as in an M/M/1 queue.
     Exponential,
-    /// Pareto with shape 1.5: one time in 100 is above seven times the mean. None is above 1,000 times the mean.
+    /// Pareto with shape 1.5: one time in 100 is above seven times the mean. None is above 1,000 times the
+    /// mean.
     HeavyTailed,
 }
 
@@ -107,7 +110,8 @@ pub(crate) struct Policies {
 }
 
 impl Config {
-    /// Returns settings for one caller, and servers that each serve 300 attempts a second. The caller retries once, after a second.
+    /// Returns settings for one caller, and servers that each serve 300 attempts a second. The caller retries
+    /// once, after a second.
     pub fn new(nodes: u32) -> Config {
         Config {
             nodes,

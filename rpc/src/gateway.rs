@@ -28,7 +28,8 @@ impl Rpc {
         }
     }
 
-    /// The client waits for the slowest part, so a fan-out turns rare delays into common ones (Dean and Barroso 2013).
+    /// The client waits for the slowest part, so a fan-out turns rare delays into common ones (Dean and
+    /// Barroso 2013).
     pub(crate) fn gather(&mut self, client: Caller, outcome: Outcome, out: &mut Effects<Self>) {
         let gathering = self.gatherings.get_mut(&client).expect("each part belongs to a client's call");
         let outcome = gathering.outcome.filter(Result::is_err).unwrap_or(outcome);

@@ -5,9 +5,10 @@
 //!             callers, one for each layer     servers, each with a queue and workers
 //! ```
 //!
-//! A caller makes attempts until one succeeds or a policy says stop. A server queues each attempt, works on it for a service time,
-//! and executes it. Every remedy is a setting of [`Config`], and all are off by default: the default is the system of Bronson et al.,
-//! "Metastable Failures in Distributed Systems" (HotOS 2021, §2.1), which retries keep down long after an outage has ended.
+//! A caller makes attempts until one succeeds or a policy says stop. A server queues each attempt, works on
+//! it for a service time, and executes it. Every remedy is a setting of [`Config`], and all are off by
+//! default: the default is the system of Bronson et al., "Metastable Failures in Distributed Systems" (HotOS
+//! 2021, §2.1), which retries keep down long after an outage has ended.
 //!
 //! | file | what it has |
 //! |---|---|

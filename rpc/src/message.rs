@@ -19,7 +19,8 @@ pub struct CallId {
     pub part: u32,
 }
 
-/// Names an attempt at its caller. A middle layer may have several calls with one [`CallId`] open, so it numbers them itself.
+/// Names an attempt at its caller. A middle layer may have several calls with one [`CallId`] open, so it
+/// numbers them itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct AttemptId {
     /// The caller's number for the call.
@@ -37,7 +38,8 @@ pub struct Receipt {
     pub number: u64,
 }
 
-/// Why an attempt or a call has no result. A call that failed may have been executed all the same, by another attempt or too late.
+/// Why an attempt or a call has no result. A call that failed may have been executed all the same, by another
+/// attempt or too late.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Failure {
     /// No answer came in time.

@@ -1,7 +1,8 @@
 //! The node, which is a caller or a server by its number. This file only dispatches.
 //!
-//! The first `config.layers` nodes are callers. Each calls the next, and the last one calls the remaining nodes, which are servers. n1
-//! splits a client's call into parts, and collects their outcomes in a `Gathering`.
+//! The first `config.layers` nodes are callers. Each calls the next, and the last one calls the remaining
+//! nodes, which are servers. n1 splits a client's call into parts, and collects their outcomes in a
+//! `Gathering`.
 use alloc::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
@@ -109,8 +110,8 @@ impl Node for Rpc {
     }
 
     fn on_message(&mut self, from: NodeId, message: &Message, out: &mut Effects<Self>) {
-        // The only node that may call this one: the previous caller, or for a server the last caller. It is 0 for n1, which only clients
-        // call.
+        // The only node that may call this one: the previous caller, or for a server the last caller. It is 0
+        // for n1, which only clients call.
         let above = (self.id.0 - 1).min(self.config.layers);
         match *message {
             Message::Answer { call, attempt, outcome } => self.on_answer(call, attempt, outcome, out),

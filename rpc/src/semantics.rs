@@ -1,4 +1,5 @@
-//! How often a call is executed. The three semantics differ only in when the server persists that it has seen the call.
+//! How often a call is executed. The three semantics differ only in when the server persists that it has seen
+//! the call.
 use alloc::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
@@ -12,9 +13,11 @@ use crate::{CallId, Failure, Receipt, Rpc, RpcEvent, server::Job};
 pub enum Semantics {
     /// The server persists nothing, and executes every attempt that it gets.
     AtLeastOnce,
-    /// The server persists the call before it begins. A crash during the work loses the call: no retry can execute it.
+    /// The server persists the call before it begins. A crash during the work loses the call: no retry can
+    /// execute it.
     AtMostOnce,
-    /// The server persists the call in one record with its effect (Lee et al., RIFL, 2015). No call is executed twice or lost.
+    /// The server persists the call in one record with its effect (Lee et al., RIFL, 2015). No call is
+    /// executed twice or lost.
     ExactlyOnce,
 }
 

@@ -1,4 +1,5 @@
-//! A server: admission, the queue and the workers. A refusal takes no service time, which is why refusing helps.
+//! A server: admission, the queue and the workers. A refusal takes no service time, which is why refusing
+//! helps.
 use alloc::vec::Vec;
 use core::time::Duration;
 
@@ -26,7 +27,8 @@ impl Rpc {
         self.keep_workers_busy(out);
     }
 
-    /// A full queue tells the caller at once, and does not let it wait for its timeout. That is the backpressure.
+    /// A full queue tells the caller at once, and does not let it wait for its timeout. That is the
+    /// backpressure.
     fn enqueue(&mut self, job: Job, left: Option<Duration>, out: &mut Effects<Self>) {
         let deadline = left.map(|left| out.now().after(left));
         if let Some(dropped) = self.policies.queue.push(job, deadline) {

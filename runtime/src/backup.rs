@@ -1,4 +1,5 @@
-//! Backups: a copy of one node's log, taken after that node has answered a linearizable read. docs/formats.md has the format.
+//! Backups: a copy of one node's log, taken after that node has answered a linearizable read. docs/formats.md
+//! has the format.
 //!
 //! | file | job |
 //! |---|---|
@@ -50,11 +51,12 @@ impl Replay for DiscardRecords {
     }
 }
 
-/// Writes a backup of a running cluster, and returns the node that it is from and its length. `read` is a linearizable read of the
-/// algorithm, in JSON. The file is either complete and verified, or unchanged.
+/// Writes a backup of a running cluster, and returns the node that it is from and its length. `read` is a
+/// linearizable read of the algorithm, in JSON. The file is either complete and verified, or unchanged.
 ///
 /// # Errors
-/// No node begins a backup within `time_limit`, the transfer breaks, or the file cannot be written or is another cluster's backup.
+/// No node begins a backup within `time_limit`, the transfer breaks, or the file cannot be written or is
+/// another cluster's backup.
 pub fn take(config: &Config, read: &str, path: &Path, time_limit: Duration) -> Result<(NodeId, u64), Error> {
     if path.exists() && !archive::is_backup(path) {
         return Err(Error::Setup(format!(

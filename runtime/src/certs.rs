@@ -1,4 +1,5 @@
-//! Makes a certificate authority for development, and certificates for the nodes of a cluster and for a client.
+//! Makes a certificate authority for development, and certificates for the nodes of a cluster and for a
+//! client.
 use std::{
     fs::{self, OpenOptions},
     io::Write,
@@ -18,8 +19,8 @@ const DAY: Duration = Duration::from_secs(24 * 3600);
 /// The name of the files of a client.
 pub const CLIENT: &str = "client";
 
-/// Writes `NAME.pem` and `NAME.key` for each node and for a client, valid until `expires`, and returns their folder. An authority that is
-/// there already is kept, so that certificates can be renewed node by node.
+/// Writes `NAME.pem` and `NAME.key` for each node and for a client, valid until `expires`, and returns their
+/// folder. An authority that is there already is kept, so that certificates can be renewed node by node.
 ///
 /// # Errors
 /// The config names no folder for them, it cannot be written, or its authority is another cluster's.

@@ -1,7 +1,8 @@
-//! `Connections`, the core of both `Client` and `TypedClient`. It finds the leader of a cluster, and repeats a call under its session
-//! until it is answered, so that it takes effect once.
+//! `Connections`, the core of both `Client` and `TypedClient`. It finds the leader of a cluster, and repeats
+//! a call under its session until it is answered, so that it takes effect once.
 //!
-//! A session is a client id and a call number, by which the cluster recognizes a retry. A higher number of the same client *outdates* it.
+//! A session is a client id and a call number, by which the cluster recognizes a retry. A higher number of
+//! the same client *outdates* it.
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::{Arc, Mutex},
@@ -40,33 +41,37 @@ pub use operation::{Operation, Outcome};
 mod pacing;
 use pacing::Pacing;
 
-/// The timeout of one attempt, after which the client tries the next node. Each expiry doubles the timeout for that node, so that a long
-/// request gets through a slow link.
+/// The timeout of one attempt, after which the client tries the next node. Each expiry doubles the timeout
+/// for that node, so that a long request gets through a slow link.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(1);
 /// Before a change of members, the leader waits at most this long for the nodes to answer.
 pub(crate) const MAX_PROBE_TIMEOUT: Duration = Duration::from_secs(4);
 /// This is the failure of a node that is slow or frozen. A node that is down refuses the connection instead.
 const NO_ANSWER: &str = "it does not answer";
-/// The deadline that an attempt carries is this much later than its end, so that the client's own timer ends the attempt.
+/// The deadline that an attempt carries is this much later than its end, so that the client's own timer ends
+/// the attempt.
 const DEADLINE_MARGIN: Duration = Duration::from_millis(20);
 
 /// A call names its cluster in this metadata.
 pub(crate) const CLUSTER: &str = "synod-cluster";
-/// A follower does not forward a call in which this metadata is `NEVER`, so that the client learns the leader.
+/// A follower does not forward a call in which this metadata is `NEVER`, so that the client learns the
+/// leader.
 pub(crate) const FORWARD: &str = "synod-forward";
 pub(crate) const NEVER: &str = "never";
 /// A change of members with this metadata is made even if it leaves no live majority.
 pub(crate) const FORCE: &str = "synod-force";
 /// A call with this metadata is a command, and its client also takes an answer that JSON cannot express.
 pub(crate) const TYPED_CLIENT: &str = "synod-typed";
-/// A call with this metadata has no request. Its answer is the position up to which a replica must apply the log for a linearizable read.
+/// A call with this metadata has no request. Its answer is the position up to which a replica must apply the
+/// log for a linearizable read.
 pub(crate) const READ_INDEX: &str = "synod-read-index";
 /// `Open` gives a session back in this metadata, when its call has been answered.
 pub(crate) const FINISHED: &str = "synod-finished-bin";
 /// The response to `Open` names the leader and its address in this metadata.
 pub(crate) const LEADER: &str = "synod-leader";
 pub(crate) const LEADER_ADDRESS: &str = "synod-leader-address";
-/// The response to `Open` has this metadata if another cluster of the same name answers at the addresses of these peers.
+/// The response to `Open` has this metadata if another cluster of the same name answers at the addresses of
+/// these peers.
 pub(crate) const OTHER_CLUSTER_AT: &str = "synod-other-cluster-at";
 /// A node has this metadata in its errors while `begin_with_all` makes it wait.
 pub(crate) const NOT_BEGUN: &str = "synod-not-begun";
@@ -125,7 +130,8 @@ pub enum CallError {
 }
 
 impl CallError {
-    /// Says whether the cluster refused the call only because it has too many. The same call may succeed later.
+    /// Says whether the cluster refused the call only because it has too many. The same call may succeed
+    /// later.
     pub fn is_overload(&self) -> bool {
         compat::is_overload(self)
     }
@@ -216,8 +222,9 @@ impl Connections {
         self.channels.iter().position(|it| it.id == id)
     }
 
-    /// Returns the index of the leader that a redirect names. The leader may have joined or moved since the config was written, or the
-    /// config may have the only address that works from here. So the redirect's address is used once the config's has been tried.
+    /// Returns the index of the leader that a redirect names. The leader may have joined or moved since the
+    /// config was written, or the config may have the only address that works from here. So the redirect's
+    /// address is used once the config's has been tried.
     fn find_leader(
         &mut self,
         id: Option<&str>,
@@ -302,7 +309,8 @@ impl Connections {
         attempt: impl Fn(Channel, Session) -> F,
     ) -> Result<T, CallError> {
         let opened = self.open_session(deadline).await?;
-        // A redirect leaves open whether a write took effect. A write that goes straight to the leader can be refused for certain.
+        // A redirect leaves open whether a write took effect. A write that goes straight to the leader can be
+        // refused for certain.
         let header = |name| opened.metadata().get(name)?.to_str().ok();
         self.other_cluster_at = header(OTHER_CLUSTER_AT).map(str::to_owned);
         if may_write
@@ -314,8 +322,8 @@ impl Connections {
         let session = &Mutex::new(opened.into_inner());
         let attempt = &attempt;
         let attempt = |channel: Channel, may_start_over| async move {
-            // A node reuses a small set of client ids, so a busy one may have outdated this session during the backoff. Nothing has taken
-            // effect yet, so a new session is safe.
+            // A node reuses a small set of client ids, so a busy one may have outdated this session during
+            // the backoff. Nothing has taken effect yet, so a new session is safe.
             if may_start_over {
                 let opened = open(channel.clone(), None).await?.into_inner();
                 *session.lock().expect("only this call has the lock") = opened;
@@ -326,8 +334,9 @@ impl Connections {
         self.retry(deadline, first_timeout, may_write, attempt).await.inspect(|_| self.pacing.on_success())
     }
 
-    /// Any node can issue a session. So a command-line client gives up early if all refuse the connection, but waits for one that may be
-    /// slow. A typed client is part of a program that may start before its nodes, and waits for its whole timeout.
+    /// Any node can issue a session. So a command-line client gives up early if all refuse the connection,
+    /// but waits for one that may be slow. A typed client is part of a program that may start before its
+    /// nodes, and waits for its whole timeout.
     async fn open_session(&mut self, deadline: Instant) -> Result<Response<Session>, CallError> {
         let finished = self.finished.take();
         let attempt = |channel, _| open(channel, finished);
@@ -347,8 +356,8 @@ impl Connections {
         })
     }
 
-    /// Retries until the deadline. An argument of `attempt` says whether the call may start over, which it may if the last attempt was
-    /// refused for overload and none has taken effect.
+    /// Retries until the deadline. An argument of `attempt` says whether the call may start over, which it
+    /// may if the last attempt was refused for overload and none has taken effect.
     async fn retry<T, F: Future<Output = Result<T, Status>>>(
         &mut self,
         deadline: Instant,
@@ -382,7 +391,8 @@ impl Connections {
             if let Some(error) = final_error(address, &status, may_have_written) {
                 return Err(error);
             }
-            // A single node of another cluster counts as down. An earlier attempt may have reached the right node at its address.
+            // A single node of another cluster counts as down. An earlier attempt may have reached the right
+            // node at its address.
             if !failures.contains_key(&self.next) && compat::is_other_cluster(status.message()) {
                 of_other_cluster.insert(self.next);
             }
@@ -400,13 +410,14 @@ impl Connections {
                 }
             }
 
-            // `Reason` is the machine-readable cause in a status, whereas `reason` gives its text. A follower says `LeaderOverloaded`
-            // if the leader has refused a call that it forwarded.
+            // `Reason` is the machine-readable cause in a status, whereas `reason` gives its text. A follower
+            // says `LeaderOverloaded` if the leader has refused a call that it forwarded.
             let cause = Reason::of(&status);
             let is_overload = matches!(cause, Some(Reason::Overloaded | Reason::LeaderOverloaded));
             let details = status.get_details_error_info().map(|info| info.metadata).unwrap_or_default();
-            // Only an overload refusal by the node that was asked proves that nothing was written. A follower of an earlier release
-            // relays the leader's refusal unchanged, although it may have logged the call itself while it led.
+            // Only an overload refusal by the node that was asked proves that nothing was written. A follower
+            // of an earlier release relays the leader's refusal unchanged, although it may have logged the
+            // call itself while it led.
             let was_forwarded = self.is_pinned && details.get(REFUSED_BY) != Some(&id.0.to_string());
             may_have_written |= may_write && (cause != Some(Reason::Overloaded) || was_forwarded);
             may_start_over = is_overload && !may_have_written;
@@ -417,14 +428,15 @@ impl Connections {
             } else {
                 self.find_leader(detail("leader_id"), detail("leader_address"), &tries)
             };
-            // Stay with an overloaded node that reports an expected wait, because it still answers calls. Otherwise try the leader that
-            // it names, or the next node.
+            // Stay with an overloaded node that reports an expected wait, because it still answers calls.
+            // Otherwise try the leader that it names, or the next node.
             if !self.is_pinned && !details.contains_key(EXPECTED_WAIT) {
                 self.start_next_at(leader.unwrap_or(self.next + 1));
             }
             if is_overload {
                 let wait = self.pacing.overload_delay();
-                // A last attempt that the deadline cuts short would turn a certain refusal into an unknown outcome.
+                // A last attempt that the deadline cuts short would turn a certain refusal into an unknown
+                // outcome.
                 if Instant::now() + wait + DEADLINE_MARGIN >= deadline {
                     break;
                 }
@@ -450,7 +462,8 @@ async fn open(channel: Channel, finished: Option<Session>) -> Result<Response<Se
     CallsClient::new(channel).open(request).await
 }
 
-/// Returns an error if no retry can help. `may_have_written` says whether an earlier attempt may have taken effect.
+/// Returns an error if no retry can help. `may_have_written` says whether an earlier attempt may have taken
+/// effect.
 fn final_error(address: &str, status: &Status, may_have_written: bool) -> Option<CallError> {
     use Reason::{
         KeyCollides, NoLiveMajority, NotUpgraded, RequestTooLong, SessionExpired, SessionOutdated, StoreFull,
@@ -459,8 +472,9 @@ fn final_error(address: &str, status: &Status, may_have_written: bool) -> Option
     let unknown = || Some(CallError::Unknown(format!("\n  {address}: {}", reason(status))));
     match (status.code(), Reason::of(status)) {
         (_, Some(SessionOutdated)) => unknown(),
-        // A node gives these refusals without knowing the result of an earlier attempt. For example, it has dropped the session
-        // (`SessionExpired`), or applies its own size limit (`StoreLimit`). The store's refusals, such as `StoreFull`, are that result.
+        // A node gives these refusals without knowing the result of an earlier attempt. For example, it has
+        // dropped the session (`SessionExpired`), or applies its own size limit (`StoreLimit`). The store's
+        // refusals, such as `StoreFull`, are that result.
         (Code::Unimplemented, _)
         | (_, Some(NotUpgraded | SessionExpired | NoLiveMajority | StoreLimit | UnknownRequest))
             if may_have_written =>

@@ -1,4 +1,5 @@
-//! `cluster.toml`: the nodes of a cluster, their addresses, and how they trust each other. docs/cluster.md has the fields.
+//! `cluster.toml`: the nodes of a cluster, their addresses, and how they trust each other. docs/cluster.md
+//! has the fields.
 use std::{
     collections::BTreeMap,
     fmt::Write,
@@ -183,7 +184,8 @@ impl Config {
         (1..self.last_id()).map(NodeId).find(|id| self.member(*id).is_none())
     }
 
-    /// Gives a node this address. A node that the config lacks is added, without a data folder on this machine.
+    /// Gives a node this address. A node that the config lacks is added, without a data folder on this
+    /// machine.
     pub(crate) fn set_address(&mut self, id: NodeId, address: String) {
         match self.nodes.binary_search_by_key(&id, |node| node.id) {
             Ok(at) => self.nodes[at].address = address,
@@ -207,7 +209,8 @@ impl Config {
         format!("{id}.{}.synod", self.name)
     }
 
-    /// Formats the config as TOML that [`Config::read`] reads back, if its paths are relative to the file's folder.
+    /// Formats the config as TOML that [`Config::read`] reads back, if its paths are relative to the file's
+    /// folder.
     pub fn to_toml(&self) -> String {
         // JSON and TOML quote alike.
         let line = |name: &str, value: &str| format!("{name} = {}\n", serde_json::Value::from(value));
@@ -341,7 +344,8 @@ fn address(raw: &Spanned<String>) -> Result<String, ErrorAtOffset> {
         .ok_or((raw.span().start, "write HOST:PORT, such as 127.0.0.1:7001".into()))
 }
 
-/// Returns the host of `HOST:PORT`, without the brackets of IPv6, or `None` if the text is not such an address.
+/// Returns the host of `HOST:PORT`, without the brackets of IPv6, or `None` if the text is not such an
+/// address.
 pub fn host(address: &str) -> Option<&str> {
     let (host, port) = address.rsplit_once(':')?;
     port.parse::<u16>().ok().filter(|port| *port > 0 && !address.contains('+'))?;

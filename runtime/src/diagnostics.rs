@@ -1,7 +1,7 @@
 //! A node's diagnostic log, through `tracing`. It never contains a request, a message or a key.
 //!
-//! Spans have the level `debug`: `recovery`, `sync` and `snapshot` for the disk, and `accept`, `inbound`, `outbound` and `connect` for
-//! connections.
+//! Spans have the level `debug`: `recovery`, `sync` and `snapshot` for the disk, and `accept`, `inbound`,
+//! `outbound` and `connect` for connections.
 use std::{
     collections::HashMap,
     io::{self, Write},
@@ -19,7 +19,8 @@ use tracing_subscriber::{
     filter::Targets, fmt::format::FmtSpan, layer::SubscriberExt, util::SubscriberInitExt,
 };
 
-/// This many lines wait for stderr, and further ones are dropped. A node must not hang because its log collector does.
+/// This many lines wait for stderr, and further ones are dropped. A node must not hang because its log
+/// collector does.
 const MAX_WAITING: usize = 1_024;
 static WAITING: AtomicUsize = AtomicUsize::new(0);
 pub(crate) static DROPPED: AtomicU64 = AtomicU64::new(0);
@@ -62,7 +63,8 @@ impl Write for StderrQueue {
     }
 }
 
-/// Waits up to two seconds until the log is written. Returns `false` if stderr is full, and printing to it would block.
+/// Waits up to two seconds until the log is written. Returns `false` if stderr is full, and printing to it
+/// would block.
 pub fn flush_log() -> bool {
     let began = Instant::now();
     while WAITING.load(Relaxed) > 0 && began.elapsed() < Duration::from_secs(2) {
@@ -71,9 +73,11 @@ pub fn flush_log() -> bool {
     WAITING.load(Relaxed) == 0
 }
 
-/// Prints this crate's events from `info` on to stderr, or those that `RUST_LOG` names. An enabled span prints its duration when it closes.
+/// Prints this crate's events from `info` on to stderr, or those that `RUST_LOG` names. An enabled span
+/// prints its duration when it closes.
 ///
-/// A thread writes the lines, so call [`flush_log`] before the process exits. [`serve`](crate::serve) does that when it returns.
+/// A thread writes the lines, so call [`flush_log`] before the process exits. [`serve`](crate::serve) does
+/// that when it returns.
 pub fn log_to_stderr() {
     let default = || Targets::new().with_target(env!("CARGO_CRATE_NAME"), LevelFilter::INFO);
     let targets = std::env::var("RUST_LOG").ok().and_then(|text| text.parse().ok()).unwrap_or_else(default);
@@ -90,7 +94,8 @@ pub fn log_to_stderr() {
         .try_init();
 }
 
-/// Logs a warning, unless the same one was logged in the last half minute. A peer that tries again and again must not fill the disk.
+/// Logs a warning, unless the same one was logged in the last half minute. A peer that tries again and again
+/// must not fill the disk.
 pub fn warn(text: &str) {
     const REPEAT_INTERVAL: Duration = Duration::from_secs(30);
     const MAX_RECENT: usize = 100;

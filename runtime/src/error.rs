@@ -4,7 +4,8 @@ use thiserror::Error;
 
 use crate::ConfigError;
 
-/// Why a node, or a tool around it, cannot go on. [`Error::is_usage`] says whether the operator has to change something first.
+/// Why a node, or a tool around it, cannot go on. [`Error::is_usage`] says whether the operator has to change
+/// something first.
 #[derive(Debug, Error)]
 #[non_exhaustive]
 pub enum Error {
@@ -50,7 +51,8 @@ pub(crate) fn with_causes(error: &(dyn std::error::Error + 'static)) -> String {
     text
 }
 
-/// Returns the reason for a failed call as one line that is safe to print, even if it comes from an untrusted server.
+/// Returns the reason for a failed call as one line that is safe to print, even if it comes from an untrusted
+/// server.
 pub(crate) fn reason(status: &tonic::Status) -> String {
     let deepest = std::iter::successors(std::error::Error::source(status), |cause| cause.source()).last();
     let reason = printable(&deepest.map_or_else(|| status.message().to_owned(), ToString::to_string));

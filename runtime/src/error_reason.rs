@@ -1,4 +1,5 @@
-//! Why a node fails a client's call. Each `Reason` has a gRPC status code, and a name that travels in `google.rpc.ErrorInfo`.
+//! Why a node fails a client's call. Each `Reason` has a gRPC status code, and a name that travels in
+//! `google.rpc.ErrorInfo`.
 use std::collections::HashMap;
 
 use tonic::{Code, Status};
@@ -26,11 +27,13 @@ pub(crate) enum Reason {
     NotUpgraded,
     /// The node has not passed this attempt to its algorithm.
     Overloaded,
-    /// The leader has refused a forwarded call. The node that forwarded it may have led when it took the call.
+    /// The leader has refused a forwarded call. The node that forwarded it may have led when it took the
+    /// call.
     LeaderOverloaded,
     /// After this change of members, no majority of the voters would be reachable.
     NoLiveMajority,
-    /// The node has refused this try for `store_limit`. Unlike `StoreFull`, that says nothing about earlier tries.
+    /// The node has refused this try for `store_limit`. Unlike `StoreFull`, that says nothing about earlier
+    /// tries.
     StoreLimit,
     /// The algorithm cannot parse the request.
     UnknownRequest,

@@ -1,6 +1,7 @@
 //! [`ReplicaHandle`]: a program's view of the replica that it embeds.
 //!
-//! The program's closures must not delay the node, so they run in the caller's task, on a second copy of the state (`handle/mirror.rs`).
+//! The program's closures must not delay the node, so they run in the caller's task, on a second copy of the
+//! state (`handle/mirror.rs`).
 use std::{
     fmt,
     panic::{AssertUnwindSafe, catch_unwind},
@@ -36,7 +37,8 @@ const RETRY_PAUSE: Duration = Duration::from_millis(20);
 pub struct Leadership {
     /// The node that leads.
     pub leader: NodeId,
-    /// A fencing token: no other node leads in this term, and a leader that replaces this one has a higher term.
+    /// A fencing token: no other node leads in this term, and a leader that replaces this one has a higher
+    /// term.
     pub term: u64,
     /// Whether the leader is the handle's own node.
     pub is_local: bool,
@@ -69,9 +71,11 @@ pub struct HandleChannels {
     pub(crate) reads: mpsc::UnboundedReceiver<ReadIndexReply>,
 }
 
-/// Reads the state machine `M` of a node in this process, and follows its leadership. Clones are cheap, and do not keep the node running.
+/// Reads the state machine `M` of a node in this process, and follows its leadership. Clones are cheap, and
+/// do not keep the node running.
 ///
-/// Closures run in the caller's task, and see only committed commands. Each method is safe to cancel, as in `tokio::select!`.
+/// Closures run in the caller's task, and see only committed commands. Each method is safe to cancel, as in
+/// `tokio::select!`.
 #[derive(Clone)]
 #[non_exhaustive]
 pub struct ReplicaHandle<M> {
@@ -111,12 +115,14 @@ impl<M: StateMachine> ReplicaHandle<M> {
         ReplicaHandle { timeout: timeout.min(MAX_TIMEOUT), ..self }
     }
 
-    /// Returns the leader that the node knows. That one may have been replaced already, so pass its term to whatever it acts on.
+    /// Returns the leader that the node knows. That one may have been replaced already, so pass its term to
+    /// whatever it acts on.
     pub fn leadership(&self) -> Option<Leadership> {
         if self.reads.is_closed() { None } else { *self.leadership.borrow() }
     }
 
-    /// Waits until [`leadership`](Self::leadership) differs from `known`, and returns it. A short leadership may be skipped.
+    /// Waits until [`leadership`](Self::leadership) differs from `known`, and returns it. A short leadership
+    /// may be skipped.
     ///
     /// # Errors
     /// The node has stopped.
@@ -127,7 +133,8 @@ impl<M: StateMachine> ReplicaHandle<M> {
         self.watch(&self.leadership, |current| *current != known).await
     }
 
-    /// Waits until this node leads, and returns its term. With Raft and Multi-Paxos, its state then has all that earlier leaders committed.
+    /// Waits until this node leads, and returns its term. With Raft and Multi-Paxos, its state then has all
+    /// that earlier leaders committed.
     ///
     /// # Errors
     /// The node has stopped.
@@ -141,7 +148,8 @@ impl<M: StateMachine> ReplicaHandle<M> {
         let _ = self.watch(&self.leadership, |current| own_term(*current) != Some(term)).await;
     }
 
-    /// Reads linearizably, at a leader or a follower: the state has each command that was acknowledged, or was read, before this call.
+    /// Reads linearizably, at a leader or a follower: the state has each command that was acknowledged, or
+    /// was read, before this call.
     ///
     /// # Errors
     /// The cluster has not confirmed the read in time, or [`read_local`](Self::read_local) fails.
@@ -152,7 +160,8 @@ impl<M: StateMachine> ReplicaHandle<M> {
         self.read_local(read).await
     }
 
-    /// Reads the state as this node has it, without the network. It may be stale, but it never goes back while the node runs.
+    /// Reads the state as this node has it, without the network. It may be stale, but it never goes back
+    /// while the node runs.
     ///
     /// # Errors
     /// The node has stopped or holds no state, or the closure panics.
@@ -163,8 +172,9 @@ impl<M: StateMachine> ReplicaHandle<M> {
             .map_err(|panic| HandleError::Panicked(panic_message(&*panic).into()))
     }
 
-    /// Waits, without a timeout, until the condition holds for the local state. It is tested now, and whenever commands were applied.
-    /// Commands come in batches, so a condition that holds only briefly may be missed.
+    /// Waits, without a timeout, until the condition holds for the local state. It is tested now, and
+    /// whenever commands were applied. Commands come in batches, so a condition that holds only briefly may
+    /// be missed.
     ///
     /// # Errors
     /// [`read_local`](Self::read_local) fails.

@@ -1,10 +1,12 @@
-//! The JSON into which a node translates the calls of the gRPC services `Kv` and `Admin`, and the JSON of the algorithm's responses.
+//! The JSON into which a node translates the calls of the gRPC services `Kv` and `Admin`, and the JSON of the
+//! algorithm's responses.
 //!
-//! The runtime depends on no algorithm, so `Request` and `Response` mirror the types of the key-value store `synod-kv`, and Raft's
-//! requests to change members and leader. An algorithm may take the store's commands bare, or wrapped in `{"Command":…}`.
+//! The runtime depends on no algorithm, so `Request` and `Response` mirror the types of the key-value store
+//! `synod-kv`, and Raft's requests to change members and leader. An algorithm may take the store's commands
+//! bare, or wrapped in `{"Command":…}`.
 //!
-//! The first release addressed keys only *by number*. Later ones send the key's text, its *name*, which the store maps to the same
-//! number.
+//! The first release addressed keys only *by number*. Later ones send the key's text, its *name*, which the
+//! store maps to the same number.
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 use synod_protocol::NodeId;
@@ -12,8 +14,8 @@ use tonic::Status;
 
 use crate::error_reason::Reason;
 
-/// A request to the algorithm. `Named` and `List` address keys by name, and `Get` to `Cas` by number. The others are Raft's: `CompactLog`
-/// has the last index to discard, and `TransferLeadership` a node's id.
+/// A request to the algorithm. `Named` and `List` address keys by name, and `Get` to `Cas` by number. The
+/// others are Raft's: `CompactLog` has the last index to discard, and `TransferLeadership` a node's id.
 #[derive(Clone, Copy, Debug, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Request<'a> {
@@ -52,7 +54,8 @@ impl<'a> Request<'a> {
         matches!(self, Request::Named { .. } | Request::List { .. })
     }
 
-    /// Returns the same command in the form of the first release, if that has one. It finds the same value, and stores no name.
+    /// Returns the same command in the form of the first release, if that has one. It finds the same value,
+    /// and stores no name.
     pub(crate) fn by_number(self) -> Option<Request<'a>> {
         let Request::Named { name, op } = self else { return None };
         let key = key_number(name);
@@ -66,8 +69,8 @@ impl<'a> Request<'a> {
     }
 }
 
-/// Says whether the JSON of a call is a [`Request::Named`] or a [`Request::List`]. A chain passes a listing on to its tail, so an old
-/// node can get one although no log has it.
+/// Says whether the JSON of a call is a [`Request::Named`] or a [`Request::List`]. A chain passes a listing
+/// on to its tail, so an old node can get one although no log has it.
 pub(crate) fn needs_named_keys(json: &str) -> bool {
     let json: Json = serde_json::from_str(json).unwrap_or_default();
     let command = json.get("Command").unwrap_or(&json);
@@ -119,8 +122,9 @@ impl WriteByNumber {
     }
 }
 
-/// Turns a write by number into the same write by name, to which the store's size limits always apply. The store cannot always enforce
-/// them on writes by number, because old logs must replay unchanged. A key from 2⁶³ on is a hash, and has no such form.
+/// Turns a write by number into the same write by name, to which the store's size limits always apply. The
+/// store cannot always enforce them on writes by number, because old logs must replay unchanged. A key from
+/// 2⁶³ on is a hash, and has no such form.
 pub(crate) fn rewrite_by_name(json: &str) -> Option<String> {
     serde_json::from_str::<WriteByNumber>(json).ok()?.into_named().map(|named| named.to_string())
 }
@@ -211,7 +215,8 @@ impl Response {
     }
 }
 
-/// Returns the error for a response of the wrong kind. A repeated session gets the answer of its first call, whatever it asks now.
+/// Returns the error for a response of the wrong kind. A repeated session gets the answer of its first call,
+/// whatever it asks now.
 pub(crate) fn reused_session_error() -> Status {
     Status::invalid_argument(
         "this session and number were used for another kind of call; give each new call a higher number",

@@ -1,8 +1,10 @@
-//! Runs any node as a real process: gRPC between the nodes and to their clients, mutual TLS, and a log on disk.
+//! Runs any node as a real process: gRPC between the nodes and to their clients, mutual TLS, and a log on
+//! disk.
 //!
-//! [`serve`] is one node. [`Client`] calls a cluster, [`Local`] starts one as child processes, and [`torture`] injects faults into such a
-//! cluster. All of these block: each has a tokio runtime inside. [`TypedClient`] and [`RunningNode`] are for async programs. The node
-//! itself is behind [`synod_runtime_driver::Machine`], so it is not compiled here for each algorithm.
+//! [`serve`] is one node. [`Client`] calls a cluster, [`Local`] starts one as child processes, and
+//! [`torture`] injects faults into such a cluster. All of these block: each has a tokio runtime inside.
+//! [`TypedClient`] and [`RunningNode`] are for async programs. The node itself is behind
+//! [`synod_runtime_driver::Machine`], so it is not compiled here for each algorithm.
 #![warn(missing_docs)]
 pub mod config;
 pub use config::{Config, ConfigError, ConfigFile, Member};
@@ -12,8 +14,8 @@ pub use error::Error;
 pub use synod_runtime_log::LogError;
 
 mod node;
-// `Booting` is a node that has not booted yet. `LAYOUT` lists the settings that divide nodes and keys into groups. `next_disk` returns
-// the number for a replacement disk.
+// `Booting` is a node that has not booted yet. `LAYOUT` lists the settings that divide nodes and keys into
+// groups. `next_disk` returns the number for a replacement disk.
 pub use node::{
     Booting, EmbeddedChannels, LAYOUT, NodeOptions, RunningNode, ServeOptions, is_unused, next_disk, serve,
     serve_file, stored_first_members,
@@ -65,7 +67,8 @@ fn runtime() -> Result<tokio::runtime::Runtime, Error> {
     built.map_err(|error| Error::Machine(format!("the runtime cannot start: {error}")))
 }
 
-/// Starts a thread that handles a user's values. Those may be nested deeply, so it gets the stack of a main thread.
+/// Starts a thread that handles a user's values. Those may be nested deeply, so it gets the stack of a main
+/// thread.
 fn spawn_thread<T: Send + 'static>(
     name: &str,
     run: impl FnOnce() -> T + Send + 'static,

@@ -116,7 +116,8 @@ impl Local {
         Ok(())
     }
 
-    /// Returns the process id, or `None` once the node is known to have ended. Panics if the id is 0 or above the cluster's highest.
+    /// Returns the process id, or `None` once the node is known to have ended. Panics if the id is 0 or above
+    /// the cluster's highest.
     pub fn pid(&self, id: NodeId) -> Option<u32> {
         self.children[id.0 as usize - 1].as_ref().map(Child::id)
     }

@@ -8,7 +8,8 @@ pub struct Metric {
     pub name: &'static str,
     /// One line for `# HELP`.
     pub help: &'static str,
-    /// The key and value that tell the series of one name apart. [`to_prometheus`] ignores those of a histogram.
+    /// The key and value that tell the series of one name apart. [`to_prometheus`] ignores those of a
+    /// histogram.
     pub label: Option<(&'static str, String)>,
     /// All series of one name must have the same variant.
     pub value: Value,
@@ -47,7 +48,8 @@ impl Histogram {
 
 static DROPPED_SPANS: OnceLock<Box<dyn Fn() -> u64 + Send + Sync>> = OnceLock::new();
 
-/// Adds `synod_spans_dropped_total` to the metrics of this process. A process has one exporter, so only the first call counts.
+/// Adds `synod_spans_dropped_total` to the metrics of this process. A process has one exporter, so only the
+/// first call counts.
 pub fn count_dropped_spans(count: impl Fn() -> u64 + Send + Sync + 'static) {
     let _ = DROPPED_SPANS.set(Box::new(count));
 }

@@ -1,4 +1,5 @@
-//! Runs one node as a process: [`serve`] opens its data folder, boots the algorithm (the `Machine`), and connects these parts.
+//! Runs one node as a process: [`serve`] opens its data folder, boots the algorithm (the `Machine`), and
+//! connects these parts.
 //!
 //! ```text
 //!   peers ── inbound ──┐                   ┌── outbound ── peers          one thread: tokio
@@ -78,7 +79,8 @@ use reload::LiveConfig;
 use slots::Slots;
 use start::{OpenedFolder, Startup};
 
-/// The queues from the sockets to the node hold this many inputs each. When they are full, the sockets are not read.
+/// The queues from the sockets to the node hold this many inputs each. When they are full, the sockets are
+/// not read.
 const QUEUE_CAPACITY: usize = 1_024;
 /// The size of one file of the write-ahead log.
 const SEGMENT_BYTES: usize = 16 << 20;
@@ -94,7 +96,8 @@ pub struct NodeOptions {
     pub algorithm: String,
     /// The algorithm's settings, for recordings and for the status.
     pub node_config: Json,
-    /// How often the node's disk was replaced, if its data is lost or damaged. A sound data folder is left alone.
+    /// How often the node's disk was replaced, if its data is lost or damaged. A sound data folder is left
+    /// alone.
     pub replaced_disk: Option<u64>,
     /// The node writes its steps to this folder.
     pub record: Option<PathBuf>,
@@ -110,7 +113,8 @@ pub struct NodeOptions {
 /// A node of some algorithm, before its log is read.
 pub type Booting = Box<dyn Unbooted>;
 
-/// The state that the event loop and the services share: the node's identity and settings, and a few live counters.
+/// The state that the event loop and the services share: the node's identity and settings, and a few live
+/// counters.
 struct NodeInfo {
     /// The config at the start. `live_config` has the current addresses.
     config: Config,
@@ -163,8 +167,8 @@ fn incarnation(disk: u64, boots: u64) -> u64 {
     (disk << 20).wrapping_add(boots)
 }
 
-/// Runs the node until SIGTERM or SIGINT. It reads its certificates again when they change. If the node has not shut down ten seconds
-/// after the signal, the process exits with 10.
+/// Runs the node until SIGTERM or SIGINT. It reads its certificates again when they change. If the node has
+/// not shut down ten seconds after the signal, the process exits with 10.
 ///
 /// # Errors
 /// The node cannot start, or its disk fails.
@@ -172,7 +176,8 @@ pub fn serve(options: NodeOptions, unbooted: Booting) -> Result<(), Error> {
     ServeOptions::default().serve(options, unbooted)
 }
 
-/// Runs the node as [`serve`] does, for a config that was read from this file. The node follows changes of the file's addresses.
+/// Runs the node as [`serve`] does, for a config that was read from this file. The node follows changes of
+/// the file's addresses.
 ///
 /// # Errors
 /// The node cannot start, or its disk fails.
@@ -209,8 +214,9 @@ impl ServeOptions {
     }
 }
 
-/// Locks the data folder, replays the log, checks the folder with the peers, boots the algorithm, starts the services, and runs the event
-/// loop. The folder stays locked as long as `locked_folder` has a strong reference.
+/// Locks the data folder, replays the log, checks the folder with the peers, boots the algorithm, starts the
+/// services, and runs the event loop. The folder stays locked as long as `locked_folder` has a strong
+/// reference.
 fn run(
     mut options: NodeOptions,
     mut unbooted: Booting,
@@ -239,7 +245,8 @@ fn run(
     slots::check_descriptors(config.nodes.len() - 1)?;
     let (updates, reads) =
         embedding.as_mut().and_then(|it| it.handle.take()).map(|it| (it.updates, it.reads)).unzip();
-    // A program that embeds the node brings the control channel, and is told when the node has started. Otherwise signals stop the node.
+    // A program that embeds the node brings the control channel, and is told when the node has started.
+    // Otherwise signals stop the node.
     let (channel, mut started_sender) = embedding.map(|it| (it.control, it.listens)).unzip();
     let (control, mut controls) = channel.unwrap_or_else(mpsc::unbounded_channel);
     let _signals = started_sender
@@ -252,8 +259,8 @@ fn run(
         let metrics = member.metrics.as_deref();
         Ok::<_, Error>((listener::bind(&member.listen)?, metrics.map(listener::bind).transpose()?))
     };
-    // Fail early if a port is taken. The ports are then closed while the node greets its peers, or nodes that start together would wait
-    // for each other's answers.
+    // Fail early if a port is taken. The ports are then closed while the node greets its peers, or nodes that
+    // start together would wait for each other's answers.
     drop(bind()?);
 
     let folder = OsFolder::open(&member.data)
@@ -288,8 +295,9 @@ fn run(
         begins_with_all,
         encodes_field_names: unbooted.has_names(),
     };
-    // `open` checks the folder against the config, replays its log, and greets the peers. The folder's `meta` is what the node stores
-    // beside the log, such as the cluster's first members and the settings of the last boot.
+    // `open` checks the folder against the config, replays its log, and greets the peers. The folder's `meta`
+    // is what the node stores beside the log, such as the cluster's first members and the settings of the
+    // last boot.
     let mut data_folder = startup.open(&mut *unbooted)?;
     let mut announce_start = || started_sender.take().into_iter().for_each(|sender| _ = sender.send(()));
     let has_stored_first_members = data_folder.meta.first_members.is_some();
@@ -307,7 +315,8 @@ fn run(
     }
     let OpenedFolder { opened, meta, greeting, session_numbers } = data_folder;
     let Opened { mut log, identity, mut snapshot_bytes, was_torn } = opened;
-    // An earlier release may have logged a user's types without field names. Such a log is replaced by a snapshot that has them.
+    // An earlier release may have logged a user's types without field names. Such a log is replaced by a
+    // snapshot that has them.
     if let Some(parts) = unbooted.converted() {
         snapshot_bytes = conversion::convert(&mut log, data, parts)?.unwrap_or(snapshot_bytes);
     }
@@ -324,7 +333,8 @@ fn run(
         clock.at_boot = clock.at_boot.after(Duration::from_secs(86_400));
     }
     unbooted.set_wall_clock(clock.at_boot);
-    // The nonce comes from the folder's random id, and tells apart two replacement disks with the same number.
+    // The nonce comes from the folder's random id, and tells apart two replacement disks with the same
+    // number.
     unbooted.set_disk_nonce(profile::disk_id(disk_number, identity.folder).nonce.map_or(0, u32::from));
     let recorder = options.record.as_ref().map(|folder| {
         let cluster = cluster.clone();
@@ -404,8 +414,9 @@ fn run(
         info: info.clone(),
         to_node,
         peer_table: peer_table.clone(),
-        // With chain replication's setting `rejoins`, even a server's first disk waits until the master welcomes it. If the chain has ever
-        // run without that, a master of Synod's first release would mistake a replaced disk for the server's first one.
+        // With chain replication's setting `rejoins`, even a server's first disk waits until the master
+        // welcomes it. If the chain has ever run without that, a master of Synod's first release would
+        // mistake a replaced disk for the server's first one.
         takes_replaced_disks: !meta.ran_without_rejoins,
         links: outbound_links.clone(),
     };

@@ -3,7 +3,8 @@ use std::net::TcpListener;
 
 /// Finds `count` consecutive loopback ports that are free now, and returns the first.
 ///
-/// They lie below the ports that the system gives to outgoing connections, one of which could take the port of a node while it is down.
+/// They lie below the ports that the system gives to outgoing connections, one of which could take the port
+/// of a node while it is down.
 pub fn free_ports(count: u16) -> Option<u16> {
     let random = |attempt| std::hash::BuildHasher::hash_one(&std::hash::RandomState::new(), attempt);
     let are_free =

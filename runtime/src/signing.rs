@@ -1,6 +1,7 @@
 //! Ed25519 keys for algorithms whose nodes sign statements.
 //!
-//! TLS proves the sender of a message only to its receiver. A signature proves it to every node, even if a Byzantine node relays it.
+//! TLS proves the sender of a message only to its receiver. A signature proves it to every node, even if a
+//! Byzantine node relays it.
 use std::{
     collections::VecDeque,
     fs::{self, OpenOptions},
@@ -17,8 +18,9 @@ use synod_protocol::{Keys, NodeId};
 
 use crate::{Config, Error};
 
-/// Returns the folder of the keys: that of the certificates, or `keys` beside the config file of a plaintext cluster. A cluster
-/// that turns TLS on later keeps `keys`, because new keys would make the signatures in its logs invalid.
+/// Returns the folder of the keys: that of the certificates, or `keys` beside the config file of a plaintext
+/// cluster. A cluster that turns TLS on later keeps `keys`, because new keys would make the signatures in its
+/// logs invalid.
 pub fn folder(config: &Config, file: &Path) -> PathBuf {
     let default_folder = file.with_file_name("keys");
     let has_keys = |folder: &Path| public_key_path(folder, NodeId(1)).exists();
@@ -37,8 +39,8 @@ fn public_key_path(folder: &Path, id: NodeId) -> PathBuf {
     folder.join(format!("{id}.sign.pub"))
 }
 
-/// Writes `nN.sign.key` and `nN.sign.pub` for each node that has no public key yet. Existing keys are kept, because the nodes' logs
-/// hold signatures that were made with them.
+/// Writes `nN.sign.key` and `nN.sign.pub` for each node that has no public key yet. Existing keys are kept,
+/// because the nodes' logs hold signatures that were made with them.
 ///
 /// # Errors
 /// The folder cannot be written.
@@ -98,7 +100,8 @@ fn key_error(path: &Path, why: &str) -> Error {
     ))
 }
 
-/// A node remembers this many valid signatures. The requests that PBFT's gateway signs at once all have the same one.
+/// A node remembers this many valid signatures. The requests that PBFT's gateway signs at once all have the
+/// same one.
 const CACHED_SIGNATURES: usize = 16;
 
 #[derive(Debug)]

@@ -1,6 +1,7 @@
 //! Loads and checks the certificates for mutual TLS, and builds the endpoints that use them.
 //!
-//! Both ends of a connection present a certificate that the cluster's authority has signed. A node's certificate must also name that node.
+//! Both ends of a connection present a certificate that the cluster's authority has signed. A node's
+//! certificate must also name that node.
 use std::{
     fs,
     path::{Path, PathBuf},
@@ -21,10 +22,12 @@ use tonic::transport::{Certificate, ClientTlsConfig, Endpoint, Identity};
 
 use crate::{Config, Error, error::with_causes};
 
-/// A peer that answers no ping within this time counts as unreachable. TCP alone would need minutes to notice a cut cable.
+/// A peer that answers no ping within this time counts as unreachable. TCP alone would need minutes to notice
+/// a cut cable.
 pub(crate) const PING_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The certificate of this process, and the authority that it trusts. It has no `Debug`, because it has a key.
+/// The certificate of this process, and the authority that it trusts. It has no `Debug`, because it has a
+/// key.
 #[derive(Clone)]
 pub(crate) struct Tls {
     client: ClientTlsConfig,
@@ -35,7 +38,8 @@ pub(crate) struct Tls {
     files: Arc<[(PathBuf, Vec<u8>)]>,
 }
 
-/// The time in which a file's certificate is valid. Of several certificates, the one that expires first counts.
+/// The time in which a file's certificate is valid. Of several certificates, the one that expires first
+/// counts.
 #[derive(Clone)]
 pub(crate) struct Validity {
     /// `node` or `authority`.
@@ -46,8 +50,9 @@ pub(crate) struct Validity {
 }
 
 impl Validity {
-    /// Reads the validity period without a second X.509 parser. rustls exposes the dates only in its errors: verifying a certificate in the
-    /// far future reveals `not_after`, and verifying it in 1970 reveals `not_before`.
+    /// Reads the validity period without a second X.509 parser. rustls exposes the dates only in its errors:
+    /// verifying a certificate in the far future reveals `not_after`, and verifying it in 1970 reveals
+    /// `not_before`.
     fn of(
         holder: &'static str,
         path: &Path,
@@ -72,7 +77,8 @@ impl Validity {
 }
 
 impl Tls {
-    /// Reads `ca.pem`, `NAME.pem` and `NAME.key`, and checks them as a peer would. `None`: the cluster speaks plaintext.
+    /// Reads `ca.pem`, `NAME.pem` and `NAME.key`, and checks them as a peer would. `None`: the cluster speaks
+    /// plaintext.
     pub(crate) fn read(config: &Config, name: &str) -> Result<Option<Tls>, Error> {
         let Some(folder) = &config.certs else { return Ok(None) };
         let paths =
@@ -156,7 +162,8 @@ pub(crate) fn verify(ca: &Path, certificate: &CertificateDer<'_>, at: SystemTime
     verifier.verify_client_cert(certificate, &[], at).map(drop).map_err(|error| error.to_string())
 }
 
-/// Returns the endpoint of a node at an address. With TLS, the server there must present that node's certificate.
+/// Returns the endpoint of a node at an address. With TLS, the server there must present that node's
+/// certificate.
 pub(crate) fn endpoint(
     config: &Config,
     tls: Option<&Tls>,

@@ -1,10 +1,12 @@
-//! A Jepsen-style test: real clients call real processes under fault injection. The caller checks the history.
+//! A Jepsen-style test: real clients call real processes under fault injection. The caller checks the
+//! history.
 //!
-//! After the faults, the whole cluster is killed at once and started again, so that only its disks can have kept anything. Then every node
-//! must be back, calls must be answered, and every put of the *witness* must be there: that client puts each of its keys once, so no later
-//! write can hide a loss.
+//! After the faults, the whole cluster is killed at once and started again, so that only its disks can have
+//! kept anything. Then every node must be back, calls must be answered, and every put of the *witness* must
+//! be there: that client puts each of its keys once, so no later write can hide a loss.
 //!
-//! `Local` runs the nodes as child processes, with the command in `Launch`. `Connections` has the test's gRPC channels to them.
+//! `Local` runs the nodes as child processes, with the command in `Launch`. `Connections` has the test's gRPC
+//! channels to them.
 use std::{
     collections::BTreeMap,
     ops::Range,
@@ -108,7 +110,8 @@ pub struct Report {
     pub highest_term: Option<u64>,
     /// `None`: the algorithm has no key-value store, and so no witness.
     pub witness: Option<Witness>,
-    /// One message for each node that exited unexpectedly, did not recover, or kept running after an operator's mistake.
+    /// One message for each node that exited unexpectedly, did not recover, or kept running after an
+    /// operator's mistake.
     pub missing: Vec<String>,
     /// The time from the last fault until every client had a response. `None` if some client got none.
     pub serves_after: Option<Duration>,
@@ -125,7 +128,8 @@ pub struct Witness {
     pub unread: u64,
 }
 
-/// Runs the plan. `log` is called for each fault, with its time and the number of calls that were answered until then.
+/// Runs the plan. `log` is called for each fault, with its time and the number of calls that were answered
+/// until then.
 ///
 /// # Errors
 /// The cluster cannot be started or reached.
@@ -145,7 +149,8 @@ pub fn run_on(
     run_with(plan, spare_ports, &[], log)
 }
 
-/// Runs the plan as [`run_on`] does. The fault [`Fault::Settings`] adds each of these lists in turn to the config's settings.
+/// Runs the plan as [`run_on`] does. The fault [`Fault::Settings`] adds each of these lists in turn to the
+/// config's settings.
 ///
 /// # Errors
 /// The cluster cannot be started or reached.
@@ -173,7 +178,8 @@ pub fn run_with_extras(
         let mut own_cluster = None;
         if let Some((launch, proxies)) = plan.own.take() {
             // Each link between two nodes goes through a proxy, where the nemesis injects network faults.
-            // New nodes wait for each other, so the proxies have to forward while another thread waits for the nodes.
+            // New nodes wait for each other, so the proxies have to forward while another thread waits for
+            // the nodes.
             let links = proxies.start();
             let thread_launch = launch.clone();
             let config = plan.config.clone();
@@ -227,7 +233,8 @@ pub fn run_with_extras(
     })
 }
 
-/// Checks that the cluster is unused, because the clients overwrite keys, and their history is checked against an empty initial state.
+/// Checks that the cluster is unused, because the clients overwrite keys, and their history is checked
+/// against an empty initial state.
 async fn check_unused(connections: &Connections) -> Result<(), Error> {
     for (status, id) in connections.statuses().await.into_iter().zip(1..) {
         let status = status
@@ -249,7 +256,8 @@ async fn wait_until(moment: Instant, interrupted: &AtomicBool) {
     }
 }
 
-/// Waits until every node answers, and has committed as much as any had when the wait began. Returns a sentence for each that does not.
+/// Waits until every node answers, and has committed as much as any had when the wait began. Returns a
+/// sentence for each that does not.
 async fn wait_for_recovery(
     connections: &Connections,
     deadline: Instant,

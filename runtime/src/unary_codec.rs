@@ -1,4 +1,5 @@
-//! The codec of the services for clients. tonic's own allocates 8 KiB for each request and each response, although most are short.
+//! The codec of the services for clients. tonic's own allocates 8 KiB for each request and each response,
+//! although most are short.
 use std::marker::PhantomData;
 
 use prost::Message;

@@ -1,7 +1,8 @@
 //! Tracks and applies the active faults of each node.
 //!
-//! Faults overlap, and can hit nodes that are down, so an on/off switch would not work. Instead, each node stores when each of its faults
-//! ends, and is updated whenever a fault begins or ends, and at each boot. Overlapping faults of one class last until the latest one ends.
+//! Faults overlap, and can hit nodes that are down, so an on/off switch would not work. Instead, each node
+//! stores when each of its faults ends, and is updated whenever a fault begins or ends, and at each boot.
+//! Overlapping faults of one class last until the latest one ends.
 use synod_protocol::fault::FaultKind;
 use synod_protocol::{NodeId, Time};
 
@@ -35,7 +36,8 @@ impl Engine<'_> {
         self.servers[node_index(id)].active_faults.until(fault, self.now).is_some()
     }
 
-    /// Makes the node's disk slow or full, and pauses, slows or resumes its process, as its active faults require.
+    /// Makes the node's disk slow or full, and pauses, slows or resumes its process, as its active faults
+    /// require.
     pub(crate) fn refresh_fault_effects(&mut self, id: NodeId) {
         let is_disk_slow = self.has_fault(id, FaultKind::Disk);
         let server = &mut self.servers[node_index(id)];
@@ -55,14 +57,15 @@ impl Engine<'_> {
         let earlier_jumps_ns = server.clock_jumped;
         server.clock.jump(earlier_jumps_ns);
         if is_strobed {
-            // A strobed clock alternates between too slow and too fast. It restarts slow, until the fault next toggles it.
+            // A strobed clock alternates between too slow and too fast. It restarts slow, until the fault
+            // next toggles it.
             let runs_fast = false;
             server.clock.strobe(self.now, runs_fast);
         }
     }
 
-    /// Keeps a crashed node down for at least `down_for` nanoseconds, and schedules its boot. `source` is the origin of the crash, such as
-    /// a scenario's rule.
+    /// Keeps a crashed node down for at least `down_for` nanoseconds, and schedules its boot. `source` is the
+    /// origin of the crash, such as a scenario's rule.
     pub(crate) fn stay_down(&mut self, id: NodeId, down_for: u64, source: Option<FaultSource>) {
         let boots_at = Time(self.now.0.saturating_add(down_for));
         self.servers[node_index(id)].active_faults.add(FaultKind::Crash, boots_at);

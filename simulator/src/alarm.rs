@@ -1,14 +1,15 @@
-//! A resettable deadline in the event queue. Each timer of a node has such an [`Alarm`], and so has each client. A `Ticket` is the handle
-//! by which a queued event is cancelled.
+//! A resettable deadline in the event queue. Each timer of a node has such an [`Alarm`], and so has each
+//! client. A `Ticket` is the handle by which a queued event is cancelled.
 use synod_protocol::Time;
 
 use crate::queue::{Queue, Ticket};
 
 /// A resettable alarm that has at most one event in the queue.
 ///
-/// A follower resets its election timer a thousand times for each time that it fires. So a postponed alarm leaves its event in the queue,
-/// and queues it again when it is popped. An alarm that is cancelled or moved earlier cancels its event. Otherwise each client call would
-/// leave one stale event, and each 2PC transaction five.
+/// A follower resets its election timer a thousand times for each time that it fires. So a postponed alarm
+/// leaves its event in the queue, and queues it again when it is popped. An alarm that is cancelled or moved
+/// earlier cancels its event. Otherwise each client call would leave one stale event, and each 2PC
+/// transaction five.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Alarm {
     due: Time,
@@ -25,7 +26,8 @@ const HELD: Ticket = Ticket { at: NEVER, order: 1 };
 impl Alarm {
     pub(crate) const OFF: Alarm = Alarm { due: NEVER, event: NO_EVENT };
 
-    /// Sets the deadline. A new event is queued only if there is none, or if the queued one would come too late.
+    /// Sets the deadline. A new event is queued only if there is none, or if the queued one would come too
+    /// late.
     #[inline]
     pub(crate) fn set<E>(&mut self, due: Time, queue: &mut Queue<E>, make_event: impl FnOnce() -> E) {
         self.due = due;
@@ -59,7 +61,8 @@ impl Alarm {
         (self.due != NEVER).then_some(self.due)
     }
 
-    /// Handles the alarm's event after it was popped, and returns whether the alarm fires. A postponed alarm is queued again.
+    /// Handles the alarm's event after it was popped, and returns whether the alarm fires. A postponed alarm
+    /// is queued again.
     #[inline]
     pub(crate) fn ring<E>(
         &mut self,
@@ -101,7 +104,8 @@ impl Alarm {
         is_due
     }
 
-    /// Queues the event again when the node resumes, unless the alarm was reset or cancelled meanwhile. Returns whether it was queued.
+    /// Queues the event again when the node resumes, unless the alarm was reset or cancelled meanwhile.
+    /// Returns whether it was queued.
     pub(crate) fn release<E>(
         &mut self,
         now: Time,
@@ -156,7 +160,8 @@ mod tests {
     }
 
     proptest! {
-        /// For any sequence of sets and cancels, an alarm fires exactly when a naive one would, and never has two events.
+        /// For any sequence of sets and cancels, an alarm fires exactly when a naive one would, and never has
+        /// two events.
         #[test]
         fn a_lazy_alarm_fires_when_a_plain_one_would(operations in prop::collection::vec((1u64..5, prop::option::of(0u64..30)), 1..60)) {
             let (mut alarm, mut queue, mut model_deadline) = (Alarm::OFF, Queue::new(QueueKind::Tree), None);

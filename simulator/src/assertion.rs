@@ -1,8 +1,8 @@
 //! Turns an assertion that fails inside a node into a violation of the run.
 //!
-//! A sweep must continue after a panic, without printing a backtrace. So each call into a node catches panics, and a hook, installed on
-//! first use, silently stores the message of a panic inside a node on this thread. It passes all other panics, such as those of observers
-//! and workloads, to the previous hook.
+//! A sweep must continue after a panic, without printing a backtrace. So each call into a node catches
+//! panics, and a hook, installed on first use, silently stores the message of a panic inside a node on this
+//! thread. It passes all other panics, such as those of observers and workloads, to the previous hook.
 use std::cell::{Cell, RefCell};
 use std::panic::{self, AssertUnwindSafe, PanicHookInfo};
 use std::sync::Once;

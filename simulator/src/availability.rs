@@ -33,13 +33,15 @@ impl fmt::Display for ClientOutage {
     }
 }
 
-/// Follows all calls, and the writes among them separately, because a cluster may serve reads while it cannot write.
+/// Follows all calls, and the writes among them separately, because a cluster may serve reads while it cannot
+/// write.
 #[derive(Clone, Default)]
 pub(crate) struct Availability {
     all: Calls,
     writes: Calls,
     longest: Option<ClientOutage>,
-    /// The end of fault injection. Later time does not count, because the liveness phase may cut off the leader itself.
+    /// The end of fault injection. Later time does not count, because the liveness phase may cut off the
+    /// leader itself.
     pub(crate) faults_ended: Option<Time>,
 }
 
@@ -113,7 +115,8 @@ impl Calls {
         let since = self.waiting_since?;
         Some(match self.resumed {
             _ if self.open == 0 => (since, self.last_failure),
-            // The cluster may have recovered during the pause. So that counts only if the next call fails too, or waits even longer.
+            // The cluster may have recovered during the pause. So that counts only if the next call fails
+            // too, or waits even longer.
             Some(resumed) if now - resumed < resumed - self.last_failure => (resumed, now),
             _ => (since, now),
         })
@@ -124,7 +127,8 @@ impl Calls {
 mod tests {
     use super::*;
 
-    /// Each call is its start, its end, and whether it succeeds. Returns the start and the end of the longest outage.
+    /// Each call is its start, its end, and whether it succeeds. Returns the start and the end of the longest
+    /// outage.
     fn longest(reads: &[(u64, u64, bool)], writes: &[(u64, u64, bool)]) -> Option<(u64, u64)> {
         let mut availability = Availability::default();
         for now in 0..100 {

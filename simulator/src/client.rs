@@ -1,15 +1,19 @@
-//! Simulated clients, which know nothing of the algorithm. Each has one call open, and retries it at one node after another with the same
-//! number. If no node responds, the client times out, and the result stays unknown.
+//! Simulated clients, which know nothing of the algorithm. Each has one call open, and retries it at one node
+//! after another with the same number. If no node responds, the client times out, and the result stays
+//! unknown.
 //!
-//! A call without a response may still take effect at any later time, so it stays open in the history for ever. By default its client goes
-//! on under a new id, with a session of its own, as Jepsen's clients do. With `client.keeps_id` it goes on with its next number, as a real
-//! client with a deadline does. After the faults, clients give up no call if the algorithm promises to answer each one.
+//! A call without a response may still take effect at any later time, so it stays open in the history for
+//! ever. By default its client goes on under a new id, with a session of its own, as Jepsen's clients do.
+//! With `client.keeps_id` it goes on with its next number, as a real client with a deadline does. After the
+//! faults, clients give up no call if the algorithm promises to answer each one.
 //!
-//! The engine addresses a client by its slot, an index that stays the same when the client gets a new id. The requests and the history
-//! are in `cluster`. Each call has its own streams of random numbers (`Draws`), keyed by their purpose (`Site`), client and call number.
+//! The engine addresses a client by its slot, an index that stays the same when the client gets a new id. The
+//! requests and the history are in `cluster`. Each call has its own streams of random numbers (`Draws`),
+//! keyed by their purpose (`Site`), client and call number.
 //!
-//! A run that is being shrunk has a `deviation_log`, through which every random decision passes: a call, a pause, or the loss and delay
-//! of a packet. While it records, the log returns the drawn value. In a replay it returns the listed value, or else a fault-free default.
+//! A run that is being shrunk has a `deviation_log`, through which every random decision passes: a call, a
+//! pause, or the loss and delay of a packet. While it records, the log returns the drawn value. In a replay
+//! it returns the listed value, or else a fault-free default.
 use std::ops::Range;
 use std::time::Duration;
 
@@ -28,7 +32,8 @@ use crate::rate::Arrivals;
 
 mod timeout;
 
-/// All clients of a timed run, and the counts of calls that end the safety phase, in which faults are injected.
+/// All clients of a timed run, and the counts of calls that end the safety phase, in which faults are
+/// injected.
 #[derive(Clone)]
 pub(crate) struct Clients {
     slots: Vec<Client>,
@@ -39,11 +44,13 @@ pub(crate) struct Clients {
     /// How many calls were begun and how many ended in the safety phase.
     begun_in_safety: u64,
     ended_in_safety: u64,
-    /// Present if the safety phase has an open loop, in which calls arrive at a set rate, whether or not earlier ones have ended.
+    /// Present if the safety phase has an open loop, in which calls arrive at a set rate, whether or not
+    /// earlier ones have ended.
     arrivals: Option<Arrivals>,
     /// The slots of the clients that make the calls of a scenario.
     scripted: Range<u32>,
-    /// The number of these calls that are still to be made. The limit on calls does not end the safety phase before them.
+    /// The number of these calls that are still to be made. The limit on calls does not end the safety phase
+    /// before them.
     scripted_left: usize,
 }
 
@@ -76,7 +83,8 @@ struct OpenCall {
     is_write: bool,
     /// The node that the first attempt went to.
     first_via: NodeId,
-    /// Whether the client awaits a response from the last node that it asked. Otherwise it is backing off after a redirect.
+    /// Whether the client awaits a response from the last node that it asked. Otherwise it is backing off
+    /// after a redirect.
     awaits_answer: bool,
     /// How many copies of the request are in flight to nodes.
     in_flight: u32,
@@ -118,7 +126,8 @@ impl Clients {
         Some(&mut self.slots[slot as usize]).filter(|client| client.id == id)
     }
 
-    /// Returns whether a client in one of the first `slots` has an open call. Later slots belong to a scenario's calls or to an open loop.
+    /// Returns whether a client in one of the first `slots` has an open call. Later slots belong to a
+    /// scenario's calls or to an open loop.
     pub(crate) fn any_waits(&self, slots: u32) -> bool {
         self.slots[..slots as usize].iter().any(|client| client.open.is_some())
     }
@@ -198,7 +207,8 @@ impl Engine<'_> {
         if let Some(arrivals) = &mut self.clients.arrivals
             && (self.phase == Phase::Safety || slot >= self.config.clients)
         {
-            // The client waits for an arrival. After the safety phase, only the configured number of clients go on.
+            // The client waits for an arrival. After the safety phase, only the configured number of clients
+            // go on.
             return arrivals.idle.push(slot);
         }
         let think_time = client.draws.within(&self.config.client.think);
@@ -208,7 +218,8 @@ impl Engine<'_> {
         }
     }
 
-    /// Records the next call, or replays it. In the safety phase of a replay, clients make only the listed calls.
+    /// Records the next call, or replays it. In the safety phase of a replay, clients make only the listed
+    /// calls.
     #[cold]
     fn record_or_replay_next_call(&mut self, slot: u32, think_time: Duration) {
         let (client, Some(deviation_log)) = (&mut self.clients.slots[slot as usize], &mut self.deviation_log)
@@ -234,7 +245,8 @@ impl Engine<'_> {
         self.set_alarm(slot, at.max(self.now));
     }
 
-    /// Handles a client's alarm: the client makes its next call, abandons its open one, or retries at the next node.
+    /// Handles a client's alarm: the client makes its next call, abandons its open one, or retries at the
+    /// next node.
     #[inline(never)]
     pub(crate) fn client_wakes(&mut self, slot: u32) {
         let client = &mut self.clients.slots[slot as usize];
@@ -258,7 +270,8 @@ impl Engine<'_> {
         }
     }
 
-    /// Makes a new call, unless the safety phase has reached its limit or the liveness check has stopped the load.
+    /// Makes a new call, unless the safety phase has reached its limit or the liveness check has stopped the
+    /// load.
     fn begin_call_if_allowed(&mut self, slot: u32) {
         if self.phase == Phase::Safety && self.clients.arrivals.is_none() {
             if self.clients.begun_in_safety >= self.config.operations
@@ -306,7 +319,8 @@ impl Engine<'_> {
     fn send_attempt(&mut self, slot: u32, via: NodeId) {
         let packet = self.new_packet();
         // Overtime follows a missed deadline of the liveness phase: the load stops, and clients retry rarely.
-        // A client that may give up keeps its usual pace in overtime, because it has to find a working node before that.
+        // A client that may give up keeps its usual pace in overtime, because it has to find a working node
+        // before that.
         let never_gives_up = || self.retries_for_ever_at(slot).is_some();
         let overtime_timeout = self.overtime_timeout().filter(|_| never_gives_up());
         let attempt_timeout = overtime_timeout.unwrap_or(self.config.client.try_for);
@@ -355,8 +369,8 @@ impl Engine<'_> {
         }
     }
 
-    /// Handles a response. A result counts from any node, as long as the call is open. A redirect counts only from the node that was asked
-    /// last.
+    /// Handles a response. A result counts from any node, as long as the call is open. A redirect counts only
+    /// from the node that was asked last.
     #[inline(never)]
     pub(crate) fn answer_arrives(&mut self, packet: Packet, caller: Caller) {
         let slot = self.clients.slot_of.get(caller.client.0 as usize - 1).copied();
@@ -386,7 +400,8 @@ impl Engine<'_> {
         self.counts.ok += 1;
         self.availability.call_ended(self.now, open.is_write, response.took_effect);
         if response.took_effect {
-            // The cluster has started up, so a scenario's limits on outages and leader changes apply from now on.
+            // The cluster has started up, so a scenario's limits on outages and leader changes apply from now
+            // on.
             self.activate_requirements();
         }
         self.count_ended_call();
@@ -395,7 +410,8 @@ impl Engine<'_> {
         self.schedule_next_call(slot);
     }
 
-    /// Tries the open call at the node that the answer named. If it named none, the client pauses, and then tries the next node.
+    /// Tries the open call at the node that the answer named. If it named none, the client pauses, and then
+    /// tries the next node.
     fn follow_redirect(&mut self, slot: u32, hint: Option<NodeId>) {
         self.counts.redirects += 1;
         let client = &mut self.clients.slots[slot as usize];

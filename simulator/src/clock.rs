@@ -1,5 +1,6 @@
-//! A node's [`Clock`], which converts between virtual time and the node's own readings. It may drift, jump, or be strobed: run too fast and
-//! too slow in turn. [`IncarnationKeys`] seed the node's timer delays and fsync durations.
+//! A node's [`Clock`], which converts between virtual time and the node's own readings. It may drift, jump,
+//! or be strobed: run too fast and too slow in turn. [`IncarnationKeys`] seed the node's timer delays and
+//! fsync durations.
 use std::time::Duration;
 
 use synod_protocol::{NodeId, Time};
@@ -19,8 +20,8 @@ pub(crate) struct Clock {
     error_bounds: Option<(i64, i64)>,
 }
 
-/// A strobed clock runs this many times too fast and too slow in turn. It is not set back and forth, because the contract promises that no
-/// clock goes back while its node is up.
+/// A strobed clock runs this many times too fast and too slow in turn. It is not set back and forth, because
+/// the contract promises that no clock goes back while its node is up.
 const STROBE_FACTOR: u64 = 8;
 
 const TRUE_RATE: u64 = 1 << 32;
@@ -34,7 +35,8 @@ impl Clock {
     /// Draws the node's drift in millionths, and its offset in nanoseconds for this incarnation.
     pub(crate) fn drawn(seed: u64, config: &config::Clock, node: u32, incarnation: u64) -> (i64, u64) {
         let bound = i64::from(config.drift_ppm);
-        // The arguments after the seed select a stream of random numbers. The drift's stream is the same for all incarnations.
+        // The arguments after the seed select a stream of random numbers. The drift's stream is the same for
+        // all incarnations.
         let drift = Draws::new(seed, Site::Clock, node.into(), 0).below(2 * bound as u64 + 1) as i64 - bound;
         let offset = Draws::new(seed, Site::Clock, node.into(), incarnation).below(nanos(config.offset) + 1);
         (drift, offset)
@@ -46,8 +48,8 @@ impl Clock {
         Clock { offset: offset as i64, rate, normal_rate: rate, error_bounds: None }
     }
 
-    /// Sets the clock of a node that boots now, and keeps its error within the bound from then on. The offset of an even node puts
-    /// it behind, so that clocks differ by up to twice the bound.
+    /// Sets the clock of a node that boots now, and keeps its error within the bound from then on. The offset
+    /// of an even node puts it behind, so that clocks differ by up to twice the bound.
     pub(crate) fn synchronise(&mut self, node: NodeId, now: Time, bound: Duration) {
         let bound = nanos(bound).min(1 << 60) as i64;
         let offset = std::mem::take(&mut self.offset);
@@ -73,7 +75,8 @@ impl Clock {
 
     /// Ends strobing, so that the clock runs at its own drifting rate again.
     pub(crate) fn end_strobe(&mut self, now: Time) {
-        // When all faults end, this is called even for clocks that were never strobed. `set_rate` would end their synchronisation.
+        // When all faults end, this is called even for clocks that were never strobed. `set_rate` would end
+        // their synchronisation.
         if self.rate != self.normal_rate {
             self.set_rate(now, self.normal_rate);
         }
@@ -127,7 +130,8 @@ fn shifted(time: Time, by: i64) -> Time {
     Time(time.0.saturating_add_signed(by))
 }
 
-/// The seeds of the random timer delays and fsync durations of one incarnation of a node, which lasts from a boot to the next crash.
+/// The seeds of the random timer delays and fsync durations of one incarnation of a node, which lasts from a
+/// boot to the next crash.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct IncarnationKeys {
     pub(crate) timer: DrawKey,

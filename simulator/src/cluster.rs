@@ -1,7 +1,8 @@
 //! The interface between the engine, which is not generic, and the typed nodes.
 //!
-//! The engine is compiled once. It refers to messages, requests, answers and timers by numbers, and counts records. Whatever needs
-//! their types is behind [`Cluster`], which is compiled for each algorithm and should therefore stay small.
+//! The engine is compiled once. It refers to messages, requests, answers and timers by numbers, and counts
+//! records. Whatever needs their types is behind [`Cluster`], which is compiled for each algorithm and should
+//! therefore stay small.
 use std::ops::Range;
 use std::time::Duration;
 
@@ -11,8 +12,8 @@ use crate::draw::Draws;
 use crate::store::{ByteStore, Damage};
 use crate::stream::{StepStream, UntypedStep};
 
-/// A handle to a message, request or response that the cluster stores. The engine must deliver or [free](Cluster::free) each one exactly
-/// once.
+/// A handle to a message, request or response that the cluster stores. The engine must deliver or
+/// [free](Cluster::free) each one exactly once.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Payload(pub(crate) u32);
 
@@ -73,15 +74,18 @@ pub(crate) struct ReadBack {
     pub(crate) was_torn: bool,
 }
 
-/// The nodes, their records, the clients' calls and the observer. Methods that take the [`StepStream`] emit a step.
+/// The nodes, their records, the clients' calls and the observer. Methods that take the [`StepStream`] emit a
+/// step.
 pub(crate) trait Cluster {
     /// Lets a node that is up take a step. Returns the number of the step, or `None` if an assertion failed.
     fn step(&mut self, context: StepContext<'_>, input: Input) -> Option<u64>;
     /// Boots a node from a disk that was replaced `wipes` times. Returns `false` if an assertion failed.
     ///
-    /// A run may mix old and new node settings, as a rolling upgrade does. `has_new_values` says which this boot gets.
+    /// A run may mix old and new node settings, as a rolling upgrade does. `has_new_values` says which this
+    /// boot gets.
     fn boot(&mut self, context: StepContext<'_>, wipes: u64, has_new_values: bool) -> bool;
-    /// Adds a booted node to the cluster, and returns the number of that step. Until then, observers see the node as down.
+    /// Adds a booted node to the cluster, and returns the number of that step. Until then, observers see the
+    /// node as down.
     fn finish_boot(&mut self, context: StepContext<'_>) -> u64;
     /// Takes the next effect of the last step, and adds it to the run's trace hash, which the stream keeps.
     fn next_effect(&mut self, id: NodeId, stream: &mut StepStream) -> Option<Effect>;
@@ -94,16 +98,18 @@ pub(crate) trait Cluster {
 
     /// Takes a node down. Its disk keeps the records up to this number.
     fn crash(&mut self, id: NodeId, records: u64);
-    /// Drops a crashed node's memory, which a boot normally reuses to save time. The next boot then relies on the disk alone.
+    /// Drops a crashed node's memory, which a boot normally reuses to save time. The next boot then relies on
+    /// the disk alone.
     fn forget_crashed(&mut self, id: NodeId);
     /// Empties the disk of a node that is down.
     fn wipe(&mut self, id: NodeId);
     /// Encodes the newest record of the node. It is a violation if a real node could not.
     ///
-    /// `is_built_in` is set for Synod's own algorithms, whose records are encoded without the names of fields.
+    /// `is_built_in` is set for Synod's own algorithms, whose records are encoded without the names of
+    /// fields.
     fn write_newest(&self, id: NodeId, store: &mut ByteStore, is_built_in: bool) -> Result<(), Violation>;
-    /// Replaces the records of a node that is down by those that its disk decodes to. Checksums are checked only if `verify_checksums` is
-    /// set.
+    /// Replaces the records of a node that is down by those that its disk decodes to. Checksums are checked
+    /// only if `verify_checksums` is set.
     fn read_back(
         &mut self,
         id: NodeId,
@@ -149,7 +155,8 @@ pub(crate) trait Cluster {
     /// Records whether a call without a result may have reached a node.
     fn set_call_reached(&mut self, call: usize, reached: bool);
 
-    /// Returns the nodes that the algorithm marks as worth hitting, such as a leader. By default, half of the faults aim at them.
+    /// Returns the nodes that the algorithm marks as worth hitting, such as a leader. By default, half of the
+    /// faults aim at them.
     fn preferred_targets(&self) -> Vec<NodeId>;
     /// Returns whether the node is up, and has joined the cluster.
     fn has_rejoined(&self, id: NodeId) -> bool;
@@ -159,6 +166,7 @@ pub(crate) trait Cluster {
     fn must_converge(&self) -> bool;
     /// Describes how the correct nodes have failed to converge, if they have.
     fn disagreement(&self) -> Option<String>;
-    /// Finds a node for which a predicate of the scenario holds. For an unknown name, the error has the known ones.
+    /// Finds a node for which a predicate of the scenario holds. For an unknown name, the error has the known
+    /// ones.
     fn predicate(&self, name: &str) -> Result<Option<NodeId>, Vec<&'static str>>;
 }

@@ -1,7 +1,9 @@
-//! Backward compatibility: converts between the simulator's internal values and its stable public types and file formats.
+//! Backward compatibility: converts between the simulator's internal values and its stable public types and
+//! file formats.
 //!
-//! Users build the public structs field by field, and match on the public enums, so neither can grow. Newer data is therefore encoded in
-//! existing fields, and only these modules know how. Replay files depend on the encodings, so they must not change.
+//! Users build the public structs field by field, and match on the public enums, so neither can grow. Newer
+//! data is therefore encoded in existing fields, and only these modules know how. Replay files depend on the
+//! encodings, so they must not change.
 //!
 //! | module | contents |
 //! |---|---|

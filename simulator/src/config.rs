@@ -1,7 +1,7 @@
 //! The configuration of a run. A seed means nothing without it, so print all of it beside the seed.
 //!
-//! A run has two main phases. In the safety phase, the nemesis injects faults while clients make calls. In the liveness phase, enough
-//! nodes are healed, and new calls must succeed.
+//! A run has two main phases. In the safety phase, the nemesis injects faults while clients make calls. In
+//! the liveness phase, enough nodes are healed, and new calls must succeed.
 use std::{
     collections::{BTreeMap, BTreeSet},
     ops::Range,
@@ -31,8 +31,9 @@ pub(crate) use knobs::{parse_duration, parse_duration_range, parse_share};
 
 /// All settings of a run. Together with the algorithm and the workload, they determine the run.
 ///
-/// [`Config::new`] is a cluster without faults. [`Config::with_faults`] and [`Config::swarm`] set the settings for classes of faults, and
-/// every setting can be set by hand. All durations are virtual, and at most a year.
+/// [`Config::new`] is a cluster without faults. [`Config::with_faults`] and [`Config::swarm`] set the
+/// settings for classes of faults, and every setting can be set by hand. All durations are virtual, and at
+/// most a year.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Config {
     /// Every random decision of the run is a function of this number.
@@ -66,18 +67,19 @@ pub struct Config {
     pub liars: Lying,
     /// Scripted faults, in addition to those of the nemesis.
     pub scenario: Option<Scenario>,
-    /// The workload parameters. The simulator only stores them for the caller, which builds the [`Workload`](crate::Workload) from
-    /// [`Config::workload`]. Settings of the simulator that have no field, such as `client.rate`, are kept here too.
+    /// The workload parameters. The simulator only stores them for the caller, which builds the
+    /// [`Workload`](crate::Workload) from [`Config::workload`]. Settings of the simulator that have no field,
+    /// such as `client.rate`, are kept here too.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub load: BTreeMap<String, String>,
-    /// If present, the run is a shrunk one: each random decision has its fault-free default, except those listed here
-    /// ([`deviations`](crate::deviations)).
+    /// If present, the run is a shrunk one: each random decision has its fault-free default, except those
+    /// listed here ([`deviations`](crate::deviations)).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub deviations: Option<Vec<Deviation>>,
 }
 
-/// The failures that an algorithm tolerates. Fault injection stays within these limits, so that a test demands no more than the algorithm
-/// guarantees. By default, any minority of the nodes may fail permanently.
+/// The failures that an algorithm tolerates. Fault injection stays within these limits, so that a test
+/// demands no more than the algorithm guarantees. By default, any minority of the nodes may fail permanently.
 ///
 /// ```
 /// # use synod_protocol::NodeId;
@@ -89,22 +91,25 @@ pub struct Config {
 // Files of earlier versions lack some of these fields.
 #[serde(default)]
 pub struct Tolerance {
-    /// The number of nodes that must be up for the cluster to serve, or `None` for a majority. Faults leave at least this many disks
-    /// undamaged, and the liveness phase heals only this many nodes. Transient faults, such as crashes, may take down more.
+    /// The number of nodes that must be up for the cluster to serve, or `None` for a majority. Faults leave
+    /// at least this many disks undamaged, and the liveness phase heals only this many nodes. Transient
+    /// faults, such as crashes, may take down more.
     pub needed: Option<u32>,
-    /// These nodes never fail, and the liveness phase heals them. Their links do fail: partitions cut them off, and rules may
-    /// clog or filter them.
+    /// These nodes never fail, and the liveness phase heals them. Their links do fail: partitions cut them
+    /// off, and rules may clog or filter them.
     pub spared: BTreeSet<NodeId>,
     /// These nodes may fail, but never lose their disks ([`Fault::Wipe`]).
     pub keep_disks: BTreeSet<NodeId>,
 }
 
-/// The number of new calls that must succeed after the heal, and their deadline. With 0 calls, there is no liveness phase.
+/// The number of new calls that must succeed after the heal, and their deadline. With 0 calls, there is no
+/// liveness phase.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct LivenessGoal {
     /// Only calls that begin after the heal and take effect count.
     pub operations: u64,
-    /// The time from the heal to the deadline. A cluster that misses it gets overtime before it counts as stuck.
+    /// The time from the heal to the deadline. A cluster that misses it gets overtime before it counts as
+    /// stuck.
     pub within: Duration,
 }
 
@@ -132,8 +137,8 @@ pub struct Network {
     pub loss: f64,
     /// The probability that a packet arrives twice, from 0 to 1. The copy has a delay of its own.
     pub duplication: f64,
-    /// The bytes per second of each link between two nodes, in each direction. A message has the length of its JSON and 64 bytes
-    /// more, and waits for those before it.
+    /// The bytes per second of each link between two nodes, in each direction. A message has the length of
+    /// its JSON and 64 bytes more, and waits for those before it.
     pub bandwidth: Option<u64>,
     /// How long a flapping link stays up or down.
     pub flap: Range<Duration>,
@@ -141,8 +146,8 @@ pub struct Network {
     pub priorities: Option<Priorities>,
 }
 
-/// An order of deliveries that is drawn as by PCT (Burckhardt et al. 2010): the next message is always one of the link with
-/// the highest priority.
+/// An order of deliveries that is drawn as by PCT (Burckhardt et al. 2010): the next message is always one of
+/// the link with the highest priority.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Priorities {
     /// The number of times that a link drops to the lowest priority.
@@ -188,14 +193,17 @@ pub struct Disk {
     pub slow_sync: Range<Duration>,
     /// The probability that a crash which loses a record leaves a part of it on the disk.
     pub torn: f64,
-    /// Whether a node verifies what it boots from. Without checksums, it boots from whatever looks like records.
+    /// Whether a node verifies what it boots from. Without checksums, it boots from whatever looks like
+    /// records.
     pub checksums: bool,
-    /// The maximum number of damaged disks. With `None`, it is the number of nodes beyond [`Tolerance::needed`].
+    /// The maximum number of damaged disks. With `None`, it is the number of nodes beyond
+    /// [`Tolerance::needed`].
     pub damaged_at_most: Option<u32>,
 }
 
-/// Bounds on how wrong the clocks of the nodes are. If the nodes state a [bound](synod_protocol::Node::clock_bound) of their own, offset
-/// and drift together stay within it, and the offset of an even node puts it behind.
+/// Bounds on how wrong the clocks of the nodes are. If the nodes state a
+/// [bound](synod_protocol::Node::clock_bound) of their own, offset and drift together stay within it, and the
+/// offset of an even node puts it behind.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Clock {
     /// The maximum clock drift, in parts per million. A node keeps its drift after a crash.
@@ -217,12 +225,14 @@ pub struct Process {
     pub loop_up: Range<Duration>,
     /// In a crash loop, how long a node is down at a time.
     pub loop_down: Range<Duration>,
-    /// Whether nodes that lose their disks join the cluster again by themselves. Only then may [`Fault::Wipe`] be injected.
+    /// Whether nodes that lose their disks join the cluster again by themselves. Only then may
+    /// [`Fault::Wipe`] be injected.
     #[serde(default)]
     pub may_wipe: bool,
 }
 
-/// The schedule of fault injection. Each class is planned independently, so that removing one does not shift the others.
+/// The schedule of fault injection. Each class is planned independently, so that removing one does not shift
+/// the others.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Nemesis {
     /// The probability that a fault targets a preferred node, such as the leader.

@@ -1,10 +1,11 @@
 //! Links like TCP, for nodes that ask for them ([`Node::reconnected`](synod_protocol::Node::reconnected)).
 //!
-//! Packets travel as on any link, so delays, clogs, bandwidth and priorities apply. The receiving side holds a packet back until all
-//! earlier messages were handled. A packet that is lost breaks its connection.
+//! Packets travel as on any link, so delays, clogs, bandwidth and priorities apply. The receiving side holds
+//! a packet back until all earlier messages were handled. A packet that is lost breaks its connection.
 //!
-//! After a break, each end gets a notice: a message from the simulator that reports the new connection. A message normally leaves only
-//! after its sender's earlier disk records are durable. An early send does not wait, but still keeps its position in the connection.
+//! After a break, each end gets a notice: a message from the simulator that reports the new connection. A
+//! message normally leaves only after its sender's earlier disk records are durable. An early send does not
+//! wait, but still keeps its position in the connection.
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
@@ -15,7 +16,8 @@ use crate::draw::nanos;
 use crate::engine::{Engine, Event, node_index};
 use crate::network::Delivery;
 
-/// A connection that is younger than this sends a lost packet again. Otherwise a lossy link would do nothing but reconnect.
+/// A connection that is younger than this sends a lost packet again. Otherwise a lossy link would do nothing
+/// but reconnect.
 const RETRANSMITS_FOR: Duration = Duration::from_secs(1);
 /// The delay of a packet that is sent again.
 const RETRANSMISSION: Duration = Duration::from_millis(20);
@@ -48,12 +50,13 @@ struct Ends {
 /// One node's end of its connection to one peer.
 #[derive(Clone, Default)]
 struct End {
-    /// The messages that the peer has yet to handle, oldest first. A message has no packet while it waits for records.
+    /// The messages that the peer has yet to handle, oldest first. A message has no packet while it waits for
+    /// records.
     unhandled: VecDeque<(Position, Option<PacketId>)>,
     /// The connection broke, and the node has not been notified.
     is_broken: bool,
-    /// The peer must be notified first. An untimed replay records notices but not breaks, so it would take two notices in a row at one
-    /// end for two breaks.
+    /// The peer must be notified first. An untimed replay records notices but not breaks, so it would take
+    /// two notices in a row at one end for two breaks.
     awaits_peer_notice: bool,
     /// The queue has an attempt to connect this end.
     is_connect_queued: bool,
@@ -68,7 +71,8 @@ impl Ends {
         &mut self.ends[node_index(node) * self.nodes + node_index(peer)]
     }
 
-    /// Gives a message its place in the connection, or its packet. Returns `false` if its connection has broken.
+    /// Gives a message its place in the connection, or its packet. Returns `false` if its connection has
+    /// broken.
     fn enqueue(&mut self, from: NodeId, to: NodeId, position: Position, packet: Option<PacketId>) -> bool {
         let end = self.at(from, to);
         let (cause, _) = position;
@@ -136,7 +140,8 @@ impl Connections {
 }
 
 impl Engine<'_> {
-    /// Puts a packet on its connection. Returns `false` if the packet is lost, because that connection has broken.
+    /// Puts a packet on its connection. Returns `false` if the packet is lost, because that connection has
+    /// broken.
     #[cold]
     pub(crate) fn enter_connection(
         &mut self,
@@ -160,8 +165,8 @@ impl Engine<'_> {
         is_open
     }
 
-    /// Adjusts the drawn fate of a packet: a connection never duplicates, and a young one retransmits what it loses.
-    /// A packet that is `Carried` arrives `after` that many nanoseconds.
+    /// Adjusts the drawn fate of a packet: a connection never duplicates, and a young one retransmits what it
+    /// loses. A packet that is `Carried` arrives `after` that many nanoseconds.
     #[cold]
     pub(crate) fn delivery_on_connection(&mut self, from: NodeId, to: NodeId, drawn: Delivery) -> Delivery {
         let Some(connections) = &mut self.connections else { return drawn };
@@ -175,7 +180,8 @@ impl Engine<'_> {
         }
     }
 
-    /// Returns whether a node that is up may handle this packet now. If not, the packet is held back, or lost with its connection.
+    /// Returns whether a node that is up may handle this packet now. If not, the packet is held back, or lost
+    /// with its connection.
     #[cold]
     pub(crate) fn admit_in_order(&mut self, packet: Packet, from: NodeId, to: NodeId) -> bool {
         let Some(connections) = &mut self.connections else { return true };
@@ -222,7 +228,8 @@ impl Engine<'_> {
         }
     }
 
-    /// Replaces all connections of a node that restarts. Only its peers get a notice, because a boot implies new connections.
+    /// Replaces all connections of a node that restarts. Only its peers get a notice, because a boot implies
+    /// new connections.
     #[cold]
     pub(crate) fn reconnect_at_boot(&mut self, node: NodeId) {
         for peer in (1..=self.config.nodes).map(NodeId).filter(|peer| *peer != node) {

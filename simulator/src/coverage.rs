@@ -1,7 +1,8 @@
-//! Coverage goals: states that some runs should reach. A property that holds in a thousand runs proves little if none of them exercised it.
+//! Coverage goals: states that some runs should reach. A property that holds in a thousand runs proves little
+//! if none of them exercised it.
 //!
-//! Faults are injected in the first phase of a run, the safety phase. A `FaultEvent::Phase` announces a later phase, and `Outages` keeps
-//! the faults that have begun and not ended.
+//! Faults are injected in the first phase of a run, the safety phase. A `FaultEvent::Phase` announces a later
+//! phase, and `Outages` keeps the faults that have begun and not ended.
 use std::collections::BTreeMap;
 use std::ops::AddAssign;
 
@@ -19,7 +20,8 @@ pub trait Sometimes<N: Node> {
     fn watch(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>, tally: &mut Tally);
 }
 
-/// Tracks the active partitions from the simulator's announcements. Some coverage goals count only during a partition.
+/// Tracks the active partitions from the simulator's announcements. Some coverage goals count only during a
+/// partition.
 #[derive(Clone, Debug, Default)]
 pub struct Partitions(Outages);
 
@@ -116,8 +118,8 @@ impl AddAssign<&Tally> for Tally {
     }
 }
 
-/// An observer that counts coverage goals during the safety phase. After it, the healed quorum is partitioned from the other nodes, which
-/// would reach goals without any injected fault.
+/// An observer that counts coverage goals during the safety phase. After it, the healed quorum is partitioned
+/// from the other nodes, which would reach goals without any injected fault.
 #[derive(Debug)]
 pub struct Counting<S> {
     detector: S,

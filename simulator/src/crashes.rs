@@ -1,10 +1,11 @@
 //! Crashes and restarts of nodes. A crash happens at once, or at a [`CrashPoint`].
 //!
-//! The module `injection` calls `crash_now` or `crash_soon`, and only during `Phase::Safety`, the part of a run with faults.
-//! A crash carries the schedule or rule that caused it, its `FaultSource`, which plans its next fault once the victims have restarted.
+//! The module `injection` calls `crash_now` or `crash_soon`, and only during `Phase::Safety`, the part of a
+//! run with faults. A crash carries the schedule or rule that caused it, its `FaultSource`, which plans its
+//! next fault once the victims have restarted.
 //!
-//! A node's `incarnation` changes with each restart, so that events from before can be ignored. A run that is being shrunk records its
-//! crashes in `deviation_log`.
+//! A node's `incarnation` changes with each restart, so that events from before can be ignored. A run that is
+//! being shrunk records its crashes in `deviation_log`.
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -25,14 +26,15 @@ pub(crate) struct PendingCrash {
     pub(crate) point: CrashPoint,
 }
 
-/// The point at which a crash interrupts a node. A crash keeps a prefix of the records and a prefix of the outputs (rule 2 of the
-/// contract of `Node`), and each variant tests one of the two.
+/// The point at which a crash interrupts a node. A crash keeps a prefix of the records and a prefix of the
+/// outputs (rule 2 of the contract of `Node`), and each variant tests one of the two.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum CrashPoint {
     /// In a step that writes a record. Some of its outputs have left, and the record is lost or not.
     InAStep,
-    /// In the release of the outputs that waited for an fsync, between two of them. The records are durable, and some outputs have left.
+    /// In the release of the outputs that waited for an fsync, between two of them. The records are durable,
+    /// and some outputs have left.
     InARelease,
 }
 
@@ -76,7 +78,8 @@ impl Engine<'_> {
         self.queue.push(self.now.after(CRASHES_WITHIN), Event::Crash(victim, server.incarnation));
     }
 
-    /// Crashes a node if a crash is pending or it is in a crash loop. Does nothing in a later incarnation of the node, or after the heal.
+    /// Crashes a node if a crash is pending or it is in a crash loop. Does nothing in a later incarnation of
+    /// the node, or after the heal.
     pub(crate) fn crash_if_pending(&mut self, id: NodeId, incarnation: u64) {
         let server = &self.servers[node_index(id)];
         if server.incarnation != incarnation || self.phase != Phase::Safety {
@@ -89,7 +92,8 @@ impl Engine<'_> {
         }
     }
 
-    /// Crashes a node now. If a crash was pending, this one takes its place, and the restart is scheduled as that crash had planned.
+    /// Crashes a node now. If a crash was pending, this one takes its place, and the restart is scheduled as
+    /// that crash had planned.
     pub(crate) fn take_down(&mut self, id: NodeId) {
         let pending = self.servers[node_index(id)].pending_crash.take();
         // `crash` only stops the node. A restart is scheduled separately, by `stay_down`.
@@ -99,7 +103,8 @@ impl Engine<'_> {
         self.schedule_restart(id, pending);
     }
 
-    /// Returns how many outputs the node sends before it crashes, if it crashes after this fsync. At least one stays unsent.
+    /// Returns how many outputs the node sends before it crashes, if it crashes after this fsync. At least
+    /// one stays unsent.
     pub(crate) fn outputs_before_crash_in_release(&mut self, id: NodeId) -> Option<u64> {
         let server = &self.servers[node_index(id)];
         server.pending_crash.filter(|crash| crash.point == CrashPoint::InARelease)?;
@@ -114,7 +119,8 @@ impl Engine<'_> {
     #[cold]
     pub(crate) fn draw_for_crash(&mut self, id: NodeId, purpose: CrashDraw, max: u64) -> u64 {
         let incarnation = self.servers[node_index(id)].incarnation;
-        // The key selects a random stream for this node and incarnation, in which each purpose has its own position.
+        // The key selects a random stream for this node and incarnation, in which each purpose has its own
+        // position.
         let bits = DrawKey::new(self.config.seed, Site::Crash, id.0.into(), incarnation).bits(purpose as u64);
         let drawn = DrawRange::of(0, max + 1).at(bits);
         // The log records the draw under this key, or replaces it in a replay.
@@ -127,7 +133,8 @@ impl Engine<'_> {
         let full_until = self.servers[node_index(id)].disk.full_until;
         self.take_down(id);
         if let Some(until) = full_until {
-            // The node restarts when the disk has room. No source is passed, because this restart must not schedule another fault.
+            // The node restarts when the disk has room. No source is passed, because this restart must not
+            // schedule another fault.
             self.stay_down(id, until.0.saturating_sub(self.now.0), None);
         }
     }
@@ -138,8 +145,8 @@ impl Engine<'_> {
         }
     }
 
-    /// Boots a node for the first time, or after a crash unless another fault keeps it down. Once all victims of a fault are due to be
-    /// back, it plans the next fault.
+    /// Boots a node for the first time, or after a crash unless another fault keeps it down. Once all victims
+    /// of a fault are due to be back, it plans the next fault.
     pub(crate) fn boot_after_fault(&mut self, id: NodeId, source: Option<FaultSource>) {
         if self.phase != Phase::Safety {
             return;

@@ -1,26 +1,29 @@
 //! Runs that are described by their deviations from a run in which nothing goes wrong.
 //!
-//! Some violations depend on timing: a lease that trusts a clock, two timeouts that race, a cluster that makes no progress. An
-//! [`untimed`](crate::untimed) list of actions cannot show them. But few of the thousands of draws in such a run matter, and each has a key
-//! `(site, a, b, k)` that does not change when others are removed. A draw is one random decision: `site` is its kind, `a` and `b`
-//! say where it is made, such as on which link, and `k` counts the draws there. Shrinking uses this:
+//! Some violations depend on timing: a lease that trusts a clock, two timeouts that race, a cluster that
+//! makes no progress. An [`untimed`](crate::untimed) list of actions cannot show them. But few of the
+//! thousands of draws in such a run matter, and each has a key `(site, a, b, k)` that does not change when
+//! others are removed. A draw is one random decision: `site` is its kind, `a` and `b` say where it is made,
+//! such as on which link, and `k` counts the draws there. Shrinking uses this:
 //!
-//! 1. *Each draw has a nominal value.* A packet takes the middle of the usual delays, and is neither lost nor repeated. A timer fires at
-//!    the same share of its range each time, sooner on nodes with lower numbers. Clocks are right, a crash keeps what was synced and no
-//!    more, and there are no faults and no calls.
-//! 2. [`record_deviations`] repeats the run, and records its deviations: draws that are not nominal, faults and calls.
+//! 1. *Each draw has a nominal value.* A packet takes the middle of the usual delays, and is neither lost nor
+//!    repeated. A timer fires at the same share of its range each time, sooner on nodes with lower numbers.
+//!    Clocks are right, a crash keeps what was synced and no more, and there are no faults and no calls.
+//! 2. [`record_deviations`] repeats the run, and records its deviations: draws that are not nominal, faults
+//!    and calls.
 //! 3. [`minimise`] removes deviations, makes the cluster and the run smaller, and rounds values, while the
 //!    run still fails.
 //!
-//! [`Config::deviations`](crate::Config::deviations) carries the result. Such a run is like any other: it can be watched,
-//! recorded, stopped and stepped back.
+//! [`Config::deviations`](crate::Config::deviations) carries the result. Such a run is like any other: it can
+//! be watched, recorded, stopped and stepped back.
 //!
-//! Some draws are not replaced: the clients' requests, the toggling of intermittent faults, and which bits rot. Filters, clogs, bandwidth
-//! and priorities appear as the delay or loss of each message.
+//! Some draws are not replaced: the clients' requests, the toggling of intermittent faults, and which bits
+//! rot. Filters, clogs, bandwidth and priorities appear as the delay or loss of each message.
 //!
-//! The nominal run has no calls, because with nominal think times, removing one call would shift all later ones. As a deviation, a call has
-//! its own time and number, so removing it shifts nothing. For the same reason, packets are counted per call. The calls of an open loop are
-//! not deviations: they also arrive in the nominal run.
+//! The nominal run has no calls, because with nominal think times, removing one call would shift all later
+//! ones. As a deviation, a call has its own time and number, so removing it shifts nothing. For the same
+//! reason, packets are counted per call. The calls of an open loop are not deviations: they also arrive in
+//! the nominal run.
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -47,7 +50,8 @@ mod display;
 mod log;
 pub(crate) use log::DeviationLog;
 
-/// One way in which a run differs from the nominal one. It prints as a clause: `the 3rd message n1 → n2 takes 412ms`.
+/// One way in which a run differs from the nominal one. It prints as a clause:
+/// `the 3rd message n1 → n2 takes 412ms`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Deviation {
@@ -72,8 +76,9 @@ pub struct Call {
     pub via: NodeId,
 }
 
-/// The value of a draw. For a packet between nodes, `a` is the sender and `b` the receiver. For a packet of a client, `a` is
-/// the client with bit 32 set, and also bit 33 for an answer, and `b` is the number of its call.
+/// The value of a draw. For a packet between nodes, `a` is the sender and `b` the receiver. For a packet of a
+/// client, `a` is the client with bit 32 set, and also bit 33 for an answer, and `b` is the number of its
+/// call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Draw {
     /// The kind of decision. Its variant says what `a`, `b` and `k` mean.
@@ -105,7 +110,8 @@ pub struct Strike {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum StrikeKind {
-    /// A crash, either at once or at the next `point`: within a step that writes a record, or between two outputs after an fsync.
+    /// A crash, either at once or at the next `point`: within a step that writes a record, or between two
+    /// outputs after an fsync.
     Crash {
         #[serde(rename = "falls")]
         point: Option<CrashPoint>,
@@ -121,8 +127,8 @@ pub(crate) enum StrikeKind {
     },
 }
 
-/// Runs a configuration. Returns a configuration that describes the same run by its deviations, and the outcome.
-/// `prepare` may adjust the simulation before it starts.
+/// Runs a configuration. Returns a configuration that describes the same run by its deviations, and the
+/// outcome. `prepare` may adjust the simulation before it starts.
 ///
 /// # Errors
 /// Fails if the configuration is invalid.
@@ -167,7 +173,8 @@ fn nominal_config(config: &Config) -> Config {
 }
 
 impl Strike {
-    /// Restricts the fault to a cluster that has shrunk to `nodes` nodes. Returns `None` if nothing is left of it.
+    /// Restricts the fault to a cluster that has shrunk to `nodes` nodes. Returns `None` if nothing is left
+    /// of it.
     fn within(&self, nodes: u32) -> Option<Strike> {
         let mut strike = self.clone();
         let exists = |id: &NodeId| id.0 <= nodes;
@@ -184,7 +191,8 @@ impl Strike {
 }
 
 impl Deviation {
-    /// Restricts the deviation to a cluster of `nodes` nodes, if anything is left of it. Calls to a removed node go to the last one.
+    /// Restricts the deviation to a cluster of `nodes` nodes, if anything is left of it. Calls to a removed
+    /// node go to the last one.
     pub fn within(&self, nodes: u32) -> Option<Deviation> {
         match self {
             Deviation::Strike(strike) => {

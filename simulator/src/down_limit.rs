@@ -1,6 +1,7 @@
 //! Keeps fault injection within a limit on the nodes that are down or recovering at once.
 //!
-//! An algorithm without a disk needs this, because a node that restarts gets its state back only from the others.
+//! An algorithm without a disk needs this, because a node that restarts gets its state back only from the
+//! others.
 use std::collections::BTreeSet;
 
 use synod_protocol::NodeId;
@@ -34,7 +35,8 @@ impl Engine<'_> {
                     *announcement = Some(InjectedFault::new(FaultKind::Crash, &hit));
                 }
             }
-            // `CrashSoon` waits for a chosen step of its victim, and `Wipe` is a crash that also erases the disk.
+            // `CrashSoon` waits for a chosen step of its victim, and `Wipe` is a crash that also erases the
+            // disk.
             Injection::CrashSoon { victims, .. } => victims.retain(admit),
             Injection::Wipe { victim, .. } => *victim = victim.filter(admit),
             Injection::Fault { action, victims, .. } if action.takes_down() => victims.retain(admit),
@@ -43,12 +45,14 @@ impl Engine<'_> {
         if hit.is_empty() { Injection::NoVictim } else { injection }
     }
 
-    /// Returns whether the run has a limit, and this node is down or, by the algorithm's own test, has not rejoined the cluster.
+    /// Returns whether the run has a limit, and this node is down or, by the algorithm's own test, has not
+    /// rejoined the cluster.
     pub(crate) fn is_recovering(&self, id: NodeId) -> bool {
         self.max_down.is_some() && !self.cluster.has_rejoined(id)
     }
 
-    /// Returns whether a fault that has begun may still take the node down. Its share of the limit stays reserved.
+    /// Returns whether a fault that has begun may still take the node down. Its share of the limit stays
+    /// reserved.
     fn is_about_to_fail(&self, id: NodeId) -> bool {
         let server = &self.servers[node_index(id)];
         let has_disk_damage = self.nemesis.damaged.contains(&id);

@@ -1,9 +1,9 @@
 //! Keyed draws: random numbers without a stream.
 //!
 //! A draw is a pure function of *where* it is made: `mix(seed, site, a, b, k)`, say the loss of the k-th
-//! message from node a to node b. No numbers are taken from a common stream. So when a decision is removed, because a fault
-//! is switched off or a message is not sent, all other draws stay the same. The mixer is part of this workspace, so that a
-//! printed seed replays after any upgrade of a dependency.
+//! message from node a to node b. No numbers are taken from a common stream. So when a decision is removed,
+//! because a fault is switched off or a message is not sent, all other draws stay the same. The mixer is part
+//! of this workspace, so that a printed seed replays after any upgrade of a dependency.
 use std::{ops::Range, time::Duration};
 
 use rand_core::{Infallible, TryRng, utils::fill_bytes_via_next_word};
@@ -15,7 +15,8 @@ pub fn mix(seed: u64, site: Site, a: u64, b: u64, k: u64) -> u64 {
     DrawKey::new(seed, site, a, b).bits(k)
 }
 
-/// The kind of decision that a draw makes. Seeds depend on these numbers, so append variants and never renumber them.
+/// The kind of decision that a draw makes. Seeds depend on these numbers, so append variants and never
+/// renumber them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[repr(u64)]
@@ -48,7 +49,8 @@ pub enum Site {
     Store = 13,
     /// How long the k-th step takes while node a is slow in its incarnation b.
     Pace = 14,
-    /// For a = 0 the change points, for a = 1 the priority of link b, for a = 2 the pauses between deliveries.
+    /// For a = 0 the change points, for a = 1 the priority of link b, for a = 2 the pauses between
+    /// deliveries.
     Priority = 15,
     /// The random choices that node a asks for in its incarnation b.
     Choice = 16,
@@ -72,8 +74,8 @@ impl DrawKey {
 
 const GOLDEN: u64 = 0x9e37_79b9_7f4a_7c15;
 
-/// A deterministic random number generator for one decision, such as one request of a workload. Each decision has its own generator, so
-/// drawing more or fewer numbers here changes no other draw of the run.
+/// A deterministic random number generator for one decision, such as one request of a workload. Each decision
+/// has its own generator, so drawing more or fewer numbers here changes no other draw of the run.
 ///
 /// It has methods for the common cases, and also works with `rand` 0.10:
 ///
@@ -86,8 +88,9 @@ const GOLDEN: u64 = 0x9e37_79b9_7f4a_7c15;
 /// assert_eq!(key(&mut draws()), key(&mut draws()));
 /// ```
 ///
-/// The distributions of `rand_distr` accept it too. Its bits are the same on every machine and in every release, but a new version of
-/// these crates may turn them into other values, and `rand_distr`'s floating-point results may depend on the platform.
+/// The distributions of `rand_distr` accept it too. Its bits are the same on every machine and in every
+/// release, but a new version of these crates may turn them into other values, and `rand_distr`'s
+/// floating-point results may depend on the platform.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Draws {
     key: DrawKey,

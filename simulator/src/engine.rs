@@ -1,8 +1,8 @@
-//! The simulator's event loop, and the state of a run. `step` pops the next `Event` in virtual time and calls its handler. The handlers
-//! are methods of `Engine` in the sibling modules.
+//! The simulator's event loop, and the state of a run. `step` pops the next `Event` in virtual time and calls
+//! its handler. The handlers are methods of `Engine` in the sibling modules.
 //!
-//! A run has two phases. Faults are injected in the safety phase. The liveness phase then heals enough nodes, and checks that they serve
-//! calls and finish their work.
+//! A run has two phases. Faults are injected in the safety phase. The liveness phase then heals enough nodes,
+//! and checks that they serve calls and finish their work.
 use std::time::Duration;
 
 use synod_protocol::{Caller, NodeId, Place, Time, Violation, fault::FaultEvent};
@@ -27,10 +27,12 @@ use crate::step_limit::StepLimit;
 use crate::stream::{StepStream, UntypedStep};
 use crate::traffic::Traffic;
 
-/// The state of a run, with the nodes of any algorithm. Its methods are not generic, so they are compiled once, in this crate.
+/// The state of a run, with the nodes of any algorithm. Its methods are not generic, so they are compiled
+/// once, in this crate.
 pub(crate) type Engine<'a> = State<dyn Cluster + 'a>;
 
-/// The state of a run. A reference to it coerces to one to an [`Engine`], because the cluster is the last field.
+/// The state of a run. A reference to it coerces to one to an [`Engine`], because the cluster is the last
+/// field.
 #[derive(Clone)]
 pub(crate) struct State<C: ?Sized> {
     pub(crate) config: Config,
@@ -75,7 +77,8 @@ pub(crate) struct State<C: ?Sized> {
     pub(crate) nemesis: Nemesis,
     /// Says which nodes may fail, but never permanently.
     pub(crate) always_restarts: fn(NodeId) -> bool,
-    /// Whether the algorithm is one of Synod's own, whose records are encoded only in the compact form, without field names.
+    /// Whether the algorithm is one of Synod's own, whose records are encoded only in the compact form,
+    /// without field names.
     pub(crate) is_built_in: bool,
     /// How many nodes may be down or recovering at once, if the algorithm limits that.
     pub(crate) max_down: Option<u32>,
@@ -84,11 +87,13 @@ pub(crate) struct State<C: ?Sized> {
     /// Present only if the run's random decisions are recorded or replayed for shrinking.
     pub(crate) deviation_log: Option<Box<DeviationLog>>,
 
-    /// The algorithm's nodes and the contents of their messages. Only this field depends on the algorithm's types.
+    /// The algorithm's nodes and the contents of their messages. Only this field depends on the algorithm's
+    /// types.
     pub(crate) cluster: C,
 }
 
-/// An event in the queue. Its tag takes a whole word, so that events are moved in whole words, which avoids store-forwarding stalls.
+/// An event in the queue. Its tag takes a whole word, so that events are moved in whole words, which avoids
+/// store-forwarding stalls.
 #[derive(Clone, Copy)]
 #[repr(u64)]
 pub(crate) enum Event {
@@ -172,7 +177,8 @@ impl<C> State<C> {
             clock_bound: None,
             timer_limit: crate::steps::MIN_TIMER_LIMIT,
             links: Links::new(&config),
-            // The traffic model logs the delay of each message, so a run that is recorded or replayed always needs one.
+            // The traffic model logs the delay of each message, so a run that is recorded or replayed always
+            // needs one.
             traffic: if deviation_log.is_some() {
                 Some(Traffic::new_unconditionally(&config))
             } else {
@@ -194,8 +200,8 @@ impl<C> State<C> {
 }
 
 impl Engine<'_> {
-    /// Queues the first events. `reconnect_kind` is the kind of the message that reports a new connection, if the nodes ask for links
-    /// like TCP.
+    /// Queues the first events. `reconnect_kind` is the kind of the message that reports a new connection, if
+    /// the nodes ask for links like TCP.
     pub(crate) fn start(&mut self, clock_bound: Option<Duration>, reconnect_kind: Option<&'static str>) {
         self.clock_bound = clock_bound;
         self.connections =
@@ -212,8 +218,8 @@ impl Engine<'_> {
         self.start_nemesis();
     }
 
-    /// Moves all events to another implementation of the queue. The timer (`alarm`) of a client or node keeps a handle (`ticket`) to
-    /// cancel its event, so it gets the new handle.
+    /// Moves all events to another implementation of the queue. The timer (`alarm`) of a client or node keeps
+    /// a handle (`ticket`) to cancel its event, so it gets the new handle.
     pub(crate) fn move_to(&mut self, kind: QueueKind) {
         let queue = std::mem::replace(&mut self.queue, Queue::new(QueueKind::Tree));
         self.queue = queue.moved_to(kind, |event, ticket| {
@@ -230,7 +236,8 @@ impl Engine<'_> {
         while self.step() {}
     }
 
-    /// Handles the next event, with everything that follows from it at the same time. Returns `false` when the run is over.
+    /// Handles the next event, with everything that follows from it at the same time. Returns `false` when
+    /// the run is over.
     pub(crate) fn step(&mut self) -> bool {
         if self.stream.has_failed() || matches!(self.phase, Phase::Over) {
             return false;
@@ -238,18 +245,21 @@ impl Engine<'_> {
         let (at, Some(event)) = self.queue.pop() else { return false };
         self.events_at_this_time = if at == self.now { self.events_at_this_time + 1 } else { 0 };
         self.now = at;
-        // A resumed node handles its whole backlog at one time, so the number of events `released` from backlogs raises the limit.
+        // A resumed node handles its whole backlog at one time, so the number of events `released` from
+        // backlogs raises the limit.
         if self.events_at_this_time > MAX_EVENTS_AT_ONE_TIME
             && self.events_at_this_time - MAX_EVENTS_AT_ONE_TIME > self.stalls.released
         {
             self.report_standstill(event);
             return false;
         }
-        // The event may end an outage that has become too long, so the requirements are checked before it as well as after it.
+        // The event may end an outage that has become too long, so the requirements are checked before it as
+        // well as after it.
         if self.requirements.is_some() {
             self.check_requirements();
         }
-        // Most events are messages. The functions for all others are not inlined, so that a message needs no large stack frame.
+        // Most events are messages. The functions for all others are not inlined, so that a message needs no
+        // large stack frame.
         match event {
             Event::Message(packet, from, to) => self.message_arrives(packet, from, to),
             Event::Request(packet, caller) => self.request_arrives(packet, caller),
@@ -311,8 +321,8 @@ impl Engine<'_> {
         self.servers[node_index(id)].is_up
     }
 
-    /// Completes the counts at the end of the run, and returns the scenario's rules that never hit a node. `payloads` is the number
-    /// of message bodies that the cluster still stores, which shows a leak.
+    /// Completes the counts at the end of the run, and returns the scenario's rules that never hit a node.
+    /// `payloads` is the number of message bodies that the cluster still stores, which shows a leak.
     pub(crate) fn finish(&mut self, payloads: usize) -> Vec<usize> {
         let in_flight = self.packets_in_flight();
         // A server's `outputs` are the messages and responses that wait for an fsync.
@@ -326,7 +336,8 @@ impl Engine<'_> {
         self.nemesis.idle_rules(self.config.scenario.as_ref().map_or(0, |scenario| scenario.rules.len()))
     }
 
-    /// Counts the packets in the queue, in the inboxes of paused or slow nodes, and those that links and connections hold back.
+    /// Counts the packets in the queue, in the inboxes of paused or slow nodes, and those that links and
+    /// connections hold back.
     fn packets_in_flight(&self) -> usize {
         let events = self.queue.iter().chain(self.servers.iter().flat_map(Server::inbox));
         events.filter_map(|event| event.packet()).count()

@@ -1,7 +1,7 @@
 //! Classes of faults, which can be switched on and off one by one.
 //!
-//! A continuous class, such as loss, is a parameter of the links, disks or clocks. A scheduled (or striking) class, such as crash, is
-//! injected at intervals, and `Strikes` is its schedule.
+//! A continuous class, such as loss, is a parameter of the links, disks or clocks. A scheduled (or striking)
+//! class, such as crash, is injected at intervals, and `Strikes` is its schedule.
 use std::{fmt, ops::Range, str::FromStr, time::Duration};
 
 use serde::{Deserialize, Serialize};
@@ -11,8 +11,9 @@ use crate::{Config, Delay, Strikes, config::names, suggestion::did_you_mean};
 
 /// A class of faults that the simulator injects. Each class controls its own settings of the simulator.
 ///
-/// Programs match on this enum, so it gains no variants. Its variants mirror the first variants of [`FaultKind`], in their order. Later
-/// kinds are enabled by the setting that [`Config::fault_setting`] returns.
+/// Programs match on this enum, so it gains no variants. Its variants mirror the first variants of
+/// [`FaultKind`], in their order. Later kinds are enabled by the setting that [`Config::fault_setting`]
+/// returns.
 ///
 /// ```
 /// # use synod_simulator::Fault;
@@ -28,8 +29,8 @@ pub enum Fault {
     Duplication,
     /// Some packets take long, so that later ones overtake them.
     Delay,
-    /// The network is partitioned: into halves, into one node and the rest, into two groups that one node bridges,
-    /// or into a ring in which each node sees another majority.
+    /// The network is partitioned: into halves, into one node and the rest, into two groups that one node
+    /// bridges, or into a ring in which each node sees another majority.
     Partition,
     /// Links fail in one direction: a node hears others and is not heard, or the other way round.
     OneWay,
@@ -53,7 +54,8 @@ pub enum Fault {
     Misdirection,
     /// A node crashes, and again soon after each boot.
     CrashLoop,
-    /// A node handles nothing for a while, and then everything that has arrived, as after a long garbage collection.
+    /// A node handles nothing for a while, and then everything that has arrived, as after a long garbage
+    /// collection.
     Pause,
     /// Each step of a node takes time.
     SlowNode,
@@ -69,10 +71,11 @@ pub enum Fault {
     Filter,
     /// The network is partitioned and healed in quick succession.
     Flapping,
-    /// A node crashes, and restarts with an empty disk. An algorithm survives this only if its nodes rejoin by themselves
-    /// (see [`Fault::WITH_WIPE`]).
+    /// A node crashes, and restarts with an empty disk. An algorithm survives this only if its nodes rejoin
+    /// by themselves (see [`Fault::WITH_WIPE`]).
     Wipe,
-    /// All connections of a node break at once. Only algorithms with [links like TCP](synod_protocol::Node::reconnected) have any.
+    /// All connections of a node break at once. Only algorithms with [links like
+    /// TCP](synod_protocol::Node::reconnected) have any.
     Disconnect,
 }
 
@@ -127,8 +130,8 @@ impl Fault {
         Fault::WITH_WIPE.into_iter().chain([Fault::Disconnect])
     }
 
-    /// The classes that are injected at intervals, like [`Fault::Disconnect`]. The others change how links, disks or clocks work all the
-    /// time.
+    /// The classes that are injected at intervals, like [`Fault::Disconnect`]. The others change how links,
+    /// disks or clocks work all the time.
     pub const STRIKES: [Fault; 18] = [
         Fault::Partition,
         Fault::OneWay,
@@ -215,7 +218,8 @@ const MS: fn(u64) -> Duration = Duration::from_millis;
 
 /// Switches for classes of faults.
 impl Config {
-    /// Enables these classes, at an intensity at which a correct algorithm still completes a few thousand operations a minute.
+    /// Enables these classes, at an intensity at which a correct algorithm still completes a few thousand
+    /// operations a minute.
     #[must_use]
     pub fn with_faults(mut self, faults: &[Fault]) -> Config {
         faults.iter().for_each(|&fault| self.set_intensity(fault, Some(0.5)));
@@ -250,9 +254,11 @@ impl Config {
         self.faults().into_iter().map(Fault::kind).chain(newer).collect()
     }
 
-    /// Returns the name and value for [`set_knob`](Config::set_knob) that enable a kind which is not continuous.
+    /// Returns the name and value for [`set_knob`](Config::set_knob) that enable a kind which is not
+    /// continuous.
     pub fn fault_setting(kind: FaultKind) -> Option<(String, String)> {
-        // This fault, in which a replaced disk boots again, has no schedule. A share of a sweep's seeds adds a run with it.
+        // This fault, in which a replaced disk boots again, has no schedule. A share of a sweep's seeds adds
+        // a run with it.
         if kind == FaultKind::OldDisk {
             return Some((names::OLD_DISK_SHARE.to_owned(), "100%".to_owned()));
         }
@@ -263,7 +269,8 @@ impl Config {
         (kind.timing() != Timing::Continuous).then(|| (names::schedule(kind), value))
     }
 
-    /// Enables or disables a class. `intensity` is logarithmic, from 0 (the mildest) to 1 (the most intense that is useful).
+    /// Enables or disables a class. `intensity` is logarithmic, from 0 (the mildest) to 1 (the most intense
+    /// that is useful).
     pub(crate) fn set_intensity(&mut self, fault: Fault, intensity: Option<f64>) {
         let level =
             |mildest: f64, hardest: f64| intensity.map_or(0.0, |x| log_interpolate(mildest, hardest, x));
@@ -308,7 +315,8 @@ fn default_schedule(kind: FaultKind, intensity: f64) -> Strikes {
     let lasts = MS(500)..scale(1_000.0, 9_000.0);
     let pause = match kind {
         Partition | OneWay | Crash | PowerFailure | Disk | Disconnect => MS(2_000)..MS(10_000),
-        // Damage is permanent and limited to a minority. If it all came early, the rest of the run would see no new damage.
+        // Damage is permanent and limited to a minority. If it all came early, the rest of the run would see
+        // no new damage.
         _ if kind.timing() == Timing::Permanent => MS(5_000)..scale(200_000.0, 40_000.0),
         // A node takes a while to join again.
         Wipe => MS(2_000)..scale(60_000.0, 8_000.0),
@@ -318,7 +326,8 @@ fn default_schedule(kind: FaultKind, intensity: f64) -> Strikes {
     Strikes { pause, lasts }
 }
 
-/// Computes `mildest · (hardest / mildest)^x` for x in 0..1, by square roots alone, so that all machines agree on each bit.
+/// Computes `mildest · (hardest / mildest)^x` for x in 0..1, by square roots alone, so that all machines
+/// agree on each bit.
 pub(crate) fn log_interpolate(mildest: f64, hardest: f64, x: f64) -> f64 {
     let mut low = mildest;
     let mut high = hardest;

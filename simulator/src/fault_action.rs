@@ -1,7 +1,9 @@
-//! Applies faults to links, disks, clocks and processes. A [`FaultAction`] says what a fault does, and an [`OngoingFault`] keeps what the
-//! engine needs to toggle and end it. The module `nemesis` has chosen its time and victims.
+//! Applies faults to links, disks, clocks and processes. A [`FaultAction`] says what a fault does, and an
+//! [`OngoingFault`] keeps what the engine needs to toggle and end it. The module `nemesis` has chosen its
+//! time and victims.
 //!
-//! The engine keeps each node's disk, clock and timers in `servers`, and `announce` tells the run's observers about a fault.
+//! The engine keeps each node's disk, clock and timers in `servers`, and `announce` tells the run's observers
+//! about a fault.
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -16,8 +18,8 @@ use crate::store::ByteStore;
 use crate::traffic::Filter;
 use crate::{Config, Counts};
 
-/// The effect of a fault on its victims. Crashes are separate, because each node restarts on its own schedule. Replay files store these
-/// names.
+/// The effect of a fault on its victims. Crashes are separate, because each node restarts on its own
+/// schedule. Replay files store these names.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum FaultAction {
@@ -118,7 +120,8 @@ impl FaultAction {
         self.kind().timing() == Timing::Permanent
     }
 
-    /// Returns whether the fault changes a node until its end. If several overlap, the node is changed until the last one ends.
+    /// Returns whether the fault changes a node until its end. If several overlap, the node is changed until
+    /// the last one ends.
     fn is_lasting_at_node(&self) -> bool {
         self.kind().timing() == Timing::Interval && !self.is_cut() && !matches!(self, FaultAction::Filter(_))
     }
@@ -246,13 +249,14 @@ impl Engine<'_> {
             self.links.cuts.cut(&cut.links);
             self.announce(FaultEvent::Began(action.to_injected_fault(&[])));
         }
-        // A filter that names no kind of message draws one of those that were sent so far. `traffic` is the optional part of the
-        // network model that tracks these kinds, and applies filters and clogs.
+        // A filter that names no kind of message draws one of those that were sent so far. `traffic` is the
+        // optional part of the network model that tracks these kinds, and applies filters and clogs.
         if let (FaultAction::Filter(kind @ None), Some(traffic)) = (&mut action, &self.traffic) {
             *kind = draws.pick(&traffic.kinds).map(|&kind| kind.to_owned());
         }
         for &victim in &victims {
-            // Marking the fault as active is enough to pause or slow the node, or to make its disk slow or full.
+            // Marking the fault as active is enough to pause or slow the node, or to make its disk slow or
+            // full.
             self.add_fault(victim, action.kind(), until);
             // No message was sent yet, so there is no kind to filter.
             if matches!(action, FaultAction::Filter(None)) {
@@ -323,7 +327,8 @@ impl Engine<'_> {
             self.announce(FaultEvent::Ended(action.to_injected_fault(&[])));
         }
         for victim in victims {
-            // Recompute the node's state from the faults that are still active. Another one of this kind may outlast this one.
+            // Recompute the node's state from the faults that are still active. Another one of this kind may
+            // outlast this one.
             self.refresh_fault_effects(victim);
             if action.is_lasting_at_node() && self.has_fault(victim, action.kind()) {
                 continue;
@@ -340,8 +345,9 @@ impl Engine<'_> {
                     self.set_clock(victim, &|clock, now| clock.end_strobe(now))
                 }
                 FaultAction::BitRot | FaultAction::LatentError | FaultAction::Misdirection => {
-                    // A node notices damage only when it reads its disk at boot, so crash it and schedule its boot.
-                    // The boot has no `fault_source`, because no rule or schedule of crashes has caused it.
+                    // A node notices damage only when it reads its disk at boot, so crash it and schedule its
+                    // boot. The boot has no `fault_source`, because no rule or schedule of crashes has caused
+                    // it.
                     self.take_down(victim);
                     let fault_source = None;
                     self.stay_down(victim, nanos(RESTARTS_AFTER), fault_source);
@@ -384,8 +390,9 @@ impl Engine<'_> {
         !needs_bytes || store.as_ref().is_some_and(|store| store.can_be_damaged())
     }
 
-    /// Counts this node among the damaged ones if the run's limit allows it, and returns whether it may be damaged. Damage never hits a
-    /// node that has failed permanently, nor any node while a wiped one is still recovering its state.
+    /// Counts this node among the damaged ones if the run's limit allows it, and returns whether it may be
+    /// damaged. Damage never hits a node that has failed permanently, nor any node while a wiped one is still
+    /// recovering its state.
     fn reserve_damage(&mut self, id: NodeId) -> bool {
         if self.servers[node_index(id)].has_failed_for_good
             || self.servers.iter().any(|server| server.is_joining)
@@ -397,7 +404,8 @@ impl Engine<'_> {
             return false;
         }
         let max = self.config.max_damaged_disks();
-        // Each group of replicas must keep enough disks, unless the run sets its own limit to exceed what the algorithm tolerates.
+        // Each group of replicas must keep enough disks, unless the run sets its own limit to exceed what the
+        // algorithm tolerates.
         let can_spare = self.config.disk.damaged_at_most.is_some() || self.nemesis.groups_can_spare(id);
         let damaged = &mut self.nemesis.damaged;
         if can_spare && !damaged.contains(&id) && damaged.len() < max {

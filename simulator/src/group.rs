@@ -1,6 +1,8 @@
-//! Fault tolerance for each group of nodes, for clusters such as a sharded store, in which every group needs a quorum of its own.
+//! Fault tolerance for each group of nodes, for clusters such as a sharded store, in which every group needs
+//! a quorum of its own.
 //!
-//! After fault injection, the liveness phase heals only as many nodes as the cluster needs, and checks that they make progress.
+//! After fault injection, the liveness phase heals only as many nodes as the cluster needs, and checks that
+//! they make progress.
 use synod_protocol::{NodeId, majority};
 
 use crate::Config;
@@ -8,12 +10,14 @@ use crate::draw::{Draws, Site};
 
 /// A set of nodes that needs its own quorum for the cluster to serve.
 ///
-/// Groups add to the [`Tolerance`](crate::Tolerance) of the whole cluster, and faults keep to both. Groups may overlap.
+/// Groups add to the [`Tolerance`](crate::Tolerance) of the whole cluster, and faults keep to both. Groups
+/// may overlap.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Group {
     /// The nodes of the group, each listed once.
     pub members: Vec<NodeId>,
-    /// The number of members whose disks stay intact, and that the liveness phase heals. Crashes may take down more for a while.
+    /// The number of members whose disks stay intact, and that the liveness phase heals. Crashes may take
+    /// down more for a while.
     pub needed: u32,
 }
 
@@ -42,8 +46,9 @@ impl Group {
     }
 }
 
-/// Chooses the nodes that the liveness phase heals, and returns them and the others. Correct nodes that never fail (`spared`), or never
-/// permanently, are always healed. Byzantine nodes and the `lost` ones, whose state is gone, are chosen last.
+/// Chooses the nodes that the liveness phase heals, and returns them and the others. Correct nodes that never
+/// fail (`spared`), or never permanently, are always healed. Byzantine nodes and the `lost` ones, whose state
+/// is gone, are chosen last.
 pub(crate) fn choose_healed_nodes(
     config: &Config,
     groups: &[Group],

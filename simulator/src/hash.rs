@@ -1,10 +1,10 @@
 //! The trace hash: 64 bits that stand for everything that happened in a run.
 //!
-//! Effects are added to the hash while they are executed, and not with their step. So the program branches on the kind of each effect only
-//! once, which saves time because a processor cannot predict these branches.
+//! Effects are added to the hash while they are executed, and not with their step. So the program branches on
+//! the kind of each effect only once, which saves time because a processor cannot predict these branches.
 //!
-//! Small fields are packed into one word: the top four bits tag the kind of step or effect, the low 34 bits name a node or client, and a
-//! count may start at bit 34.
+//! Small fields are packed into one word: the top four bits tag the kind of step or effect, the low 34 bits
+//! name a node or client, and a count may start at bit 34.
 use std::hash::{Hash, Hasher};
 use std::ops::Range;
 use std::time::Duration;
@@ -68,8 +68,8 @@ impl TraceHash {
     }
 }
 
-/// Hashes steps. Derived data is omitted: `Node::view`, which depends on the node's state; the content of a packet, which was hashed as an
-/// effect or a call; and the effects, which are added one by one.
+/// Hashes steps. Derived data is omitted: `Node::view`, which depends on the node's state; the content of a
+/// packet, which was hashed as an effect or a call; and the effects, which are added one by one.
 impl TraceHash {
     /// Hashes a node's step. The caller adds the timer, if the node has handled one.
     #[inline]
@@ -165,7 +165,8 @@ impl TraceHash {
     }
 }
 
-/// Hashes effects. Each is added where it is executed: effects are most of a run's data, and a second match on their kind would be slow.
+/// Hashes effects. Each is added where it is executed: effects are most of a run's data, and a second match
+/// on their kind would be slow.
 impl TraceHash {
     #[inline]
     pub(crate) fn sends(&mut self, to: NodeId, message: &impl Hash) {

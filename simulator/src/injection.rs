@@ -1,8 +1,9 @@
-//! Injects and ends the faults that the fault scheduler (`nemesis`) has planned. Faults occur only in the first phase of a run,
-//! `Phase::Safety`.
+//! Injects and ends the faults that the fault scheduler (`nemesis`) has planned. Faults occur only in the
+//! first phase of a run, `Phase::Safety`.
 //!
-//! A fault has one of three sources: the schedule of a kind of fault (`Random`), a rule of the user's fault script (`Rule`), or the
-//! recorded faults of a run that is being shrunk or replayed (`Deviation`). Each source has one fault at a time.
+//! A fault has one of three sources: the schedule of a kind of fault (`Random`), a rule of the user's fault
+//! script (`Rule`), or the recorded faults of a run that is being shrunk or replayed (`Deviation`). Each
+//! source has one fault at a time.
 use synod_protocol::fault::{FaultEvent, FaultKind};
 use synod_protocol::{NodeId, Time, Violation};
 
@@ -14,7 +15,8 @@ use crate::phase::Phase;
 use crate::scenario::When;
 
 impl Engine<'_> {
-    /// Queues the first fault of each source, and the end of all faults if the scenario gives a time for that.
+    /// Queues the first fault of each source, and the end of all faults if the scenario gives a time for
+    /// that.
     pub(crate) fn start_nemesis(&mut self) {
         FaultKind::scheduled().for_each(|fault| self.schedule_next_fault(FaultSource::Random(fault)));
         if let Some(scenario) = &self.config.scenario {
@@ -39,7 +41,8 @@ impl Engine<'_> {
         }
     }
 
-    /// Chooses the victims of the source's fault that is due now, and injects it, unless `heal` has ended all faults.
+    /// Chooses the victims of the source's fault that is due now, and injects it, unless `heal` has ended all
+    /// faults.
     pub(crate) fn begin_fault_of(&mut self, source: FaultSource) {
         if self.phase != Phase::Safety || self.nemesis.is_over() {
             return;
@@ -61,7 +64,8 @@ impl Engine<'_> {
         self.inject(source, injection);
     }
 
-    /// Injects a rule's fault. If the rule waited for a predicate, `matching_node` is the node that satisfies it.
+    /// Injects a rule's fault. If the rule waited for a predicate, `matching_node` is the node that satisfies
+    /// it.
     fn begin_fault_of_rule(&mut self, rule: u16, matching_node: Option<NodeId>) {
         let preferred_targets = self.cluster.preferred_targets();
         let running: Vec<NodeId> = (1..=self.config.nodes).map(NodeId).filter(|id| self.is_up(*id)).collect();
@@ -76,18 +80,21 @@ impl Engine<'_> {
         self.inject(FaultSource::Rule(rule), injection);
     }
 
-    /// Injects a fault. The source's next one is planned when this one ends, or when all nodes that it took down have restarted.
+    /// Injects a fault. The source's next one is planned when this one ends, or when all nodes that it took
+    /// down have restarted.
     fn inject(&mut self, source: FaultSource, injection: Option<Injection>) {
         // Victims are spared if more nodes would be down than the algorithm allows.
         let injection = injection.map(|injection| self.within_down_limit(injection));
         if !matches!(injection, None | Some(Injection::NoVictim)) {
-            // The first fault ends the time that the cluster has to start up, so the `require.*` settings apply from now on.
+            // The first fault ends the time that the cluster has to start up, so the `require.*` settings
+            // apply from now on.
             self.activate_requirements();
         }
         match injection {
             None => {}
             Some(Injection::NoVictim) => self.schedule_next_fault(source),
-            // `took_down` tells the scheduler how many restarts to wait for, and `announce` adds the fault to the trace.
+            // `took_down` tells the scheduler how many restarts to wait for, and `announce` adds the fault to
+            // the trace.
             Some(Injection::Crash { victims, announcement }) => {
                 self.nemesis.took_down(source, victims.len());
                 if let Some(announcement) = announcement {
@@ -155,7 +162,8 @@ impl Engine<'_> {
             if !self.nemesis.rule_waits(number, self.now) {
                 continue;
             }
-            // The lookup returns a node that satisfies the predicate, or fails with the valid names if this one is unknown.
+            // The lookup returns a node that satisfies the predicate, or fails with the valid names if this
+            // one is unknown.
             match self.cluster.predicate(predicate) {
                 Ok(matching_node) => due.extend(matching_node.map(|matching_node| (number, matching_node))),
                 Err(known) => {
@@ -186,7 +194,8 @@ impl Engine<'_> {
         self.links.model = LinkModel::fault_free(&self.config);
         self.end_traffic_shaping();
         for id in (1..=self.config.nodes).map(NodeId) {
-            // `recover` ends the node's own faults, and cancels a pending crash. A node that is down still needs the boot.
+            // `recover` ends the node's own faults, and cancels a pending crash. A node that is down still
+            // needs the boot.
             self.recover(id);
             let crashed_by = None;
             self.queue.push(self.now, Event::Boot(id, crashed_by));

@@ -11,9 +11,9 @@ use crate::simulation::{Simulation, Workload};
 
 /// A hash after each event of a run, and what happened in the event.
 ///
-/// Each hash covers everything up to its event, with the states of all nodes after each event. The trace hash contains a state only
-/// occasionally, and a state may differ long before the node does something else. So two journals agree up to some event and differ from
-/// there on, and bisection finds that event.
+/// Each hash covers everything up to its event, with the states of all nodes after each event. The trace hash
+/// contains a state only occasionally, and a state may differ long before the node does something else. So
+/// two journals agree up to some event and differ from there on, and bisection finds that event.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Journal(Vec<Entry>);
 

@@ -1,8 +1,8 @@
 //! A deterministic simulator for any [`synod_protocol::Node`]: virtual time, faulty links, disks and clocks.
 //!
-//! A [`Simulation`] runs a cluster and its clients in one thread and in no real time. Everything that can
-//! go wrong is decided by keyed draws ([`Draws`]), so that one [`Config`] gives the same run, to the bit, on every
-//! machine and in every build.
+//! A [`Simulation`] runs a cluster and its clients in one thread and in no real time. Everything that can go
+//! wrong is decided by keyed draws ([`Draws`]), so that one [`Config`] gives the same run, to the bit, on
+//! every machine and in every build.
 //!
 //! ```
 //! use serde::{Deserialize, Serialize};
@@ -50,38 +50,41 @@
 //!
 //! # The phases of a run
 //!
-//! 1. **Safety.** Nodes boot, clients call, and the faults of the [`Config`] are injected, until enough calls have ended or the time is
-//!    over. Every [`Step`](synod_protocol::Step) goes to the trace hash and to the observer. The first violation ends the run, and so does
-//!    an assertion that fails in a node.
-//! 2. **Liveness.** Fault injection stops. A random majority is healed, and the other nodes are partitioned away. Some new calls must [take
-//!    effect](Simulation::takes_effect), and [every call](LivenessPromise) must be answered. At a deadline the load stops, and a cluster
-//!    that makes no progress even then is [stuck](Liveness::Stuck). Otherwise, each healed node must complete its [unfinished
+//! 1. **Safety.** Nodes boot, clients call, and the faults of the [`Config`] are injected, until enough calls
+//!    have ended or the time is over. Every [`Step`](synod_protocol::Step) goes to the trace hash and to the
+//!    observer. The first violation ends the run, and so does an assertion that fails in a node.
+//! 2. **Liveness.** Fault injection stops. A random majority is healed, and the other nodes are partitioned
+//!    away. Some new calls must [take effect](Simulation::takes_effect), and [every call](LivenessPromise)
+//!    must be answered. At a deadline the load stops, and a cluster that makes no progress even then is
+//!    [stuck](Liveness::Stuck). Otherwise, each healed node must complete its [unfinished
 //!    work](Simulation::unsettled) within the time of that deadline.
-//! 3. **Convergence**, if the caller supplies a [check of all nodes](Simulation::disagreement), such as that replicas are equal. The other
-//!    nodes are healed too, and the check must pass within the same time again.
+//! 3. **Convergence**, if the caller supplies a [check of all nodes](Simulation::disagreement), such as that
+//!    replicas are equal. The other nodes are healed too, and the check must pass within the same time again.
 //!
 //! # Faults
 //!
-//! - **Links.** Packets are lost, repeated, delayed and overtaken. Links are cut in one direction or in
-//!   both, flap, hold messages and deliver them later, have a limited bandwidth, or lose one kind of message. Instead of
-//!   after delays, messages can be [delivered by priority](Priorities).
-//! - **Nodes** crash, crash in loops, pause, and get slow. A crash keeps a prefix of the records and a prefix of the outputs (rule 2 of the
-//!   contract). It may come in a step that writes, and between two outputs that waited for the same fsync.
-//! - **Disks.** An fsync takes time and covers what was written before it began, and outputs wait for the records before them (rule 1),
-//!   except early sends, which leave at once. In runs with faults that damage bytes, records are framed, checksummed, written to sectors
-//!   and read back at each boot. A torn end is cut off. Damage (bit rot, unreadable sectors, misdirected writes) is found, and ends the
-//!   node permanently, as a failed fsync does (rule 3). It hits a minority at most, unless the configuration allows more.
+//! - **Links.** Packets are lost, repeated, delayed and overtaken. Links are cut in one direction or in both,
+//!   flap, hold messages and deliver them later, have a limited bandwidth, or lose one kind of message.
+//!   Instead of after delays, messages can be [delivered by priority](Priorities).
+//! - **Nodes** crash, crash in loops, pause, and get slow. A crash keeps a prefix of the records and a prefix
+//!   of the outputs (rule 2 of the contract). It may come in a step that writes, and between two outputs that
+//!   waited for the same fsync.
+//! - **Disks.** An fsync takes time and covers what was written before it began, and outputs wait for the
+//!   records before them (rule 1), except early sends, which leave at once. In runs with faults that damage
+//!   bytes, records are framed, checksummed, written to sectors and read back at each boot. A torn end is cut
+//!   off. Damage (bit rot, unreadable sectors, misdirected writes) is found, and ends the node permanently,
+//!   as a failed fsync does (rule 3). It hits a minority at most, unless the configuration allows more.
 //! - **Clocks** drift, start with an offset, jump forward, and alternate between too fast and too slow.
 //!
-//! No two [`Fault`] classes share a setting. [`Config::swarm_of_all`] lets the seed choose among them, and a [`Scenario`] scripts fault
-//! injection. [`Sometimes`] counts coverage goals.
+//! No two [`Fault`] classes share a setting. [`Config::swarm_of_all`] lets the seed choose among them, and a
+//! [`Scenario`] scripts fault injection. [`Sometimes`] counts coverage goals.
 //!
 //! # Determinism
 //!
-//! Events are ordered by time, and then by the order in which they were queued. No draw comes from a
-//! common stream: each is a function of the seed and of its place (the k-th packet from n1 to n2), so that
-//! a fault that is switched off does not change the other draws. A run depends on no random numbers, logarithms or map
-//! orders of libraries. `tests/it/determinism.rs` pins a hash.
+//! Events are ordered by time, and then by the order in which they were queued. No draw comes from a common
+//! stream: each is a function of the seed and of its place (the k-th packet from n1 to n2), so that a fault
+//! that is switched off does not change the other draws. A run depends on no random numbers, logarithms or
+//! map orders of libraries. `tests/it/determinism.rs` pins a hash.
 #![warn(missing_docs)]
 
 mod config;
@@ -189,8 +192,8 @@ pub use time_travel::{Replay, Steppable, Steppable as Machine, TimeTravel};
 mod journal;
 pub use journal::{Divergence, Entry, Journal};
 
-/// A type-erased observer. The generic part of a simulation is compiled for each observer type, so this one saves build time. The owner of
-/// the cell can inspect the observer at any time.
+/// A type-erased observer. The generic part of a simulation is compiled for each observer type, so this one
+/// saves build time. The owner of the cell can inspect the observer at any time.
 pub type DynObserver<'a, N> = &'a std::cell::RefCell<dyn synod_protocol::Observer<N> + 'a>;
 #[doc(hidden)]
 #[deprecated(note = "renamed to `DynObserver`")]

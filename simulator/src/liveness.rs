@@ -1,11 +1,13 @@
-//! The liveness phase of a timed run: once enough nodes are healthy, a client that keeps retrying a call must get an answer to it.
+//! The liveness phase of a timed run: once enough nodes are healthy, a client that keeps retrying a call must
+//! get an answer to it.
 //!
-//! The phase is over when the configured number of new calls have succeeded and no call is open. If that takes longer than the deadline,
-//! the cluster may only be overloaded, so the run goes into overtime: the load stops, and clients retry rarely. A cluster is stuck only if
-//! it makes no progress even then.
+//! The phase is over when the configured number of new calls have succeeded and no call is open. If that
+//! takes longer than the deadline, the cluster may only be overloaded, so the run goes into overtime: the
+//! load stops, and clients retry rarely. A cluster is stuck only if it makes no progress even then.
 //!
-//! The phase follows `Phase::Safety`, in which faults are injected. After a success, clients stop, and the healed nodes must finish their
-//! pending work (`Settling`). A run may then heal all nodes, and require that they reach agreement (`Converging`).
+//! The phase follows `Phase::Safety`, in which faults are injected. After a success, clients stop, and the
+//! healed nodes must finish their pending work (`Settling`). A run may then heal all nodes, and require that
+//! they reach agreement (`Converging`).
 use std::time::Duration;
 
 use synod_protocol::{NodeId, Time};
@@ -14,20 +16,25 @@ use crate::engine::{Engine, Event};
 use crate::outcome::Liveness;
 use crate::phase::Phase;
 
-/// The progress that an algorithm promises once enough nodes are healthy. With each variant, some new calls must succeed.
+/// The progress that an algorithm promises once enough nodes are healthy. With each variant, some new calls
+/// must succeed.
 ///
 /// For timed runs, the setting `liveness.promise` overrides what the algorithm declares.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum LivenessPromise {
-    /// A client that keeps retrying a call gets an answer to that call, without help from further calls. A refusal is an answer.
+    /// A client that keeps retrying a call gets an answer to that call, without help from further calls. A
+    /// refusal is an answer.
     #[default]
     EveryCall,
-    /// A call may be tied to one node, and wait for it. So every call must be answered only if all nodes are healthy.
+    /// A call may be tied to one node, and wait for it. So every call must be answered only if all nodes are
+    /// healthy.
     Sticky,
-    /// A call may stay unanswered, for example because it waits for another client to release a lock. Its client gives it up.
+    /// A call may stay unanswered, for example because it waits for another client to release a lock. Its
+    /// client gives it up.
     SomeCalls,
-    /// Like `SomeCalls`, but an overload is a violation too: the new calls must succeed by the deadline, while the load goes on.
+    /// Like `SomeCalls`, but an overload is a violation too: the new calls must succeed by the deadline,
+    /// while the load goes on.
     UnderLoad,
 }
 
@@ -50,8 +57,9 @@ impl LivenessPromise {
     }
 }
 
-/// Returns for how long a cluster that has missed this deadline may make no progress before it counts as stuck. A backlog takes far longer
-/// to drain than to build up, so that is ten times the deadline, and at least 200 s.
+/// Returns for how long a cluster that has missed this deadline may make no progress before it counts as
+/// stuck. A backlog takes far longer to drain than to build up, so that is ten times the deadline, and at
+/// least 200 s.
 pub(crate) fn default_overtime(deadline: Duration) -> Duration {
     deadline.max(Duration::from_secs(20)).saturating_mul(10)
 }
@@ -71,7 +79,8 @@ pub(crate) struct Progress {
     overtime: Duration,
     /// In overtime, the time at which the cluster counts as stuck. Progress postpones it.
     stuck_at: Option<Time>,
-    /// How many calls were made in overtime. The clients take turns, because a workload may give them different roles.
+    /// How many calls were made in overtime. The clients take turns, because a workload may give them
+    /// different roles.
     probes: u32,
 }
 
@@ -82,7 +91,8 @@ const TICKS: u32 = 200;
 const MIN_PAUSE: Duration = Duration::from_millis(1);
 
 impl Engine<'_> {
-    /// Starts the phase, and schedules its deadline. The run's optional settings (`extra`) may override the promise and the overtime.
+    /// Starts the phase, and schedules its deadline. The run's optional settings (`extra`) may override the
+    /// promise and the overtime.
     pub(crate) fn begin_liveness(&mut self, healed: Vec<NodeId>) {
         self.promise = self.extra.liveness_promise.unwrap_or(self.promise);
         self.phase = Phase::Liveness(Progress {
@@ -98,8 +108,8 @@ impl Engine<'_> {
         self.queue.push(self.now.after(self.config.liveness.within), Event::LivenessDeadline);
     }
 
-    /// Returns whether clients have stopped making calls of their own accord. Further calls could hide a lost message that no node sends
-    /// again, or keep an overload going.
+    /// Returns whether clients have stopped making calls of their own accord. Further calls could hide a lost
+    /// message that no node sends again, or keep an overload going.
     pub(crate) fn has_load_stopped(&self) -> bool {
         match &self.phase {
             Phase::Safety => false,
@@ -110,8 +120,8 @@ impl Engine<'_> {
         }
     }
 
-    /// Returns how long a client waits for an answer in overtime, or `None` outside it. That is 5 s by default, and less in a large
-    /// cluster, so that the client can try each healed node four times.
+    /// Returns how long a client waits for an answer in overtime, or `None` outside it. That is 5 s by
+    /// default, and less in a large cluster, so that the client can try each healed node four times.
     pub(crate) fn overtime_timeout(&self) -> Option<Duration> {
         let Phase::Liveness(Progress { healed, overtime, stuck_at: Some(_), .. }) = &self.phase else {
             return None;
@@ -120,14 +130,16 @@ impl Engine<'_> {
         Some((*overtime / attempts).max(MIN_PAUSE))
     }
 
-    /// Counts the answer to a call that was made at the time `called`, and ends the phase if nothing more is required.
+    /// Counts the answer to a call that was made at the time `called`, and ends the phase if nothing more is
+    /// required.
     pub(crate) fn count_answer(&mut self, called: Time, is_success: bool) {
         let Phase::Liveness(progress) = &mut self.phase else { return };
         if is_success && called >= progress.healed_at {
             progress.succeeded += 1;
             progress.first_success.get_or_insert(self.now);
         }
-        // A refusal of a call made in overtime is no progress, or a cluster that refuses everything would run for ever.
+        // A refusal of a call made in overtime is no progress, or a cluster that refuses everything would run
+        // for ever.
         if let Some(stuck_at) = &mut progress.stuck_at
             && (is_success || progress.probes == 0)
         {
@@ -170,7 +182,8 @@ impl Engine<'_> {
         if is_first_tick {
             self.time_out_open_calls();
         } else if !self.clients.any_waits(self.config.clients) {
-            // Every call has ended, but too few have succeeded. One call at a time shows whether the cluster can serve at all.
+            // Every call has ended, but too few have succeeded. One call at a time shows whether the cluster
+            // can serve at all.
             let client = progress.probes % self.config.clients;
             progress.probes += 1;
             self.begin_call(client);

@@ -1,9 +1,10 @@
-//! The nemesis decides the kind, time and victims of each fault. It is not generic, and the module `injection` executes its decisions.
+//! The nemesis decides the kind, time and victims of each fault. It is not generic, and the module
+//! `injection` executes its decisions.
 //!
-//! Faults come from a random schedule for each kind of fault, from the rules of a scenario, or from the list of a shrunk run. Each such
-//! [`FaultSource`] has its own state and its own random numbers (`Draws`), so that one can be left out without moving the others. A
-//! source goes through a cycle: `plan` draws the time of its next fault, and at that time `draw_for_kind` or `draw_for_rule` draws the
-//! `Injection`.
+//! Faults come from a random schedule for each kind of fault, from the rules of a scenario, or from the list
+//! of a shrunk run. Each such [`FaultSource`] has its own state and its own random numbers (`Draws`), so that
+//! one can be left out without moving the others. A source goes through a cycle: `plan` draws the time of its
+//! next fault, and at that time `draw_for_kind` or `draw_for_rule` draws the `Injection`.
 //!
 //! Some faults are aimed at one of the `preferred_victims`, which the algorithm names: usually its leader.
 use std::collections::BTreeMap;
@@ -28,7 +29,8 @@ pub(crate) enum FaultSource {
     Random(FaultKind),
     /// A rule of the scenario, counted from 0.
     Rule(u16),
-    /// A fault that a shrunk run lists with its time and victims, in `Config::deviations`. These are counted from 0.
+    /// A fault that a shrunk run lists with its time and victims, in `Config::deviations`. These are counted
+    /// from 0.
     Deviation(u16),
 }
 
@@ -62,7 +64,8 @@ pub(crate) enum Injection {
     CrashSoon { victims: Vec<NodeId>, down_for: u64, point: CrashPoint },
     /// A crash that also erases the victim's disk. The victim stays down for `down_for` nanoseconds.
     Wipe { victim: Option<NodeId>, down_for: u64 },
-    /// Any other fault, such as a partition or a slow disk. A fault that cuts links has them in `action`, and lists no victims.
+    /// Any other fault, such as a partition or a slow disk. A fault that cuts links has them in `action`, and
+    /// lists no victims.
     Fault { action: FaultAction, victims: Vec<NodeId>, until: Time, draws: Draws },
 }
 
@@ -70,7 +73,8 @@ pub(crate) enum Injection {
 pub(crate) struct Nemesis {
     /// How often and for how long each enabled kind of fault is injected.
     schedules: BTreeMap<FaultKind, Strikes>,
-    /// The targets, such as a follower or a link, that replace the `who` of a scenario's actions, by rule and action from 1.
+    /// The targets, such as a follower or a link, that replace the `who` of a scenario's actions, by rule and
+    /// action from 1.
     targets: BTreeMap<(usize, usize), Target>,
     /// The states of the three variants of `FaultSource`, indexed by kind, rule and deviation.
     random_kinds: Vec<SourceState>,
@@ -188,7 +192,8 @@ impl Nemesis {
         state.ongoing = Some(fault);
     }
 
-    /// Takes the source's ongoing fault. The caller ends it, or puts it back with [`resume`](Nemesis::resume).
+    /// Takes the source's ongoing fault. The caller ends it, or puts it back with
+    /// [`resume`](Nemesis::resume).
     pub(crate) fn take_ongoing(&mut self, source: FaultSource) -> Option<OngoingFault> {
         self.state_of(source).ongoing.take()
     }
@@ -231,10 +236,12 @@ impl Nemesis {
         let until = now.after(draws.within(durations));
         let is_aimed = draws.chance(config.nemesis.at_favourite);
         let aimed_at = draws.pick(preferred_victims).copied().filter(|_| is_aimed);
-        // Spared nodes never fail, but their links may. So cuts use `aimed_at`, and faults of nodes use `aimed_victim`.
+        // Spared nodes never fail, but their links may. So cuts use `aimed_at`, and faults of nodes use
+        // `aimed_victim`.
         let aimed_victim = aimed_at.filter(|id| !config.tolerance.spared.contains(id));
         let any_victim = |draws: &mut Draws| draws.pick(&config.nodes_that_may_fail()).copied();
-        // A cut is a set of failed links. `two_way` and `one_way` draw one of a random shape around the node `aimed_at`.
+        // A cut is a set of failed links. `two_way` and `one_way` draw one of a random shape around the node
+        // `aimed_at`.
         let cut = match kind {
             FaultKind::Crash => return Some(draw_crash(config, aimed_victim, durations, draws)),
             FaultKind::PowerFailure => {
@@ -273,7 +280,8 @@ fn draw_crash(
 ) -> Injection {
     let mut nodes = config.nodes_that_may_fail();
     draws.shuffle(&mut nodes);
-    // A crash that is not aimed hits all nodes in one case of four, a minority in another, and otherwise one node.
+    // A crash that is not aimed hits all nodes in one case of four, a minority in another, and otherwise one
+    // node.
     let size_choice = draws.below(4);
     let waits_for_point = draws.chance(0.5);
     let victims = match (aimed_victim, size_choice) {
@@ -311,7 +319,8 @@ fn crash_together(
 
 /// Faults from the rules of a scenario.
 impl Nemesis {
-    /// Decides on the planned fault of a rule: one of its actions. `matching_node` is the node for which its predicate holds.
+    /// Decides on the planned fault of a rule: one of its actions. `matching_node` is the node for which its
+    /// predicate holds.
     pub(crate) fn draw_for_rule(
         &mut self,
         rule: u16,
@@ -330,7 +339,8 @@ impl Nemesis {
                 let fault = action.does;
                 let may_fail = |id: &NodeId| fault.is_of_links() || !config.tolerance.spared.contains(id);
                 let candidates: Vec<NodeId> = running.iter().copied().filter(may_fail).collect();
-                // Each role in the target, such as "follower", gets a different node. There are no victims if a role cannot be filled.
+                // Each role in the target, such as "follower", gets a different node. There are no victims if
+                // a role cannot be filled.
                 let victims = target.resolve(preferred_victims, &candidates, &mut draws);
                 let victims = victims.into_iter().flatten().filter(may_fail).collect();
                 injection_of_action(config.nodes, action, Some(target), victims, until, draws)

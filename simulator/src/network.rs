@@ -1,8 +1,11 @@
-//! The simulated network's links: whether a packet is lost or duplicated, how long it takes, and which links are cut.
+//! The simulated network's links: whether a packet is lost or duplicated, how long it takes, and which links
+//! are cut.
 //!
-//! Each direction of a link has its own random streams (`DrawKey`), of which `bits(n)` returns the nth number. The draws for a packet thus
-//! depend only on the seed, its link and its position on that link, and not on the traffic elsewhere.
-//! A `Site` names the purpose of a stream. `Probability::hits` turns random bits into yes or no, and `DrawRange::at` into a value in range.
+//! Each direction of a link has its own random streams (`DrawKey`), of which `bits(n)` returns the nth
+//! number. The draws for a packet thus depend only on the seed, its link and its position on that link, and
+//! not on the traffic elsewhere.
+//! A `Site` names the purpose of a stream. `Probability::hits` turns random bits into yes or no, and
+//! `DrawRange::at` into a value in range.
 use std::ops::Range;
 use std::time::Duration;
 
@@ -21,7 +24,8 @@ pub(crate) struct Lane {
     duplication: DrawKey,
 }
 
-/// What the network does with a packet: it loses the packet, or delivers it after this many nanoseconds, perhaps with a copy.
+/// What the network does with a packet: it loses the packet, or delivers it after this many nanoseconds,
+/// perhaps with a copy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Delivery {
     Lost,
@@ -182,8 +186,8 @@ impl Delay {
     }
 }
 
-/// Computes `exponential(bits) * mean` in whole nanoseconds with a fast approximation. It falls back to the exact function if the error
-/// could change the result.
+/// Computes `exponential(bits) * mean` in whole nanoseconds with a fast approximation. It falls back to the
+/// exact function if the error could change the result.
 #[inline]
 fn exponential_nanos(bits: u64, mean: f64) -> u64 {
     let nanos = approximate_exponential(bits) * mean;
@@ -193,14 +197,14 @@ fn exponential_nanos(bits: u64, mean: f64) -> u64 {
     if min == max { min } else { (exponential(bits) * mean) as u64 }
 }
 
-/// A bound on the approximation's error, relative to the mean. It is five times what the tests find. Most of that is the remainder of the
-/// exact function's series, 2 z^25 / 25 with z up to 1/3.
+/// A bound on the approximation's error, relative to the mean. It is five times what the tests find. Most of
+/// that is the remainder of the exact function's series, 2 z^25 / 25 with z up to 1/3.
 const MAX_RELATIVE_ERROR: f64 = 1e-12;
 
 /// Equals [`exponential`] except for the last few bits. Both compute −ln u for the uniform u = bits / 2^64.
 ///
-/// Write u = mantissa / 2^exponent, and mantissa = c · (1 + r) for the nearest of 64 values c whose logarithms are known. Then r is small,
-/// and the series of ln (1 + r) needs few terms.
+/// Write u = mantissa / 2^exponent, and mantissa = c · (1 + r) for the nearest of 64 values c whose
+/// logarithms are known. Then r is small, and the series of ln (1 + r) needs few terms.
 #[inline]
 fn approximate_exponential(bits: u64) -> f64 {
     let bits = bits | 1;

@@ -2,8 +2,8 @@
 use synod_protocol::fault::{FaultEvent, InjectedFault, Timing};
 use synod_protocol::{NodeId, compat};
 
-/// The nodes that are down, and the faults that have begun and not ended. Loss, delay and drift last for the whole run, and are not
-/// among them.
+/// The nodes that are down, and the faults that have begun and not ended. Loss, delay and drift last for the
+/// whole run, and are not among them.
 #[derive(Clone, Debug, Default)]
 pub struct Outages {
     active: Vec<InjectedFault>,
@@ -15,7 +15,8 @@ impl Outages {
     pub fn record(&mut self, event: &FaultEvent) {
         match event {
             FaultEvent::Began(fault) if fault.kind.timing() == Timing::Interval => {
-                // Each partition and filter has an end of its own. Other faults of one kind that overlap at a node share their end.
+                // Each partition and filter has an end of its own. Other faults of one kind that overlap at a
+                // node share their end.
                 let has_own_end = fault.partition.is_some() || fault.message_kind.is_some();
                 if has_own_end || !self.active.contains(fault) {
                     self.active.push(fault.clone());
@@ -31,7 +32,8 @@ impl Outages {
         }
     }
 
-    /// Does the same as [`record`](Outages::record), given only the text of a [`StepKind::Fault`](synod_protocol::StepKind::Fault).
+    /// Does the same as [`record`](Outages::record), given only the text of a
+    /// [`StepKind::Fault`](synod_protocol::StepKind::Fault).
     pub fn announce(&mut self, what: &str) {
         self.record(&compat::parse_fault(what, compat::Members::default()));
     }

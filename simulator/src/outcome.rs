@@ -5,7 +5,8 @@ use crate::coverage::Tally;
 use serde::{Deserialize, Serialize};
 use synod_protocol::{ClientCall, Node, NodeId, Time, Violation, failure::Failure, verdicts::Verdicts};
 
-/// The result of a timed run. The run has failed if it has a violation, or if its liveness [is stuck](Liveness::is_stuck).
+/// The result of a timed run. The run has failed if it has a violation, or if its liveness [is
+/// stuck](Liveness::is_stuck).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Outcome<N: Node> {
     /// The violation or panic that ended the run, if any.
@@ -34,7 +35,8 @@ pub struct FinishedRun<N: Node> {
     pub outcome: Outcome<N>,
     /// The outcome's violation, with its kind.
     pub failure: Option<Failure>,
-    /// The verdicts on the settings `require.*`. They apply only if no violation or limit ended the run early.
+    /// The verdicts on the settings `require.*`. They apply only if no violation or limit ended the run
+    /// early.
     pub requirements: Verdicts,
 }
 
@@ -84,7 +86,8 @@ pub enum Liveness {
 }
 
 impl Liveness {
-    /// Returns whether the cluster missed the goal's deadline, and served only after the load had stopped. That is no violation.
+    /// Returns whether the cluster missed the goal's deadline, and served only after the load had stopped.
+    /// That is no violation.
     pub fn is_overloaded(&self, goal: &crate::LivenessGoal) -> bool {
         matches!(self, Liveness::Live { all_after, .. } if *all_after > goal.within)
     }

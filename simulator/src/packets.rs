@@ -1,10 +1,11 @@
 //! Carries packets of nodes and clients from sending to arrival.
 //!
-//! A message or reply is identified by its `cause`, the number of the step that produced it, and by its index among the effects of that
-//! step. Its content stays in `self.cluster`, and the packet has only a handle (`Payload`), which must be delivered or freed.
+//! A message or reply is identified by its `cause`, the number of the step that produced it, and by its index
+//! among the effects of that step. Its content stays in `self.cluster`, and the packet has only a handle
+//! (`Payload`), which must be delivered or freed.
 //!
-//! `links.cuts` says which links are partitioned. `connections` is present only if the algorithm asks for links like TCP. `emit` shows
-//! a step to the run's observers. Delays (`after`) are in nanoseconds.
+//! `links.cuts` says which links are partitioned. `connections` is present only if the algorithm asks for
+//! links like TCP. `emit` shows a step to the run's observers. Delays (`after`) are in nanoseconds.
 use synod_protocol::{Caller, Loss, NodeId, PacketId, Place, Time};
 
 use crate::cluster::{Packet, Payload};
@@ -68,7 +69,8 @@ impl Engine<'_> {
         if self.links.cuts.is_cut_at(link) {
             return self.drop_packet(packet, Loss::Partitioned);
         }
-        // The network model draws the packet's loss, delay and duplication from the link's own random state, its lane.
+        // The network model draws the packet's loss, delay and duplication from the link's own random state,
+        // its lane.
         let mut delivery = self.links.model.delivery(&mut self.links.lanes[link]);
         if self.connections.is_some() {
             // A connection never duplicates a packet, and may retransmit a lost one.
@@ -78,8 +80,8 @@ impl Engine<'_> {
         if let Some(traffic) = &mut self.traffic {
             let is_carried = matches!(delivery, Delivery::Carried { .. });
             let interferes = is_carried && traffic.interferes(self.now, self.cluster.kind(message));
-            // While a timed run is shrunk, `deviation_log` records or replaces each message's delay or loss. `carry_in_traffic` consults
-            // that log, so it then gets every message.
+            // While a timed run is shrunk, `deviation_log` records or replaces each message's delay or loss.
+            // `carry_in_traffic` consults that log, so it then gets every message.
             if interferes || self.deviation_log.is_some() {
                 return self.carry_in_traffic(packet, from, to, delivery);
             }

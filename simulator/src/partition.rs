@@ -1,5 +1,5 @@
-//! Draws network partitions in Jepsen's shapes, each as a [`Cut`]: the directed links that fail. A `target` is the node at which a
-//! partition is aimed, such as the leader.
+//! Draws network partitions in Jepsen's shapes, each as a [`Cut`]: the directed links that fail. A `target`
+//! is the node at which a partition is aimed, such as the leader.
 use serde::{Deserialize, Serialize};
 use synod_protocol::{NodeId, fault::Partition, majority};
 
@@ -116,7 +116,8 @@ fn bridge(ids: &[NodeId]) -> Cut {
     Cut { links: both_ways(some, others), partition }
 }
 
-/// Returns a cut in which each node sees itself and its neighbours on a circle. That is a majority, and a different one for each.
+/// Returns a cut in which each node sees itself and its neighbours on a circle. That is a majority, and a
+/// different one for each.
 fn ring(ids: &[NodeId]) -> Cut {
     let count = ids.len();
     let reach = majority(count) / 2;

@@ -1,5 +1,6 @@
-//! The phases of a run. First, faults are injected, and the invariants must hold. Then a quorum is healed, and must serve calls and finish
-//! its work. If the algorithm has a convergence check, the other nodes are healed last, and all must converge.
+//! The phases of a run. First, faults are injected, and the invariants must hold. Then a quorum is healed,
+//! and must serve calls and finish its work. If the algorithm has a convergence check, the other nodes are
+//! healed last, and all must converge.
 //!
 //! An observer cannot check liveness, because it sees only steps, and a stuck cluster may take none.
 use std::time::Duration;
@@ -20,7 +21,8 @@ pub(crate) enum Phase {
     Safety,
     /// The healed nodes must serve.
     Liveness(Progress),
-    /// The healed nodes have served, and clients have stopped. Open work, such as a transaction in doubt, must finish by this deadline.
+    /// The healed nodes have served, and clients have stopped. Open work, such as a transaction in doubt,
+    /// must finish by this deadline.
     Settling { healed: Vec<NodeId>, until: Time },
     /// All nodes are healed, and clients have stopped. The nodes must converge by this deadline.
     Converging { until: Time },
@@ -28,39 +30,43 @@ pub(crate) enum Phase {
     Over,
 }
 
-/// The property that is violated if the nodes do not converge ([`Simulation::disagreement`](crate::Simulation::disagreement)).
+/// The property that is violated if the nodes do not converge
+/// ([`Simulation::disagreement`](crate::Simulation::disagreement)).
 pub const CONVERGENCE: &str = "Convergence after the heal";
 
 /// The interval between checks for unfinished work and for convergence.
 const CHECK_INTERVAL: Duration = Duration::from_millis(100);
 
 impl Engine<'_> {
-    /// Ends all faults. As many nodes as the algorithm needs are healed and booted, and their links are clean. The others stay as
-    /// they are and are cut off, because a cluster must do without them.
+    /// Ends all faults. As many nodes as the algorithm needs are healed and booted, and their links are
+    /// clean. The others stay as they are and are cut off, because a cluster must do without them.
     pub(crate) fn end_safety(&mut self) {
         if self.phase != Phase::Safety {
             return;
         }
         // If the run limits the length of outages, this checks that limit a last time.
         self.end_requirements();
-        // The clients' outages are measured only up to here, because the liveness phase may itself cut off the leader.
+        // The clients' outages are measured only up to here, because the liveness phase may itself cut off
+        // the leader.
         self.availability.faults_ended = Some(self.now);
         let skips_liveness_check = self.config.liveness.operations == 0;
         if skips_liveness_check {
             self.phase = Phase::Over;
             return;
         }
-        // A node is lost if its disk has failed or may fail at the next boot, or if it has yet to get its state back from the others.
+        // A node is lost if its disk has failed or may fail at the next boot, or if it has yet to get its
+        // state back from the others.
         let has_lost_state = |id: &NodeId| {
             let has_lost_disk =
                 self.servers[node_index(*id)].has_failed_for_good || self.nemesis.damaged.contains(id);
             let has_yet_to_join = !self.has_its_state(*id);
-            // If the algorithm limits how many nodes may be down, a node must also recover its state after an ordinary crash.
+            // If the algorithm limits how many nodes may be down, a node must also recover its state after an
+            // ordinary crash.
             has_lost_disk || has_yet_to_join || self.is_recovering(*id)
         };
         let lost: Vec<NodeId> = (1..=self.config.nodes).map(NodeId).filter(has_lost_state).collect();
-        // The choice avoids the lost nodes, and includes those that the algorithm assumes never to fail permanently. Each of the `groups`,
-        // such as a shard, needs some of its own members.
+        // The choice avoids the lost nodes, and includes those that the algorithm assumes never to fail
+        // permanently. Each of the `groups`, such as a shard, needs some of its own members.
         let (healed, mut others) =
             choose_healed_nodes(&self.config, &self.nemesis.groups, self.always_restarts, &lost);
         // Byzantine nodes stay connected and keep misbehaving if the seed is odd. Otherwise they are cut off.
@@ -87,7 +93,8 @@ impl Engine<'_> {
         }
     }
 
-    /// Ends all faults of these nodes, announces the new `phase` to the observers, and boots those that are down.
+    /// Ends all faults of these nodes, announces the new `phase` to the observers, and boots those that are
+    /// down.
     fn heal_nodes(&mut self, ids: &[NodeId], phase: fault::Phase) {
         ids.iter().for_each(|&id| self.recover(id));
         self.announce(FaultEvent::Phase(phase));
@@ -98,7 +105,8 @@ impl Engine<'_> {
         }
     }
 
-    /// Ends the run if too many nodes have failed permanently for the cluster to serve. The configuration must have allowed that.
+    /// Ends the run if too many nodes have failed permanently for the cluster to serve. The configuration
+    /// must have allowed that.
     fn end_if_too_few_are_left(&mut self, healed: &[NodeId]) -> bool {
         let lacks_quorum = healed.iter().any(|id| self.servers[node_index(*id)].has_failed_for_good);
         if lacks_quorum {
@@ -115,13 +123,14 @@ impl Engine<'_> {
         self.check_settled();
     }
 
-    /// Returns the time allowed for unfinished work: the liveness deadline for every 3,000 calls, because a longer run can leave a larger
-    /// backlog.
+    /// Returns the time allowed for unfinished work: the liveness deadline for every 3,000 calls, because a
+    /// longer run can leave a larger backlog.
     fn settling_timeout(&self) -> Duration {
         self.config.liveness.within.saturating_mul((self.clients.calls / 3_000).max(1) as u32)
     }
 
-    /// Ends the phase if no healed node has unfinished work, or at the deadline. In the next phase, checks for convergence instead.
+    /// Ends the phase if no healed node has unfinished work, or at the deadline. In the next phase, checks
+    /// for convergence instead.
     pub(crate) fn check_settled(&mut self) {
         let within = self.settling_timeout();
         let Phase::Settling { healed, until } = &mut self.phase else {
@@ -161,8 +170,8 @@ impl Engine<'_> {
         self.check_convergence();
     }
 
-    /// Returns the time allowed for convergence: the liveness deadline for every eight nodes, because gossip with one peer at a time takes
-    /// longer in a larger cluster.
+    /// Returns the time allowed for convergence: the liveness deadline for every eight nodes, because gossip
+    /// with one peer at a time takes longer in a larger cluster.
     fn convergence_timeout(&self) -> Duration {
         self.config.liveness.within.saturating_mul(self.config.nodes.div_ceil(8))
     }

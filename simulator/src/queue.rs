@@ -1,5 +1,5 @@
-//! The queue of events, in order of time. Events at the same time come out in the order in which they were queued. There are
-//! two implementations of this order, and a run must be the same with both.
+//! The queue of events, in order of time. Events at the same time come out in the order in which they were
+//! queued. There are two implementations of this order, and a run must be the same with both.
 use synod_protocol::Time;
 
 mod tree;
@@ -7,8 +7,8 @@ mod wheel;
 use tree::Tree;
 use wheel::Wheel;
 
-/// An implementation of the event queue. The choice changes nothing in a run, so that comparing runs over both is a test of
-/// determinism.
+/// An implementation of the event queue. The choice changes nothing in a run, so that comparing runs over
+/// both is a test of determinism.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum QueueKind {
     /// A timing wheel of small keys, with the events in a slab beside it. It is the fast one.
@@ -61,7 +61,8 @@ impl<E> Queue<E> {
         self.push_with(at, || event)
     }
 
-    /// Builds the event in place. Building it field by field and then moving it would cause a store-forwarding stall.
+    /// Builds the event in place. Building it field by field and then moving it would cause a
+    /// store-forwarding stall.
     #[inline(always)]
     pub(crate) fn push_with(&mut self, at: Time, event: impl FnOnce() -> E) -> Ticket {
         let order = match self {
@@ -79,7 +80,8 @@ impl<E> Queue<E> {
         }
     }
 
-    /// Returns the next event and its time. They are not in one option, because an event is large, and this way it is moved only once.
+    /// Returns the next event and its time. They are not in one option, because an event is large, and this
+    /// way it is moved only once.
     #[inline(always)]
     pub(crate) fn pop(&mut self) -> (Time, Option<E>) {
         match self {

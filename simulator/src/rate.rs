@@ -1,7 +1,8 @@
 //! Open-loop load: calls arrive as a Poisson process, independently of earlier calls.
 //!
-//! A client still has one call open at a time. Each arrival takes an idle client, or a new one if all are waiting. So sessions and history
-//! checkers see ordinary clients, and about as many as there are calls in progress.
+//! A client still has one call open at a time. Each arrival takes an idle client, or a new one if all are
+//! waiting. So sessions and history checkers see ordinary clients, and about as many as there are calls in
+//! progress.
 use std::time::Duration;
 
 use synod_protocol::{Time, distribution::exponential};
@@ -86,7 +87,8 @@ impl Rate {
 pub(crate) struct Arrivals {
     rate: Rate,
     draws: Draws,
-    /// The slots of the clients without a call. The one that returned last calls next, which keeps sessions few.
+    /// The slots of the clients without a call. The one that returned last calls next, which keeps sessions
+    /// few.
     pub(crate) idle: Vec<u32>,
 }
 

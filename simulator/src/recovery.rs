@@ -1,9 +1,9 @@
 //! Recovery at boot, wiped disks and failed disks (a restart must never lose an fsynced record).
 //!
-//! A node whose disk is damaged never boots again. If it booted from less than it had promised, every algorithm
-//! that relies on its disk would break, and that would say nothing about the algorithm. For the same reason no more
-//! disks are damaged than the cluster can do without, unless the run asks for it: a cluster that loses more rightly
-//! stops.
+//! A node whose disk is damaged never boots again. If it booted from less than it had promised, every
+//! algorithm that relies on its disk would break, and that would say nothing about the algorithm. For the
+//! same reason no more disks are damaged than the cluster can do without, unless the run asks for it: a
+//! cluster that loses more rightly stops.
 use synod_protocol::{NodeId, Place};
 
 use crate::engine::{Engine, node_index};
@@ -12,7 +12,8 @@ use crate::server::Disk;
 use crate::stream::UntypedStep;
 
 impl Engine<'_> {
-    /// Reads the disk of a node that is to boot, if the run has disks that hold bytes. Returns whether the node can boot.
+    /// Reads the disk of a node that is to boot, if the run has disks that hold bytes. Returns whether the
+    /// node can boot.
     pub(crate) fn read_back(&mut self, id: NodeId) -> bool {
         let has_checksums = self.config.disk.checksums;
         let server = &mut self.servers[node_index(id)];
@@ -21,7 +22,8 @@ impl Engine<'_> {
         }
         let disk = &mut server.disk;
         let Some(store) = &mut disk.store else { return true };
-        // Detected damage stops only this node. An intact disk that does not decode to the written records is a bug, and fails the run.
+        // Detected damage stops only this node. An intact disk that does not decode to the written records is
+        // a bug, and fails the run.
         match self.cluster.read_back(id, store, has_checksums) {
             Ok(read) => {
                 self.counts.torn_records += u64::from(read.was_torn);
@@ -33,8 +35,8 @@ impl Engine<'_> {
                     }
                 }
                 if !has_checksums {
-                    // A boot normally saves time by reusing the crashed node's memory. That would hide corruption that no checksum
-                    // catches.
+                    // A boot normally saves time by reusing the crashed node's memory. That would hide
+                    // corruption that no checksum catches.
                     self.cluster.forget_crashed(id);
                 }
                 true
@@ -46,8 +48,9 @@ impl Engine<'_> {
         }
     }
 
-    /// Takes a node down and replaces its disk by an empty one. Nothing happens if the cluster or its group needs every disk, or if another
-    /// node is down, damaged, or has not joined again: damage is only noticed when a disk is read.
+    /// Takes a node down and replaces its disk by an empty one. Nothing happens if the cluster or its group
+    /// needs every disk, or if another node is down, damaged, or has not joined again: damage is only noticed
+    /// when a disk is read.
     pub(crate) fn wipe(&mut self, source: FaultSource, victim: Option<NodeId>, down_for: u64) {
         // `always_restarts` marks the nodes that no other node can replace.
         let must_keep_disk = |id: &NodeId| {
@@ -74,7 +77,8 @@ impl Engine<'_> {
         server.wipes += 1;
         self.counts.wipes += 1;
         self.emit(Place::Node(victim), UntypedStep::Wiped);
-        // `stay_down` schedules the boot after `down_for` nanoseconds. The source plans its next fault when this one victim restarts.
+        // `stay_down` schedules the boot after `down_for` nanoseconds. The source plans its next fault when
+        // this one victim restarts.
         self.nemesis.took_down(source, 1);
         self.stay_down(victim, down_for, Some(source));
     }
@@ -111,8 +115,8 @@ impl Engine<'_> {
         self.emit(Place::Node(id), UntypedStep::Ended { why });
         // Release the events that waited while the node was paused or slow.
         self.resume(id);
-        // The source of a pending crash plans its next fault only at the victim's restart. So the restart is scheduled although this node
-        // will not boot.
+        // The source of a pending crash plans its next fault only at the victim's restart. So the restart is
+        // scheduled although this node will not boot.
         self.schedule_restart(id, pending);
     }
 }

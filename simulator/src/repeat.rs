@@ -1,7 +1,8 @@
 //! Lets simulated clients make requests that quote an earlier response.
 //!
-//! For example, a workload cannot draw a lock's token at random. It draws a request that needs one, and the algorithm's `ReuseResponse`
-//! fills in the token that an earlier call returned. Different responses give different variants of the request.
+//! For example, a workload cannot draw a lock's token at random. It draws a request that needs one, and the
+//! algorithm's `ReuseResponse` fills in the token that an earlier call returned. Different responses give
+//! different variants of the request.
 use synod_protocol::{ClientCall, ClientId, Node};
 
 use crate::Draws;
@@ -9,8 +10,9 @@ use crate::Draws;
 /// Inserts an earlier call's response into a request. Returns `None` if the request cannot use it.
 pub type ReuseResponse<N> = fn(&<N as Node>::Request, &ClientCall<N>) -> Option<<N as Node>::Request>;
 
-/// Chooses the earlier response that a request reuses. This is usually the client's own latest one, as for a correct client, and any other
-/// in one call of three. Without such a response, the request is unchanged. Only the latest 1,024 calls are considered.
+/// Chooses the earlier response that a request reuses. This is usually the client's own latest one, as for a
+/// correct client, and any other in one call of three. Without such a response, the request is unchanged.
+/// Only the latest 1,024 calls are considered.
 pub fn repeating<N: Node>(
     reuse_response: ReuseResponse<N>,
     request: N::Request,
@@ -31,7 +33,8 @@ pub fn repeating<N: Node>(
     }
 }
 
-/// Returns the request's variants for earlier responses, the latest first. An index thus stays valid when older calls are removed.
+/// Returns the request's variants for earlier responses, the latest first. An index thus stays valid when
+/// older calls are removed.
 pub(crate) fn with_each_response<N: Node>(
     reuse_response: ReuseResponse<N>,
     request: &N::Request,

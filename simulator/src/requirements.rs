@@ -1,10 +1,12 @@
-//! Checks two optional requirements during fault injection (`Phase::Safety`): `require.max_outage` limits how long clients go without a
-//! successful call or write, and `require.stable_leader` forbids a change of leader.
+//! Checks two optional requirements during fault injection (`Phase::Safety`): `require.max_outage` limits how
+//! long clients go without a successful call or write, and `require.stable_leader` forbids a change of
+//! leader.
 //!
-//! A cluster needs time to start, so both apply only from the first successful call or the first injected fault, whichever is earlier.
-//! If neither happens, the limit on outages applies to the whole phase.
+//! A cluster needs time to start, so both apply only from the first successful call or the first injected
+//! fault, whichever is earlier. If neither happens, the limit on outages applies to the whole phase.
 //!
-//! The engine's `availability` tracks the clients' outages, and its `stream` of steps keeps the violation that fails the run.
+//! The engine's `availability` tracks the clients' outages, and its `stream` of steps keeps the violation
+//! that fails the run.
 use std::time::Duration;
 
 use synod_protocol::verdicts::{Verdict, Verdicts};
@@ -42,7 +44,8 @@ impl Requirements {
 }
 
 impl Engine<'_> {
-    /// Ends the grace period after the start, so that the requirements apply from now on. A later call does not move that time.
+    /// Ends the grace period after the start, so that the requirements apply from now on. A later call does
+    /// not move that time.
     pub(crate) fn activate_requirements(&mut self) {
         if let (Some(requirements), Phase::Safety) = (&mut self.requirements, &self.phase) {
             requirements.apply_from.get_or_insert(self.now);
@@ -50,7 +53,8 @@ impl Engine<'_> {
         }
     }
 
-    /// Checks for an outage once more when fault injection ends. If the grace period never ended, the limit applies from time zero.
+    /// Checks for an outage once more when fault injection ends. If the grace period never ended, the limit
+    /// applies from time zero.
     pub(crate) fn end_requirements(&mut self) {
         let Some(requirements) = &mut self.requirements else { return };
         requirements.apply_from.get_or_insert(Time::default());

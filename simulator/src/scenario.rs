@@ -1,7 +1,7 @@
 //! Scenarios: a small language for scripting fault injection.
 //!
-//! A scenario is a list of rules. Each rule waits for its moment, picks one of its actions, carries it out, and waits
-//! again. Scenarios are written in Rust, or read from TOML ([`Scenario::read`]):
+//! A scenario is a list of rules. Each rule waits for its moment, picks one of its actions, carries it out,
+//! and waits again. Scenarios are written in Rust, or read from TOML ([`Scenario::read`]):
 //!
 //! ```
 //! use std::time::Duration;
@@ -38,7 +38,8 @@
 //! # assert_eq!(Scenario::read(text, vocabulary), Ok(scenario));
 //! ```
 //!
-//! Rules apply during the safety phase, the part of a run in which faults are injected. A knob is a named setting of the simulator.
+//! Rules apply during the safety phase, the part of a run in which faults are injected. A knob is a named
+//! setting of the simulator.
 use std::fmt;
 use std::ops::Range;
 use std::sync::Arc;
@@ -63,8 +64,8 @@ pub struct Scenario {
     pub name: String,
     /// Classes of faults that are on beside the rules, as by [`Config::with_faults`].
     pub faults: Vec<Fault>,
-    /// Settings that the scenario sets, in this order ([`Config::set_knob`]). The simulator ignores those that begin with `node.`: the lab
-    /// applies them to the settings of the nodes.
+    /// Settings that the scenario sets, in this order ([`Config::set_knob`]). The simulator ignores those
+    /// that begin with `node.`: the lab applies them to the settings of the nodes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub knobs: Vec<Override>,
     /// The rules run independently of each other. Errors count them from 1, and there may be up to 65,535.
@@ -112,11 +113,13 @@ pub enum Moment {
 /// A fault that a [`Rule`] may inject.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Action {
-    /// A fault that can be scheduled ([`Fault::striking`]), such as a crash. Continuous faults, such as loss, cannot.
+    /// A fault that can be scheduled ([`Fault::striking`]), such as a crash. Continuous faults, such as loss,
+    /// cannot.
     pub does: Fault,
     /// The victims. They are chosen anew each time.
     pub who: Who,
-    /// The range from which the length of the fault is drawn. For a crash, that is how long the node stays down.
+    /// The range from which the length of the fault is drawn. For a crash, that is how long the node stays
+    /// down.
     pub lasts: Range<Duration>,
     /// The shape of a partition, flapping or not. `None`: any.
     pub shape: Option<Shape>,
@@ -124,11 +127,11 @@ pub struct Action {
     pub kind: Option<String>,
 }
 
-/// The target of an action. For a partition, this is the small side. Several nodes are a side of their own, unless the action has a shape
-/// other than halves.
+/// The target of an action. For a partition, this is the small side. Several nodes are a side of their own,
+/// unless the action has a shape other than halves.
 ///
-/// For a follower, a set of nodes or one link, give the scenario the setting `target.RULE.ACTION`, with both counted from 1:
-/// `.knob("target.1.1", "follower")`, `"n1 n3"` or `"leader -> n2"`.
+/// For a follower, a set of nodes or one link, give the scenario the setting `target.RULE.ACTION`, with both
+/// counted from 1: `.knob("target.1.1", "follower")`, `"n1 n3"` or `"leader -> n2"`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Who {
@@ -189,7 +192,8 @@ impl Scenario {
         self.rule(When::At(moment), pick)
     }
 
-    /// Adds a rule that injects one of the actions whenever the [predicate](Predicates) holds, with a drawn pause after each.
+    /// Adds a rule that injects one of the actions whenever the [predicate](Predicates) holds, with a drawn
+    /// pause after each.
     #[must_use]
     pub fn when(
         self,
@@ -218,7 +222,8 @@ impl Scenario {
     }
 
     /// # Errors
-    /// Fails if an action has no possible target, if a rule could fire endlessly at one instant, or if a run never reaches a moment.
+    /// Fails if an action has no possible target, if a rule could fire endlessly at one instant, or if a run
+    /// never reaches a moment.
     pub(crate) fn check(&self, config: &Config, extra: &ExtraSettings) -> Result<(), ConfigError> {
         // A rule may also target a twin, which is the second copy of a Byzantine node.
         let nodes = config.nodes_and_twins();
@@ -238,7 +243,8 @@ impl Scenario {
                         "rule {number} of the scenario targets {target}: {why}"
                     )));
                 }
-                // Nodes that the target gives by number, such as `n3`, are checked like a `who`. Roles such as `leader` are not.
+                // Nodes that the target gives by number, such as `n3`, are checked like a `who`. Roles such
+                // as `leader` are not.
                 named.extend(target.numbered_nodes().map(|id| (action, Who::Node(id))));
             }
             for (action, who) in named {
@@ -250,14 +256,16 @@ impl Scenario {
                     Who::Node(id) if !action.does.is_of_links() && config.tolerance.spared.contains(&id) => {
                         return Err(ConfigError::NeverFails { rule: number, fault: action.does, node: id });
                     }
-                    // `It` is the node that satisfies the predicate, so a rule without a predicate would have no victim.
+                    // `It` is the node that satisfies the predicate, so a rule without a predicate would have
+                    // no victim.
                     Who::It if !matches!(rule.when, When::Holds { .. }) => {
                         return Err(ConfigError::Nobody { rule: number });
                     }
                     _ => {}
                 }
             }
-            // A rule can inject only the faults that strike at a moment, which `striking` lists, and no continuous one such as loss.
+            // A rule can inject only the faults that strike at a moment, which `striking` lists, and no
+            // continuous one such as loss.
             if let Some(action) =
                 rule.pick.iter().find(|action| !Fault::striking().any(|fault| fault == action.does))
             {

@@ -1,4 +1,5 @@
-//! The simulator's state for each node, which the node cannot see: its disk, pending outputs, timers, clock and faults.
+//! The simulator's state for each node, which the node cannot see: its disk, pending outputs, timers, clock
+//! and faults.
 use std::collections::VecDeque;
 
 use synod_protocol::{Caller, NodeId, Time};
@@ -27,8 +28,8 @@ pub(crate) struct Server {
     pub(crate) timers: Timers<TimerId>,
     /// How many timers the node set in this incarnation.
     pub(crate) timers_set: u64,
-    /// The seed of the node's next random choice. It depends on the run's seed, the node, its incarnation, and its choices in this
-    /// incarnation.
+    /// The seed of the node's next random choice. It depends on the run's seed, the node, its incarnation,
+    /// and its choices in this incarnation.
     pub(crate) choice_seed: u64,
     pub(crate) disk: Disk,
     /// Outputs that wait for records, oldest first.
@@ -73,7 +74,8 @@ pub(crate) struct Disk {
 /// An output that waits for records.
 #[derive(Clone)]
 pub(crate) struct Output {
-    /// The number of the step that produced this message or reply. `effect` is its index among that step's effects.
+    /// The number of the step that produced this message or reply. `effect` is its index among that step's
+    /// effects.
     pub(crate) cause: u64,
     pub(crate) effect: u32,
     /// It leaves when all records up to this one are durable.
@@ -160,7 +162,8 @@ impl Server {
         self.timers.timers().chain(held)
     }
 
-    /// Returns whether a new output must wait: for records, or because it may not overtake an output that waits.
+    /// Returns whether a new output must wait: for records, or because it may not overtake an output that
+    /// waits.
     #[inline]
     pub(crate) fn must_wait(&self) -> bool {
         self.disk.has_unsynced() || !self.outputs.is_empty()

@@ -1,4 +1,5 @@
-//! Lets a caller follow shrinking, and stop it. The simulator reads no clock, so a limit in seconds has to come from outside.
+//! Lets a caller follow shrinking, and stop it. The simulator reads no clock, so a limit in seconds has to
+//! come from outside.
 use std::cell::RefCell;
 
 /// How far shrinking has come.
@@ -20,9 +21,9 @@ thread_local! {
 pub struct Monitoring(Option<Monitor>);
 
 impl Monitoring {
-    /// Calls `should_continue` after each try. If that returns `false`, shrinking ends with the shortest run so far, as it does at its step
-    /// limit. The first call comes after the violation was reproduced, so `should_continue` cannot change whether there is a
-    /// counterexample.
+    /// Calls `should_continue` after each try. If that returns `false`, shrinking ends with the shortest run
+    /// so far, as it does at its step limit. The first call comes after the violation was reproduced, so
+    /// `should_continue` cannot change whether there is a counterexample.
     #[must_use]
     pub fn start(should_continue: impl FnMut(Progress) -> bool + 'static) -> Monitoring {
         // The guard keeps the previous monitor, and restores it when it is dropped.

@@ -1,7 +1,8 @@
 //! The public API of a run, which connects the engine to the types of an algorithm.
 //!
-//! A run first injects faults. It then heals as many nodes as the algorithm needs, and checks in this liveness phase that they serve
-//! calls. The builder methods tell the simulator what it cannot know about an algorithm.
+//! A run first injects faults. It then heals as many nodes as the algorithm needs, and checks in this
+//! liveness phase that they serve calls. The builder methods tell the simulator what it cannot know about an
+//! algorithm.
 use synod_protocol::{ClientCall, Message, Node, NodeId, Nodes, Observer, Time};
 
 use crate::assertion::install_hook;
@@ -19,10 +20,12 @@ use crate::typed::TypedCluster;
 
 /// Generates the clients' requests.
 pub trait Workload<N: Node> {
-    /// Returns the request for call `nth` (from 1) of this client. It must depend only on the arguments. `draws` belongs to this call.
+    /// Returns the request for call `nth` (from 1) of this client. It must depend only on the arguments.
+    /// `draws` belongs to this call.
     fn next(&mut self, client: synod_protocol::ClientId, nth: u64, draws: &mut Draws) -> N::Request;
 
-    /// Returns a request that may reuse an earlier response. `calls` holds all calls so far, in order of invocation.
+    /// Returns a request that may reuse an earlier response. `calls` holds all calls so far, in order of
+    /// invocation.
     fn next_after(
         &mut self,
         client: synod_protocol::ClientId,
@@ -56,7 +59,8 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
     /// # Errors
     /// Fails if [`Config::check`] does, or if a setting names a threshold that the algorithm does not have.
     pub fn new(config: Config, node: N::Config, workload: W, observer: O) -> Result<Self, ConfigError> {
-        // The configuration of a shrunk run lists its calls, faults and unusual random draws. The run replays these deviations.
+        // The configuration of a shrunk run lists its calls, faults and unusual random draws. The run replays
+        // these deviations.
         let deviation_log = DeviationLog::replaying(&config);
         Simulation::with_deviation_log(config, node, workload, observer, deviation_log)
     }
@@ -69,7 +73,8 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         observer: O,
         deviation_log: Option<Box<DeviationLog>>,
     ) -> Result<Self, ConfigError> {
-        // `extra` has the settings that `Config` stores as text. Some override a size threshold of the node, which must have that name.
+        // `extra` has the settings that `Config` stores as text. Some override a size threshold of the node,
+        // which must have that name.
         let extra = config.extra();
         config.check_with(&extra)?;
         extra.check_thresholds(N::THRESHOLDS)?;
@@ -90,7 +95,8 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         &mut self.state
     }
 
-    /// Sets a second version of the node settings, as in a rolling change. [`Config::has_new_values`] says which boots get it.
+    /// Sets a second version of the node settings, as in a rolling change. [`Config::has_new_values`] says
+    /// which boots get it.
     #[doc(hidden)]
     #[must_use]
     pub fn mixed_with(mut self, new: Option<N::Config>) -> Self {
@@ -98,7 +104,8 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         self
     }
 
-    /// Passes on [`Algorithm::IS_BUILT_IN`](synod_protocol::Algorithm::IS_BUILT_IN), with which records are encoded without field names.
+    /// Passes on [`Algorithm::IS_BUILT_IN`](synod_protocol::Algorithm::IS_BUILT_IN), with which records are
+    /// encoded without field names.
     #[doc(hidden)]
     #[must_use]
     pub fn built_in(mut self, is_built_in: bool) -> Self {
@@ -113,39 +120,41 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         self
     }
 
-    /// Sets the test for whether a node has joined the cluster, for algorithms whose nodes join again after they lose their disks. No disk
-    /// is wiped while another node is down or has not joined, so that the cluster never lacks the state of more than one node.
+    /// Sets the test for whether a node has joined the cluster, for algorithms whose nodes join again after
+    /// they lose their disks. No disk is wiped while another node is down or has not joined, so that the
+    /// cluster never lacks the state of more than one node.
     #[must_use]
     pub fn has_rejoined(mut self, has_rejoined: fn(&N) -> bool) -> Self {
         self.state.cluster.hooks.has_rejoined = has_rejoined;
         self
     }
 
-    /// Selects the nodes that may fail, but never permanently, because no other node can take their place: no fault damages their disks,
-    /// and the liveness phase heals them.
+    /// Selects the nodes that may fail, but never permanently, because no other node can take their place: no
+    /// fault damages their disks, and the liveness phase heals them.
     #[must_use]
     pub fn comes_back(mut self, comes_back: fn(NodeId) -> bool) -> Self {
         self.state.always_restarts = comes_back;
         self
     }
 
-    /// Sets the groups that the nodes form under their settings, if each group needs some of its own members to serve.
+    /// Sets the groups that the nodes form under their settings, if each group needs some of its own members
+    /// to serve.
     #[must_use]
     pub fn groups(mut self, groups: fn(&N::Config) -> Vec<crate::Group>) -> Self {
         self.state.nemesis.groups = groups(&self.state.cluster.config);
         self
     }
 
-    /// Limits how many nodes may be down or [not yet joined](Simulation::has_rejoined) at once. A fault that would exceed the limit hits
-    /// fewer nodes, or none.
+    /// Limits how many nodes may be down or [not yet joined](Simulation::has_rejoined) at once. A fault that
+    /// would exceed the limit hits fewer nodes, or none.
     #[must_use]
     pub fn max_down(mut self, max_down: fn(&N::Config) -> Option<u32>) -> Self {
         self.state.max_down = max_down(&self.state.cluster.config);
         self
     }
 
-    /// Says whether the [preferred targets](Simulation::fault_targets) of faults are leaders, as they are by default. If not, the setting
-    /// `require.stable_leader` is not checked.
+    /// Says whether the [preferred targets](Simulation::fault_targets) of faults are leaders, as they are by
+    /// default. If not, the setting `require.stable_leader` is not checked.
     #[must_use]
     pub fn has_leader(mut self, has_leader: bool) -> Self {
         if let Some(requirements) = &mut self.state.requirements {
@@ -161,31 +170,33 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         self
     }
 
-    /// Selects the calls that write, so that successful reads do not hide an [outage](Simulation::longest_outage) of writes.
+    /// Selects the calls that write, so that successful reads do not hide an
+    /// [outage](Simulation::longest_outage) of writes.
     #[must_use]
     pub fn writes(mut self, is_write: fn(&ClientCall<N>) -> bool) -> Self {
         self.state.cluster.hooks.is_write = is_write;
         self
     }
 
-    /// Sets the function that describes a node's unfinished work, such as a transaction in doubt. Once the healed nodes have served,
-    /// clients stop, and all such work must finish before a deadline.
+    /// Sets the function that describes a node's unfinished work, such as a transaction in doubt. Once the
+    /// healed nodes have served, clients stop, and all such work must finish before a deadline.
     #[must_use]
     pub fn unsettled(mut self, unsettled: fn(&N) -> Option<String>) -> Self {
         self.state.cluster.hooks.unfinished_work = unsettled;
         self
     }
 
-    /// Sets a final check of all nodes, such as that replicas are equal. When the healed nodes have finished their work, the others are
-    /// healed too, and the check must pass within [the same time](crate::LivenessGoal::within). Otherwise the run violates
-    /// [`CONVERGENCE`](crate::CONVERGENCE).
+    /// Sets a final check of all nodes, such as that replicas are equal. When the healed nodes have finished
+    /// their work, the others are healed too, and the check must pass within [the same
+    /// time](crate::LivenessGoal::within). Otherwise the run violates [`CONVERGENCE`](crate::CONVERGENCE).
     #[must_use]
     pub fn disagreement(mut self, disagreement: Disagreement<N>) -> Self {
         self.state.cluster.hooks.disagreement = Some(disagreement);
         self
     }
 
-    /// Selects the responses that mean success rather than refusal. After the heal, only these count as progress.
+    /// Selects the responses that mean success rather than refusal. After the heal, only these count as
+    /// progress.
     #[must_use]
     pub fn takes_effect(mut self, takes_effect: fn(&N::Response) -> bool) -> Self {
         self.state.cluster.hooks.takes_effect = takes_effect;
@@ -199,22 +210,24 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         self
     }
 
-    /// Sets the predicates that the scenario of the configuration may wait for. If the scenario waits for one that is not among them, the
-    /// run ends in a violation that says so.
+    /// Sets the predicates that the scenario of the configuration may wait for. If the scenario waits for one
+    /// that is not among them, the run ends in a violation that says so.
     #[must_use]
     pub fn predicates(mut self, predicates: Predicates<N>) -> Self {
         self.state.cluster.hooks.predicates = predicates;
         self
     }
 
-    /// Moves the events to a queue of this kind. The run stays the same: comparing runs over two kinds tests determinism.
+    /// Moves the events to a queue of this kind. The run stays the same: comparing runs over two kinds tests
+    /// determinism.
     #[must_use]
     pub fn on(mut self, kind: QueueKind) -> Self {
         self.engine().move_to(kind);
         self
     }
 
-    /// Runs through all phases, or up to the first violation or the [limit on steps](Config::reached_step_limit).
+    /// Runs through all phases, or up to the first violation or the [limit on
+    /// steps](Config::reached_step_limit).
     pub fn run(self) -> Outcome<N> {
         self.run_to_end().outcome
     }
@@ -226,7 +239,8 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         self.finish()
     }
 
-    /// Handles the next event, with everything that follows from it at the same time. Returns `false` when the run is over.
+    /// Handles the next event, with everything that follows from it at the same time. Returns `false` when
+    /// the run is over.
     pub fn step(&mut self) -> bool {
         self.engine().step()
     }
@@ -251,7 +265,8 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         self.state.stream.hash_so_far()
     }
 
-    /// Returns the longest outage so far in the time before the heal, or `None` if no client called in that time.
+    /// Returns the longest outage so far in the time before the heal, or `None` if no client called in that
+    /// time.
     pub fn longest_outage(&self) -> Option<ClientOutage> {
         self.state.availability.longest(self.state.now)
     }
@@ -275,14 +290,16 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
     #[doc(hidden)]
     #[inline(never)]
     pub fn finish(mut self) -> FinishedRun<N> {
-        // The engine compares the number of stored message bodies with the packets that are left, to detect a leak.
+        // The engine compares the number of stored message bodies with the packets that are left, to detect a
+        // leak.
         let payloads = self.state.cluster.payloads.count();
         // The engine returns the scenario's rules that never hit a node.
         let idle_rules = self.engine().finish(payloads);
         // These verdicts are for the `require.*` settings, which limit outages and changes of leader.
         let requirements = self.engine().requirement_verdicts();
         let State { mut stream, liveness, counts, now, cluster, .. } = self.state;
-        // `stream` has hashed every step, and holds the violation. The final states of the nodes complete the hash.
+        // `stream` has hashed every step, and holds the violation. The final states of the nodes complete the
+        // hash.
         stream.hash().add(&cluster.observed.nodes.as_slice());
         let failure = stream.take_failure();
         let outcome = Outcome {

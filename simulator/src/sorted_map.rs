@@ -1,5 +1,5 @@
-//! A map stored as a sorted list. When small, it is as fast as a `BTreeMap`, which has a hundred times the code and would be compiled for
-//! every algorithm.
+//! A map stored as a sorted list. When small, it is as fast as a `BTreeMap`, which has a hundred times the
+//! code and would be compiled for every algorithm.
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct SortedMap<K, V>(Vec<(K, V)>);

@@ -1,7 +1,9 @@
-//! Stalled nodes: those that a fault has paused, or has made slow. Events for such a node wait in the inbox of its [`Stall`], in order.
+//! Stalled nodes: those that a fault has paused, or has made slow. Events for such a node wait in the inbox
+//! of its [`Stall`], in order.
 //!
-//! Before the engine delivers an event, it asks `must_queue`, and calls `hold` if so. A paused node handles nothing. A slow node handles
-//! one event, and is then busy until its `Event::StepDone`, which moves the next event from the inbox back to the engine's queue.
+//! Before the engine delivers an event, it asks `must_queue`, and calls `hold` if so. A paused node handles
+//! nothing. A slow node handles one event, and is then busy until its `Event::StepDone`, which moves the next
+//! event from the inbox back to the engine's queue.
 use std::collections::VecDeque;
 
 use synod_protocol::fault::FaultKind;
@@ -31,7 +33,8 @@ struct Slowdown {
     steps: u64,
     /// A step is in progress.
     is_busy: bool,
-    /// An event has moved from the inbox to the engine's queue. `must_queue` lets it through, although the node counts as busy.
+    /// An event has moved from the inbox to the engine's queue. `must_queue` lets it through, although the
+    /// node counts as busy.
     admits_next_event: bool,
 }
 
@@ -42,7 +45,8 @@ pub(crate) struct Stalls {
     stalled_nodes: usize,
     /// How many slowdowns have begun in this run.
     slowdowns_begun: u64,
-    /// How many held events were released in bulk. They share one instant, and the check for a run whose time stands still allows for them.
+    /// How many held events were released in bulk. They share one instant, and the check for a run whose time
+    /// stands still allows for them.
     pub(crate) released: u64,
 }
 
@@ -54,7 +58,8 @@ impl Stalls {
 }
 
 impl Engine<'_> {
-    /// Pauses or slows the node down as its active faults say, or resumes it. A node that is down has nothing to handle.
+    /// Pauses or slows the node down as its active faults say, or resumes it. A node that is down has nothing
+    /// to handle.
     pub(crate) fn update_stall(&mut self, id: NodeId) {
         let is_paused = self.has_fault(id, FaultKind::Pause);
         let is_slow = self.has_fault(id, FaultKind::SlowNode);
@@ -105,7 +110,8 @@ impl Engine<'_> {
         }
     }
 
-    /// Returns whether an event for this node must wait. If the node is slow and idle, it handles the event and is busy then.
+    /// Returns whether an event for this node must wait. If the node is slow and idle, it handles the event
+    /// and is busy then.
     #[cold]
     pub(crate) fn must_queue(&mut self, id: NodeId) -> bool {
         let Some(stall) = &mut self.servers[node_index(id)].stall else { return false };
@@ -135,8 +141,8 @@ impl Engine<'_> {
     pub(crate) fn hold_timer(&mut self, id: NodeId, timer: TimerId) {
         let event = || Event::Timer(id, timer);
         let Some(alarm) = self.servers[node_index(id)].timers.alarm(timer) else { return };
-        // The alarm tracks the timer's deadline and its event in the engine's queue. An alarm that is due stays set until the node handles
-        // that event, which `requeue` releases.
+        // The alarm tracks the timer's deadline and its event in the engine's queue. An alarm that is due
+        // stays set until the node handles that event, which `requeue` releases.
         let is_due = alarm.hold(self.now, &mut self.queue, event);
         if is_due {
             self.hold(id, event());

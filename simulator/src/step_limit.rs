@@ -1,4 +1,5 @@
-//! The limit on the steps of a run. Without it, a run whose messages multiply would take hours, or all memory.
+//! The limit on the steps of a run. Without it, a run whose messages multiply would take hours, or all
+//! memory.
 use synod_protocol::Time;
 
 use crate::{Config, Counts};
@@ -7,8 +8,8 @@ use crate::{Config, Counts};
 const BASE_STEPS: u64 = 10_000_000;
 const TEN_MS_IN_NANOS: u64 = 10_000_000;
 
-/// The limit of one run. The default grows with the work that the run was asked to do, so that long runs and large clusters
-/// do not reach it.
+/// The limit of one run. The default grows with the work that the run was asked to do, so that long runs and
+/// large clusters do not reach it.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct StepLimit {
     base: u64,
@@ -25,8 +26,8 @@ impl StepLimit {
         }
     }
 
-    /// Returns whether `steps` is above the limit at this time. `counts.tries` counts the requests that clients have sent, including
-    /// retries.
+    /// Returns whether `steps` is above the limit at this time. `counts.tries` counts the requests that
+    /// clients have sent, including retries.
     #[inline]
     pub(crate) fn is_exceeded(self, steps: u64, counts: &Counts, now: Time) -> bool {
         steps > self.base
@@ -37,8 +38,8 @@ impl StepLimit {
 impl Config {
     /// Returns whether a run with these counts and this end was stopped at its limit of steps.
     ///
-    /// The limit is 10 million steps, plus 1,000 + 10 × nodes² for each request that a client sends and for each 10 ms of virtual
-    /// time. The setting `max_steps` replaces it by a fixed number.
+    /// The limit is 10 million steps, plus 1,000 + 10 × nodes² for each request that a client sends and for
+    /// each 10 ms of virtual time. The setting `max_steps` replaces it by a fixed number.
     pub fn reached_step_limit(&self, counts: &Counts, end: Time) -> bool {
         // A Byzantine node that runs as two copies counts twice.
         let nodes = self.nodes_and_twins();

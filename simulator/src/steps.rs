@@ -1,10 +1,12 @@
 //! Delivers inputs to nodes, and executes their effects.
 //!
-//! Outputs (messages and replies) wait until the node's earlier disk records are fsynced, except for early sends.
+//! Outputs (messages and replies) wait until the node's earlier disk records are fsynced, except for early
+//! sends.
 //!
-//! The event loop calls `message_arrives`, `request_arrives` and `timer_due`. If the node is paused or slow (`stalls`), they hold the event
-//! for later. Otherwise `handle` runs one step. `self.cluster` has the algorithm's nodes, `self.servers` their simulated disks, clocks and
-//! timers, and `self.stream` passes each step to the observers.
+//! The event loop calls `message_arrives`, `request_arrives` and `timer_due`. If the node is paused or slow
+//! (`stalls`), they hold the event for later. Otherwise `handle` runs one step. `self.cluster` has the
+//! algorithm's nodes, `self.servers` their simulated disks, clocks and timers, and `self.stream` passes each
+//! step to the observers.
 use std::ops::Range;
 use std::time::Duration;
 
@@ -45,7 +47,8 @@ impl<'a> Engine<'a> {
         if self.stalls.is_any() && self.must_queue(to) {
             return self.hold(to, Event::Request(packet, caller));
         }
-        // The client's open call has one request less in flight, and may take effect from now on if the node is up.
+        // The client's open call has one request less in flight, and may take effect from now on if the node
+        // is up.
         self.count_request_arrival(caller, self.is_up(to));
         if !self.is_up(to) {
             return self.drop_packet(packet, Loss::Down);
@@ -128,8 +131,8 @@ impl<'a> Engine<'a> {
     /// Executes the effects of the step with the number `cause`, in order. `clock` is the node's own time.
     fn execute_effects(&mut self, id: NodeId, cause: u64, clock: Time) {
         let crash_after_outputs = self.outputs_before_crash_in_step(id);
-        // An output must wait behind an unsynced record or another waiting output. Those after a crash point wait too, and the crash
-        // discards them.
+        // An output must wait behind an unsynced record or another waiting output. Those after a crash point
+        // wait too, and the crash discards them.
         let mut waits = self.servers[node_index(id)].must_wait();
         let mut outputs = 0;
         let mut effect_index = 0;
@@ -160,7 +163,8 @@ impl<'a> Engine<'a> {
                 Effect::Persist => {
                     self.counts.records += 1;
                     let disk = &mut self.servers[node_index(id)].disk;
-                    // If the run simulates the disk's bytes, the record is encoded. Built-in algorithms omit the names of fields.
+                    // If the run simulates the disk's bytes, the record is encoded. Built-in algorithms omit
+                    // the names of fields.
                     if let Some(store) = &mut disk.store
                         && let Err(violation) = self.cluster.write_newest(id, store, self.is_built_in)
                     {
@@ -202,7 +206,8 @@ impl<'a> Engine<'a> {
         }
     }
 
-    /// Frees the ids of timers that are neither armed nor held. Otherwise a timer per transaction would fill a long run's memory.
+    /// Frees the ids of timers that are neither armed nor held. Otherwise a timer per transaction would fill
+    /// a long run's memory.
     #[cold]
     fn free_timer_ids(&mut self, greatest: TimerId) {
         let mut is_used = vec![false; greatest.0 as usize + 1];
@@ -212,12 +217,13 @@ impl<'a> Engine<'a> {
             uses += 1;
         }
         self.cluster.keep_timers(&is_used);
-        // The new limit leaves at least as many free ids as this search had work, so that it takes constant time for each timer.
+        // The new limit leaves at least as many free ids as this search had work, so that it takes constant
+        // time for each timer.
         self.timer_limit = (greatest.0 + 1).max(2 * uses + self.config.nodes);
     }
 
-    /// Returns how many outputs the node sends before it crashes, if it crashes in this step. A step that writes no record is skipped,
-    /// because the crash should fall between a write and its fsync.
+    /// Returns how many outputs the node sends before it crashes, if it crashes in this step. A step that
+    /// writes no record is skipped, because the crash should fall between a write and its fsync.
     #[inline]
     fn outputs_before_crash_in_step(&mut self, id: NodeId) -> Option<u64> {
         let server = &self.servers[node_index(id)];

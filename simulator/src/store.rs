@@ -1,16 +1,16 @@
 //! A simulated disk that holds bytes. Only runs with faults that damage bytes have one.
 //!
-//! The bytes are one segment of the log that real nodes write, and [`synod_runtime_log::segment`] frames, marks and recovers them. This
-//! module is the disk below that code: records stay in its cache until an fsync, and a crash during an fsync leaves a prefix of the writes,
-//! the last of which may be torn.
+//! The bytes are one segment of the log that real nodes write, and [`synod_runtime_log::segment`] frames,
+//! marks and recovers them. This module is the disk below that code: records stay in its cache until an
+//! fsync, and a crash during an fsync leaves a prefix of the writes, the last of which may be torn.
 //!
-//! A boot does not decode again what an earlier boot has decoded, unless a write or a fault has changed a byte of those frames
-//! since. Then it reads everything from the first frame on. So each frame is decoded at the first boot after it was written,
-//! and whenever something may have happened to it. The marks are read at each boot. The tests compare this with reading
-//! everything each time.
+//! A boot does not decode again what an earlier boot has decoded, unless a write or a fault has changed a
+//! byte of those frames since. Then it reads everything from the first frame on. So each frame is decoded at
+//! the first boot after it was written, and whenever something may have happened to it. The marks are read at
+//! each boot. The tests compare this with reading everything each time.
 //!
-//! A frame is one record with its number and checksum. The two sectors before the first frame each hold a mark: the
-//! number of records that were fsynced, by which recovery tells a torn tail from lost data.
+//! A frame is one record with its number and checksum. The two sectors before the first frame each hold a
+//! mark: the number of records that were fsynced, by which recovery tells a torn tail from lost data.
 use std::collections::VecDeque;
 
 use serde::de::DeserializeOwned;
@@ -164,8 +164,8 @@ impl ByteStore {
                 let rest = SECTOR - (at + cut) % SECTOR;
                 part.extend((0..rest).map(|_| draws.bits() as u8));
             }
-            // The zeros or noise after the torn part may happen to equal the missing bytes. The write must stay lost, so corrupt a byte
-            // then.
+            // The zeros or noise after the torn part may happen to equal the missing bytes. The write must
+            // stay lost, so corrupt a byte then.
             let bytes_after_cut = part[cut..].iter().chain(std::iter::repeat(&0));
             if whole[cut..].iter().zip(bytes_after_cut).all(|(lost, found)| lost == found) {
                 part.truncate(cut);
@@ -177,9 +177,9 @@ impl ByteStore {
         self.cached_frame_ends.clear();
     }
 
-    /// Reads the records that the last boot has not decoded, or all of them if those may have changed, and cuts off what was
-    /// never durable. If `verify_checksums` is false, whatever looks like a record is believed. `known_records` is how many records the
-    /// caller has from the last boot.
+    /// Reads the records that the last boot has not decoded, or all of them if those may have changed, and
+    /// cuts off what was never durable. If `verify_checksums` is false, whatever looks like a record is
+    /// believed. `known_records` is how many records the caller has from the last boot.
     ///
     /// # Errors
     /// A durable record is missing or damaged, or cannot be decoded.
@@ -238,15 +238,16 @@ impl ByteStore {
         self.misdirects = true;
     }
 
-    /// Returns whether the disk holds records, and only synced ones. Unsynced records that survived a crash must stay intact until the next
-    /// boot, because the trace already says how many survived.
+    /// Returns whether the disk holds records, and only synced ones. Unsynced records that survived a crash
+    /// must stay intact until the next boot, because the trace already says how many survived.
     pub(crate) fn can_be_damaged(&self) -> bool {
         self.end > HEADER_BYTES
             && segment::marked_records(&self.device)
                 .is_ok_and(|marked_records| marked_records == self.records)
     }
 
-    /// Picks a sector to damage. Sector 0 with the first mark is spared, so that these faults never destroy both marks.
+    /// Picks a sector to damage. Sector 0 with the first mark is spared, so that these faults never destroy
+    /// both marks.
     fn any_sector(&self, draws: &mut Draws) -> Option<usize> {
         let sectors = self.end.div_ceil(SECTOR);
         self.can_be_damaged().then(|| 1 + draws.below(sectors as u64 - 1) as usize)

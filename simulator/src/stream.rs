@@ -1,5 +1,6 @@
-//! [`StepStream`] numbers and hashes the steps of a timed run, and keeps its first violation. [`UntypedStep`] is a step that the
-//! non-generic engine can build, because it holds no message, record or other type of an algorithm.
+//! [`StepStream`] numbers and hashes the steps of a timed run, and keeps its first violation. [`UntypedStep`]
+//! is a step that the non-generic engine can build, because it holds no message, record or other type of an
+//! algorithm.
 use std::hash::Hash;
 
 use synod_protocol::{
@@ -18,7 +19,8 @@ pub(crate) struct StepStream {
     failure: Option<Failure>,
 }
 
-/// The minimum number of steps between two hashed states. The interval grows with the state, so that hashing does not dominate a long run.
+/// The minimum number of steps between two hashed states. The interval grows with the state, so that hashing
+/// does not dominate a long run.
 const STATE_HASHED_EVERY: u64 = 1_024;
 /// Each 64-bit word of a hashed state delays the next one by this many steps.
 const STEPS_PER_WORD: u64 = 4;
@@ -127,8 +129,8 @@ impl StepStream {
         self.next
     }
 
-    /// Counts a step. Occasionally returns the index of a node whose state is to be hashed. The nodes take turns, because hashing all of
-    /// them would cost more than the run.
+    /// Counts a step. Occasionally returns the index of a node whose state is to be hashed. The nodes take
+    /// turns, because hashing all of them would cost more than the run.
     #[inline]
     pub(crate) fn advance(&mut self, nodes: usize) -> Option<usize> {
         self.next += 1;

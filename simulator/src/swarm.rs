@@ -1,11 +1,12 @@
-//! Swarm testing (Groce et al. 2012): the seed draws the configuration of a run. A fault, a size or a load may hide a bug, which
-//! then shows in the runs without it.
+//! Swarm testing (Groce et al. 2012): the seed draws the configuration of a run. A fault, a size or a load
+//! may hide a bug, which then shows in the runs without it.
 use std::time::Duration;
 
 use crate::fault::log_interpolate;
 use crate::{Config, Delay, Draws, Fault, Priorities, Site};
 
-/// Each choice has its own random stream, so that it does not disturb the others. A fault's stream has the number of its variant.
+/// Each choice has its own random stream, so that it does not disturb the others. A fault's stream has the
+/// number of its variant.
 const CLUSTER_SIZE_STREAM: u64 = 1_000;
 const LOAD_STREAM: u64 = 1_001;
 const DELIVERY_ORDER_STREAM: u64 = 1_002;
@@ -13,8 +14,8 @@ const DELAY_DISTRIBUTION_STREAM: u64 = 1_010;
 
 /// Configurations that the seed draws.
 impl Config {
-    /// Draws which of these fault classes are enabled, and the intensity of each. The basic classes, which `Fault` lists up to
-    /// `Clock`, are enabled more often.
+    /// Draws which of these fault classes are enabled, and the intensity of each. The basic classes, which
+    /// `Fault` lists up to `Clock`, are enabled more often.
     #[must_use]
     pub fn swarm(mut self, faults: &[Fault]) -> Config {
         for &fault in faults {
@@ -34,7 +35,8 @@ impl Config {
         self
     }
 
-    /// Draws the faults as [`Config::swarm`] does, and also the number of nodes, the load, and occasionally deliveries by priority.
+    /// Draws the faults as [`Config::swarm`] does, and also the number of nodes, the load, and occasionally
+    /// deliveries by priority.
     #[must_use]
     pub fn swarm_of_all(self, faults: &[Fault]) -> Config {
         let mut config = self.swarm(faults);
@@ -44,12 +46,14 @@ impl Config {
         let mut order_draws = draws(DELIVERY_ORDER_STREAM);
         config.nodes = size_draws.pick(&[1, 2, 3, 3, 3, 4, 5, 5, 5, 5, 6, 7]).copied().unwrap_or(5);
         config.clients = log_uniform(1.0, 24.0, &mut load_draws).ceil() as u32;
-        // The more clients there are, the longer each thinks, so that the load spans two orders of magnitude, and not four.
+        // The more clients there are, the longer each thinks, so that the load spans two orders of magnitude,
+        // and not four.
         let think_ms_per_client = log_uniform(5.0, 200.0, &mut load_draws);
         let max_think_ms = (think_ms_per_client * f64::from(config.clients)).min(2_000.0);
         config.client.think = Duration::ZERO..Duration::from_millis(max_think_ms as u64);
-        // As in PCT (Burckhardt et al. 2010), the link with the highest priority delivers next. A link drops to the lowest priority
-        // at `change_points` of the first `among` deliveries. `slot` is the time between two deliveries.
+        // As in PCT (Burckhardt et al. 2010), the link with the highest priority delivers next. A link drops
+        // to the lowest priority at `change_points` of the first `among` deliveries. `slot` is the time
+        // between two deliveries.
         config.network.priorities = order_draws.chance(0.2).then(|| Priorities {
             change_points: order_draws.below(5) as u32,
             among: log_uniform(100.0, 20_000.0, &mut order_draws) as u64,

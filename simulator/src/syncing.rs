@@ -2,8 +2,8 @@
 //!
 //! A node's outputs (messages and replies) wait until the records written before them are fsynced.
 //!
-//! A `Disk` counts records from the start of the log: `written` in all, `synced` that are durable, and `syncing` that will be durable when
-//! the running fsync completes.
+//! A `Disk` counts records from the start of the log: `written` in all, `synced` that are durable, and
+//! `syncing` that will be durable when the running fsync completes.
 use synod_protocol::{NodeId, Place, Time};
 
 use crate::compat::DrawId;
@@ -59,7 +59,8 @@ impl Engine<'_> {
         server.disk.synced(records);
         self.counts.syncs += 1;
         self.emit(Place::Node(id), UntypedStep::Synced { records });
-        // The outputs that waited for these records leave now. If an injected crash waits for this moment, only a drawn number of them do.
+        // The outputs that waited for these records leave now. If an injected crash waits for this moment,
+        // only a drawn number of them do.
         let mut outputs_until_crash = self.outputs_before_crash_in_release(id);
         while outputs_until_crash != Some(0)
             && let Some(output) = self.servers[node_index(id)].next_output()

@@ -6,8 +6,9 @@ use synod_protocol::{
     Violation,
 };
 
-/// A ring buffer of the last steps, for a first look at a failed run. It copies no payloads and stops allocating once it is full, so it can
-/// observe every run of a sweep. Replaying the seed gives all other details.
+/// A ring buffer of the last steps, for a first look at a failed run. It copies no payloads and stops
+/// allocating once it is full, so it can observe every run of a sweep. Replaying the seed gives all other
+/// details.
 #[derive(Clone, Debug)]
 pub struct Tail {
     lines: Vec<Line>,

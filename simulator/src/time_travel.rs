@@ -1,7 +1,7 @@
 //! Steps forwards and backwards through a run.
 //!
-//! Runs are deterministic, so an earlier moment is reached by replaying from a checkpoint before it. Checkpoints are taken periodically,
-//! and when there are too many, every other one is dropped.
+//! Runs are deterministic, so an earlier moment is reached by replaying from a checkpoint before it.
+//! Checkpoints are taken periodically, and when there are too many, every other one is dropped.
 #![allow(deprecated, reason = "the deprecated items of this module use each other")]
 use synod_protocol::{Node, NodeId, Nodes, Observer};
 
@@ -162,8 +162,9 @@ impl<M: Steppable> TimeTravel<M> {
         self.position
     }
 
-    /// Goes forwards or backwards to the first moment of the run at which this holds. The condition must be monotonic: once true, it stays
-    /// true. Returns `false` if it never holds, and then the run is at its end.
+    /// Goes forwards or backwards to the first moment of the run at which this holds. The condition must be
+    /// monotonic: once true, it stays true. Returns `false` if it never holds, and then the run is at its
+    /// end.
     pub fn go_to_first(&mut self, mut holds: impl FnMut(&M) -> bool) -> bool {
         if holds(&self.present) {
             let later = self.checkpoints.partition_point(|checkpoint| !holds(checkpoint)) as u64;

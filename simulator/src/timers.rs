@@ -1,4 +1,5 @@
-//! The timers of one node. Each has an `Alarm`: a resettable deadline with at most one event in the simulator's queue.
+//! The timers of one node. Each has an `Alarm`: a resettable deadline with at most one event in the
+//! simulator's queue.
 use std::collections::HashMap;
 use std::hash::{BuildHasher, Hash};
 
@@ -7,8 +8,9 @@ use synod_protocol::{Digest, Time};
 use crate::alarm::Alarm;
 use crate::queue::Queue;
 
-/// A map from timers to alarms. Most nodes have a few timers, for which a linear search is fastest. Some have one for each transaction,
-/// so a long list gets a hash index, and disarmed timers are removed from time to time.
+/// A map from timers to alarms. Most nodes have a few timers, for which a linear search is fastest. Some have
+/// one for each transaction, so a long list gets a hash index, and disarmed timers are removed from time to
+/// time.
 #[derive(Clone)]
 pub(crate) struct Timers<T> {
     /// In the order in which they were first armed.
@@ -74,7 +76,8 @@ impl<T: Copy + Eq + Hash> Timers<T> {
         self.list.get_mut(index).map(|(_, alarm)| alarm)
     }
 
-    /// Cancels a timer. If there are many, it is also removed from the index, because it may never be armed again.
+    /// Cancels a timer. If there are many, it is also removed from the index, because it may never be armed
+    /// again.
     #[inline]
     pub(crate) fn cancel<E>(&mut self, timer: T, queue: &mut Queue<E>) {
         let Some(alarm) = self.alarm(timer) else { return };
@@ -118,7 +121,8 @@ mod tests {
     use crate::queue::QueueKind;
 
     proptest! {
-        /// Each timer fires when a plain map of deadlines says so. Each tick arms one timer with a delay, or cancels it (`None`).
+        /// Each timer fires when a plain map of deadlines says so. Each tick arms one timer with a delay, or
+        /// cancels it (`None`).
         #[test]
         fn timers_do_not_disturb_each_other(
             operations in prop::collection::vec((0u16..200, prop::option::weighted(0.7, 1u64..50)), 1..600),
@@ -129,7 +133,8 @@ mod tests {
                 while let (at, Some(timer)) = queue.pop() {
                     let alarm = timers.alarm(timer).expect("it has an event");
                     if at.0 > now {
-                        // The event is not due yet, so it goes back into the queue, and its alarm learns the new position.
+                        // The event is not due yet, so it goes back into the queue, and its alarm learns the
+                        // new position.
                         alarm.moved(queue.push(at, timer));
                         break;
                     }

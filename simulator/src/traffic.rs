@@ -1,10 +1,10 @@
-//! Traffic shaping in the simulated network: limited bandwidth, clogs (which hold a node's messages for a while), filters that drop one
-//! kind of message, and deliveries by priority. These apply after a message's ordinary loss and delay (`Delivery`) have been drawn. Only
-//! runs that use one of them have a [`Traffic`].
+//! Traffic shaping in the simulated network: limited bandwidth, clogs (which hold a node's messages for a
+//! while), filters that drop one kind of message, and deliveries by priority. These apply after a message's
+//! ordinary loss and delay (`Delivery`) have been drawn. Only runs that use one of them have a [`Traffic`].
 //!
-//! Priorities belong to links and not to messages, because the messages of a link then keep their order, as the
-//! steps of a thread do in PCT (Burckhardt et al. 2010). A message is overtaken by those of other links, and that is where bugs of
-//! ordering between nodes are.
+//! Priorities belong to links and not to messages, because the messages of a link then keep their order, as
+//! the steps of a thread do in PCT (Burckhardt et al. 2010). A message is overtaken by those of other links,
+//! and that is where bugs of ordering between nodes are.
 use std::collections::VecDeque;
 
 use synod_protocol::{NodeId, Time};
@@ -65,8 +65,8 @@ const MAX_BACKLOG_NS: u64 = 1_000_000_000;
 /// A power of two, so that the index is quick to compute.
 const CACHED_KINDS: usize = 16;
 
-/// The independent random streams for deliveries by priority. A `DrawKey` selects one by the run's seed, the kind of decision (`Site`)
-/// and this number, and its `bits(k)` is the stream's k-th value.
+/// The independent random streams for deliveries by priority. A `DrawKey` selects one by the run's seed, the
+/// kind of decision (`Site`) and this number, and its `bits(k)` is the stream's k-th value.
 const CHANGE_POINT_STREAM: u64 = 0;
 const LINK_PRIORITY_STREAM: u64 = 1;
 const INTERVAL_STREAM: u64 = 2;
@@ -80,8 +80,8 @@ impl Traffic {
         is_needed.then(|| Traffic::new_unconditionally(config))
     }
 
-    /// Creates the traffic model even if the run uses none of its features. A run that is recorded for shrinking needs it, because each
-    /// message's delay is logged here.
+    /// Creates the traffic model even if the run uses none of its features. A run that is recorded for
+    /// shrinking needs it, because each message's delay is logged here.
     pub(crate) fn new_unconditionally(config: &Config) -> Box<Self> {
         let nodes = config.nodes as usize;
         let link = Link { free_at: Time::ZERO, clogged_until: Time::ZERO };
@@ -120,8 +120,9 @@ impl Traffic {
         }
     }
 
-    /// Returns whether a filter, a clog, the bandwidth or priorities may change the delivery of a message now. Remembers the kind of the
-    /// message in any case, because filters are drawn among the kinds that were sent.
+    /// Returns whether a filter, a clog, the bandwidth or priorities may change the delivery of a message
+    /// now. Remembers the kind of the message in any case, because filters are drawn among the kinds that
+    /// were sent.
     #[inline]
     pub(crate) fn interferes(&mut self, now: Time, kind: &'static str) -> bool {
         // A kind is nearly always the same constant, so that its address is enough to know it.
@@ -142,8 +143,8 @@ impl Traffic {
         }
     }
 
-    /// Changes the delivery that the link model has drawn for a message: a filter may lose the message, and limited bandwidth
-    /// delays it.
+    /// Changes the delivery that the link model has drawn for a message: a filter may lose the message, and
+    /// limited bandwidth delays it.
     fn delivery(
         &mut self,
         now: Time,
@@ -178,10 +179,10 @@ impl Traffic {
     }
 }
 
-/// Delivers messages between nodes one after the other: of all that are in flight, the oldest on the link with the highest priority
-/// (Burckhardt et al. 2010, with links in the place of their threads). Priorities are drawn, and at a few drawn deliveries the link whose
-/// turn it is falls behind all others. So a bug that needs d such orderings is found with a probability that falls with d, and not with the
-/// length of the run.
+/// Delivers messages between nodes one after the other: of all that are in flight, the oldest on the link
+/// with the highest priority (Burckhardt et al. 2010, with links in the place of their threads). Priorities
+/// are drawn, and at a few drawn deliveries the link whose turn it is falls behind all others. So a bug that
+/// needs d such orderings is found with a probability that falls with d, and not with the length of the run.
 #[derive(Clone)]
 struct PriorityPool {
     /// The messages of each link, oldest first.
@@ -279,9 +280,11 @@ impl Engine<'_> {
         // The deviation log records each packet's delay or loss, so that a timed run can be shrunk.
         if let Some(log) = &mut self.deviation_log {
             let route = Route::Message { from: from.0.into(), to: to.0.into() };
-            // The log identifies a message by its link, and by its number among the messages sent on that link.
+            // The log identifies a message by its link, and by its number among the messages sent on that
+            // link.
             let log_key = DrawId::of_packet(route, self.links.lanes[link].sent() - 1);
-            // The delay of a waiting packet is known only at its release. For any other, a replay may replace the drawn delivery.
+            // The delay of a waiting packet is known only at its release. For any other, a replay may replace
+            // the drawn delivery.
             match (is_held, is_pooled) {
                 (true, _) => log.hold(packet.id, log_key, now),
                 (false, true) => log.hold_for_priority(packet.id, log_key, now, delivery),
@@ -295,7 +298,8 @@ impl Engine<'_> {
         match (&mut traffic.pool, delivery) {
             (Some(pool), Delivery::Carried { duplicate_after, .. }) => {
                 pool.add(link, event);
-                // `Event::Deliver` calls `deliver`, which schedules the next one. So only the first waiting message has to start them.
+                // `Event::Deliver` calls `deliver`, which schedules the next one. So only the first waiting
+                // message has to start them.
                 if pool.waiting == 1 {
                     self.queue.push(pool.next_delivery_time(now), Event::Deliver);
                 }

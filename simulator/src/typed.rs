@@ -1,7 +1,9 @@
-//! [`TypedCluster`] is the part of a simulation that knows an algorithm's types. It holds the nodes with their messages, records and
-//! timers, and implements [`Cluster`], through which the non-generic engine refers to those by numbers.
+//! [`TypedCluster`] is the part of a simulation that knows an algorithm's types. It holds the nodes with
+//! their messages, records and timers, and implements [`Cluster`], through which the non-generic engine
+//! refers to those by numbers.
 //!
-//! Each step goes to the observer, and into the trace hash of the `StepStream`, by which two runs are compared for determinism.
+//! Each step goes to the observer, and into the trace hash of the `StepStream`, by which two runs are
+//! compared for determinism.
 use std::borrow::Cow;
 use std::collections::VecDeque;
 use std::mem::ManuallyDrop;
@@ -33,7 +35,8 @@ use timer_ids::TimerIds;
 #[derive(Clone)]
 pub(crate) struct TypedCluster<N: Node, W, O> {
     pub(crate) config: N::Config,
-    /// The changed settings, in a run that mixes old and new ones. A boot with `has_new_values` uses these instead.
+    /// The changed settings, in a run that mixes old and new ones. A boot with `has_new_values` uses these
+    /// instead.
     pub(crate) new_config: Option<N::Config>,
     pub(crate) hooks: Hooks<N>,
     pub(crate) observed: Observed<N, O>,
@@ -89,8 +92,8 @@ impl<N: Node, O: Observer<N>> Observed<N, O> {
         Nodes::new(&self.nodes).with_liars(self.liars)
     }
 
-    /// Passes a step to the observer. The caller has already added it to the trace hash. After a violation this does nothing, because the
-    /// run ends there.
+    /// Passes a step to the observer. The caller has already added it to the trace hash. After a violation
+    /// this does nothing, because the run ends there.
     #[inline]
     fn notify(&mut self, stream: &mut StepStream, step: &Step<'_, N>, fault_event: Option<&FaultEvent>) {
         if stream.has_failed() {
@@ -117,7 +120,8 @@ impl<N: Node, O: Observer<N>> Observed<N, O> {
 
     #[inline]
     fn notify_untyped(&mut self, stream: &mut StepStream, at: Time, place: Place, what: UntypedStep<'_>) {
-        // Everything in the step is borrowed, so there is nothing to drop. Checking that at run time would take time in each step.
+        // Everything in the step is borrowed, so there is nothing to drop. Checking that at run time would
+        // take time in each step.
         let step = ManuallyDrop::new(Step { number: stream.number(), at, place, what: what.to_step_kind() });
         self.notify(stream, &step, what.fault_event());
     }
@@ -169,7 +173,8 @@ impl<N: Node, W, O> TypedCluster<N, W, O> {
 
     #[inline]
     fn take_effects(&mut self) {
-        // Unlike `drain`, this remembers which sends need not wait for an fsync, which the engine asks later with `is_early`.
+        // Unlike `drain`, this remembers which sends need not wait for an fsync, which the engine asks later
+        // with `is_early`.
         for effect in self.effects.drain_with_early().0 {
             self.pending_effects.push_back(effect);
         }
@@ -247,7 +252,8 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         effects.seed_choices(*context.choice_seed);
         let booted = catch_node_panic(|| {
             let durable = records.recover();
-            // `boot_again` gives the same node as `boot`, but may save time by reusing the crashed node's memory.
+            // `boot_again` gives the same node as `boot`, but may save time by reusing the crashed node's
+            // memory.
             let node = match crashed {
                 Some((node, lost_records)) => {
                     effects.boot_again(clock, (node, &lost_records), id, config, durable)
@@ -269,7 +275,8 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         self.booted.is_some()
     }
 
-    /// Adds the node that `boot` made to the cluster, reports the boot to the observer, and returns the number of that step.
+    /// Adds the node that `boot` made to the cluster, reports the boot to the observer, and returns the
+    /// number of that step.
     fn finish_boot(&mut self, StepContext { id, now: at, clock, stream, .. }: StepContext<'_>) -> u64 {
         let (node, view) = self.booted.take().expect("the node has booted");
         self.observed.nodes[node_index(id)] = Some(node);
@@ -293,7 +300,8 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         number
     }
 
-    /// Takes the next effect of the last step, adds it to the trace hash, and returns it with a handle in place of its typed content.
+    /// Takes the next effect of the last step, adds it to the trace hash, and returns it with a handle in
+    /// place of its typed content.
     fn next_effect(&mut self, id: NodeId, stream: &mut StepStream) -> Option<Effect> {
         let hash = stream.hash();
         Some(match self.pending_effects.pop_front()? {
@@ -357,7 +365,8 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         self.records[node_index(id)] = Records::default();
     }
 
-    /// Encodes the node's newest record onto its simulated disk. Synod's own algorithms (`is_built_in`) omit the field names.
+    /// Encodes the node's newest record onto its simulated disk. Synod's own algorithms (`is_built_in`) omit
+    /// the field names.
     fn write_newest(&self, id: NodeId, store: &mut ByteStore, is_built_in: bool) -> Result<(), Violation> {
         self.records[node_index(id)].write_newest(id, store, is_built_in)
     }
@@ -410,7 +419,8 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         (self.hooks.is_write)(&self.calls[call])
     }
 
-    /// Creates the packet for one attempt of the call with this index, and reports the attempt to the observer.
+    /// Creates the packet for one attempt of the call with this index, and reports the attempt to the
+    /// observer.
     fn request_packet(
         &mut self,
         stream: &mut StepStream,

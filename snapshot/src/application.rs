@@ -6,8 +6,8 @@ use synod_protocol::{Data, NodeId};
 
 /// The state of one process of a distributed computation that knows nothing of snapshots.
 ///
-/// Its channels are reliable, and a crash undoes only steps that no other process or client has seen. The whole state is persisted at each
-/// step, so it should be small.
+/// Its channels are reliable, and a crash undoes only steps that no other process or client has seen. The
+/// whole state is persisted at each step, so it should be small.
 pub trait Application: Data {
     /// The parameters that all processes share, from which each computes its initial state.
     type Settings: Data;
@@ -19,7 +19,8 @@ pub trait Application: Data {
     /// Returns the state before anything has happened. Exactly one process is the first.
     fn start(settings: &Self::Settings, is_first: bool) -> Self;
 
-    /// Serves a client. `neighbours` are the processes to which this one has a channel, and it may send to no others.
+    /// Serves a client. `neighbours` are the processes to which this one has a channel, and it may send to no
+    /// others.
     ///
     /// # Errors
     /// Returns the reason for refusing the request. The state is then unchanged.
@@ -32,7 +33,8 @@ pub trait Application: Data {
     /// Receives a message, and may send others to its `neighbours`.
     fn on_message(&mut self, message: &Self::Message, neighbours: &[NodeId]) -> Sends<Self::Message>;
 
-    /// Checks the invariant of all reachable global states, given the states of all processes and all messages in flight.
+    /// Checks the invariant of all reachable global states, given the states of all processes and all
+    /// messages in flight.
     ///
     /// # Errors
     /// Describes how the invariant is violated.

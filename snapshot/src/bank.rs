@@ -13,7 +13,8 @@ pub struct Bank {
     pub balance: u64,
 }
 
-/// A payment to a neighbour. Neighbours are counted from 0, modulo their number, so that a client need not know how many there are.
+/// A payment to a neighbour. Neighbours are counted from 0, modulo their number, so that a client need not
+/// know how many there are.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Pay {
     /// An index into the process's outgoing channels, modulo their number.

@@ -3,7 +3,8 @@
 //! # Terms
 //!
 //! * The colour of a process is the number of its latest snapshot.
-//! * A message is white for a snapshot if its sender sent it before recording that snapshot, and red otherwise.
+//! * A message is white for a snapshot if its sender sent it before recording that snapshot, and red
+//!   otherwise.
 //! * A part is the state and the incoming channels that one process records.
 //! * The collector, which is the first member, assembles the parts into a cut (a global snapshot).
 mod config;

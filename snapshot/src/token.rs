@@ -8,14 +8,16 @@ use synod_protocol::NodeId;
 
 use crate::{Application, Cut, Sends, bank::neighbour};
 
-/// Whether a process holds the token. A message is the token, with the number of times that it is still to be passed on.
+/// Whether a process holds the token. A message is the token, with the number of times that it is still to be
+/// passed on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Token {
     /// This is false at every process while the token is in a channel.
     pub is_here: bool,
 }
 
-/// Asks the holder to pass the token to a neighbour, counted as in [`Pay`](crate::Pay). It then makes this many further `hops` by itself.
+/// Asks the holder to pass the token to a neighbour, counted as in [`Pay`](crate::Pay). It then makes this
+/// many further `hops` by itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Pass {
     /// An index into the process's outgoing channels, modulo their number.
@@ -59,7 +61,8 @@ impl Application for Token {
 }
 
 impl Cut<Token> {
-    /// Returns whether the token has made all its hops. Until a client asks again this is a stable property, so one snapshot decides it.
+    /// Returns whether the token has made all its hops. Until a client asks again this is a stable property,
+    /// so one snapshot decides it.
     pub fn has_terminated(&self) -> bool {
         self.in_flight().is_empty()
     }

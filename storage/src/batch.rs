@@ -4,7 +4,8 @@ use crate::{
     error::{Error, Result},
 };
 
-/// Puts and deletes that [`Tree::write`](crate::Tree::write) applies atomically. The last change of a key wins.
+/// Puts and deletes that [`Tree::write`](crate::Tree::write) applies atomically. The last change of a key
+/// wins.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Batch {
     /// The changes, as the log stores them.

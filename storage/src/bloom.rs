@@ -1,4 +1,5 @@
-//! A Bloom filter (Bloom, 1970): a set that never denies a key that it holds, and sometimes claims one that it does not.
+//! A Bloom filter (Bloom, 1970): a set that never denies a key that it holds, and sometimes claims one that
+//! it does not.
 //!
 //! ```
 //! use synod_storage::bloom::Bloom;
@@ -12,7 +13,8 @@ use std::f64::consts::LN_2;
 
 const MAX_BITS_PER_KEY: f64 = 64.0;
 
-/// The hash is fixed, so a filter has the same bytes on every machine. For the same reason, it does not resist chosen keys.
+/// The hash is fixed, so a filter has the same bytes on every machine. For the same reason, it does not
+/// resist chosen keys.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Bloom {
     bytes: Vec<u8>,
@@ -29,7 +31,8 @@ impl Bloom {
         Bloom { bytes: vec![0; length], probes }
     }
 
-    /// Adds a key for good. The filter does not grow, so more keys than planned raise its rate of false positives.
+    /// Adds a key for good. The filter does not grow, so more keys than planned raise its rate of false
+    /// positives.
     pub fn insert(&mut self, key: impl AsRef<[u8]>) {
         self.insert_hash(hash(key.as_ref()));
     }
@@ -53,7 +56,8 @@ impl Bloom {
         self.positions(hash).all(|bit| self.bytes[bit / 8] & (1 << (bit % 8)) != 0)
     }
 
-    /// Two hashes are enough for all probes (Kirsch and Mitzenmacher, 2006). A multiplication maps each probe to a bit.
+    /// Two hashes are enough for all probes (Kirsch and Mitzenmacher, 2006). A multiplication maps each probe
+    /// to a bit.
     #[inline]
     fn positions(&self, hash: u64) -> impl Iterator<Item = usize> + use<> {
         let step = mix(hash);
@@ -93,7 +97,8 @@ impl Bloom {
     }
 }
 
-/// Hashes a key in little-endian words of eight bytes. The last word has the remaining bytes, and may be empty.
+/// Hashes a key in little-endian words of eight bytes. The last word has the remaining bytes, and may be
+/// empty.
 #[inline]
 pub fn hash(key: &[u8]) -> u64 {
     let (words, rest) = key.as_chunks();

@@ -1,7 +1,8 @@
 //! Chooses the tables to merge, and merges them. A flush is a merge whose only input is a memtable.
 //!
-//! In this LSM tree, a *run* is a sequence of tables with disjoint, ascending key ranges. A snapshot sees the versions whose sequence
-//! numbers are below its *end*. Monkey is the allocation of Bloom filter bits by Dayan, Athanassoulis and Idreos (2017).
+//! In this LSM tree, a *run* is a sequence of tables with disjoint, ascending key ranges. A snapshot sees the
+//! versions whose sequence numbers are below its *end*. Monkey is the allocation of Bloom filter bits by
+//! Dayan, Athanassoulis and Idreos (2017).
 use std::{f64::consts::LN_2, ops::Range};
 
 use crate::{
@@ -76,8 +77,8 @@ impl Levels {
             let inputs = || runs.iter().zip(&parts).flat_map(|(run, part)| &run.tables[part.clone()]);
             let mut overlap =
                 below.overlap(inputs().map(Table::first_key).min()?, inputs().map(Table::last_key).max()?);
-            // A small merge takes in its small neighbours. Frequent flushes of ascending keys would otherwise leave ever more tiny
-            // tables, each with an open file.
+            // A small merge takes in its small neighbours. Frequent flushes of ascending keys would otherwise
+            // leave ever more tiny tables, each with an open file.
             let small = options.table_bytes / 2;
             if level == 0 && inputs().map(|table| table.id.bytes).sum::<usize>() < small {
                 let is_small = |table: &Table| table.id.bytes < small;
@@ -99,8 +100,8 @@ impl Levels {
         })
     }
 
-    /// Writes the output of a job, and puts it in the place of the inputs. The caller then commits a manifest.
-    /// `snapshots` has the ends of the open snapshots, in ascending order.
+    /// Writes the output of a job, and puts it in the place of the inputs. The caller then commits a
+    /// manifest. `snapshots` has the ends of the open snapshots, in ascending order.
     pub(crate) fn merge(
         &mut self,
         files: &mut Files,
@@ -120,7 +121,8 @@ impl Levels {
                 self.runs[after - 1].tables.splice(at..at, output);
             }
             Target::NewRun(mut level) => {
-                // Overwrites can shrink a merge to the size of one input. A tiered tree would grow ever deeper if that run moved down.
+                // Overwrites can shrink a merge to the size of one input. A tiered tree would grow ever
+                // deeper if that run moved down.
                 let is_last_tier = self.options.compaction == Compaction::Tiered && after == self.runs.len();
                 if is_last_tier && level > 0 && total_bytes(&output) <= self.options.capacity(level - 1) {
                     level -= 1;
@@ -157,16 +159,19 @@ impl Levels {
                 key.clone_into(&mut last_key);
                 last_stripe = None;
             }
-            // A table ends only between keys. A later compaction could otherwise move a newer version below an older one.
+            // A table ends only between keys. A later compaction could otherwise move a newer version below
+            // an older one.
             if let Some(full) =
                 writer.take_if(|it| last_stripe.is_none() && it.bytes() >= self.options.table_bytes)
             {
                 output.push(full.finish(bits_per_key)?);
             }
-            // The snapshots cut the versions of a key into stripes, and readers see only the newest version of each stripe.
+            // The snapshots cut the versions of a key into stripes, and readers see only the newest version
+            // of each stripe.
             let stripe = snapshots.partition_point(|&end| end <= sequence);
             let is_hidden = last_stripe.replace(stripe) == Some(stripe);
-            // A tombstone goes only when it has nothing to hide: no version for a snapshot, and none in an older run.
+            // A tombstone goes only when it has nothing to hide: no version for a snapshot, and none in an
+            // older run.
             let is_spent =
                 value.is_none() && stripe == 0 && older.iter().all(|run| run.table_for(key).is_none());
             if !is_hidden && !is_spent {
@@ -182,8 +187,9 @@ impl Levels {
         Ok(output)
     }
 
-    /// Monkey gives each run a false positive rate in proportion to its share w of the keys. With a mean of b bits per key, the run gets
-    /// b + (ln(1/w) − H) / ln²2 bits, where H is the entropy of the shares. The shares are those that the job will leave.
+    /// Monkey gives each run a false positive rate in proportion to its share w of the keys. With a mean of b
+    /// bits per key, the run gets b + (ln(1/w) − H) / ln²2 bits, where H is the entropy of the shares. The
+    /// shares are those that the job will leave.
     fn bits_per_key(&self, job: &Job, new_keys: usize) -> f64 {
         if self.options.filters == Filters::Equal || self.options.bits_per_key == 0.0 {
             return self.options.bits_per_key;

@@ -11,10 +11,12 @@ pub(crate) struct Entry<'a> {
     pub(crate) value: Option<&'a [u8]>,
 }
 
-/// The answer of one memtable or table: `None` if it has no version of the key, and `Some(None)` for a tombstone.
+/// The answer of one memtable or table: `None` if it has no version of the key, and `Some(None)` for a
+/// tombstone.
 pub(crate) type Lookup = Option<Option<Vec<u8>>>;
 
-/// Yields entries by ascending key, and the versions of a key from the newest to the oldest. A cursor is useless after an error.
+/// Yields entries by ascending key, and the versions of a key from the newest to the oldest. A cursor is
+/// useless after an error.
 pub(crate) trait Cursor {
     /// Returns `None` at the end.
     fn entry(&self) -> Option<Entry<'_>>;

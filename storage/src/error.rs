@@ -9,7 +9,8 @@ use crate::FORMAT;
 #[derive(Debug, Error)]
 #[non_exhaustive]
 pub enum Error {
-    /// The operating system has refused an operation. A retry can help after a read; after a write, reopen the tree.
+    /// The operating system has refused an operation. A retry can help after a read; after a write, reopen
+    /// the tree.
     #[error("{}: {source}{}", path.display(), remedy(source))]
     Io {
         /// The file, or the tree's folder itself.
@@ -38,10 +39,12 @@ pub enum Error {
         /// Its format, which is not [`FORMAT`].
         found: u32,
     },
-    /// An earlier write, flush or compaction has failed, so the tree does not know what is on the disk. Reads still work.
+    /// An earlier write, flush or compaction has failed, so the tree does not know what is on the disk. Reads
+    /// still work.
     #[error("an earlier operation has failed, so the tree refuses writes; drop it and open it again")]
     Failed,
-    /// The caller has passed a bad option, too large a batch, or another tree's snapshot. Nothing has changed.
+    /// The caller has passed a bad option, too large a batch, or another tree's snapshot. Nothing has
+    /// changed.
     #[error("{0}")]
     Invalid(String),
 }

@@ -6,7 +6,8 @@ use crate::{
     error::{Error, Result},
 };
 
-/// The tree deletes unused files of this kind, so the name must not fit a dated log file of some other program.
+/// The tree deletes unused files of this kind, so the name must not fit a dated log file of some other
+/// program.
 pub(crate) const LOG: &str = "wal";
 pub(crate) const TABLE: &str = "table";
 

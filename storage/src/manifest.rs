@@ -1,4 +1,5 @@
-//! The manifest lists the logs and tables that make up the tree. Replacing it is the only way in which that list changes.
+//! The manifest lists the logs and tables that make up the tree. Replacing it is the only way in which that
+//! list changes.
 use std::collections::BTreeSet;
 
 use synod_runtime_log::frame;
@@ -36,7 +37,8 @@ impl Manifest {
         Manifest { logs, runs: runs.iter().map(|run| (run.level, ids(run))).collect() }
     }
 
-    /// Replaces the manifest, and removes the files that it no longer names. The bytes of all its files must be durable.
+    /// Replaces the manifest, and removes the files that it no longer names. The bytes of all its files must
+    /// be durable.
     pub(crate) fn commit(&self, files: &Files) -> Result<()> {
         let mut aside = files.open(ASIDE)?;
         aside.change(|file| file.cut(0))?;
@@ -50,12 +52,14 @@ impl Manifest {
         self.remove_unused(files)
     }
 
-    /// Removes what a failed flush, compaction or recovery has left behind. Those files may be what fills the disk.
+    /// Removes what a failed flush, compaction or recovery has left behind. Those files may be what fills the
+    /// disk.
     pub(crate) fn make_room(&self, files: &Files, names: &[String]) -> Result<()> {
         if self.unused(names).next().is_none() {
             return Ok(());
         }
-        // A killed process may have left this manifest's name unsynced, and the manifest before it needs its files.
+        // A killed process may have left this manifest's name unsynced, and the manifest before it needs its
+        // files.
         files.sync()?;
         self.remove_unused(files)
     }

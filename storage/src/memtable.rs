@@ -50,7 +50,8 @@ impl Memtable {
                 }
                 btree_map::Entry::Occupied(entry) => {
                     let Versions { newest, older } = entry.into_mut();
-                    // The replaced version is kept for snapshots, unless it is from the same batch: no reader can see that one.
+                    // The replaced version is kept for snapshots, unless it is from the same batch: no reader
+                    // can see that one.
                     older.extend(Some(mem::replace(newest, version)).filter(|old| old.0 < sequence));
                 }
             }

@@ -10,7 +10,8 @@ pub struct Options {
     pub table_bytes: usize,
     /// The unit of reads and checksums in a table.
     pub block_bytes: usize,
-    /// The log hands unsynced batches to the operating system when it has collected this many bytes. With 0, a killed process loses none.
+    /// The log hands unsynced batches to the operating system when it has collected this many bytes. With 0,
+    /// a killed process loses none.
     pub log_buffer_bytes: usize,
     /// The default is [`Compaction::Levelled`].
     pub compaction: Compaction,
@@ -25,9 +26,11 @@ pub struct Options {
 /// Says when runs are merged, which trades the cost of writes against that of reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Compaction {
-    /// Each level below level 0 is one sorted run. Reads are cheap, and a level rewrites each byte about T/2 times.
+    /// Each level below level 0 is one sorted run. Reads are cheap, and a level rewrites each byte about T/2
+    /// times.
     Levelled,
-    /// Each level collects T runs and then merges them. A level writes each byte once, and reads look into more runs.
+    /// Each level collects T runs and then merges them. A level writes each byte once, and reads look into
+    /// more runs.
     Tiered,
 }
 
@@ -36,7 +39,8 @@ pub enum Compaction {
 pub enum Filters {
     /// Every table gets `bits_per_key`.
     Equal,
-    /// Small runs get more bits per key, and the largest run gets fewer (Dayan, Athanassoulis and Idreos, 2017).
+    /// Small runs get more bits per key, and the largest run gets fewer (Dayan, Athanassoulis and Idreos,
+    /// 2017).
     Monkey,
 }
 
@@ -73,7 +77,8 @@ impl Options {
         Ok(())
     }
 
-    /// Returns the bytes that a level holds before it is compacted, or that one of its runs holds if the tree is tiered.
+    /// Returns the bytes that a level holds before it is compacted, or that one of its runs holds if the tree
+    /// is tiered.
     pub(crate) fn capacity(&self, level: usize) -> usize {
         self.memtable_bytes.saturating_mul(self.size_ratio.saturating_pow(level as u32))
     }

@@ -1,7 +1,8 @@
 //! Opens a tree: reads the manifest, replays the logs into a table, and starts a new log.
 //!
-//! Recovery changes no file that the old manifest names, so a crash during recovery loses nothing. It also never trusts an old log to
-//! become durable, because a failed sync may have left the log's bytes only in the cache.
+//! Recovery changes no file that the old manifest names, so a crash during recovery loses nothing. It also
+//! never trusts an old log to become durable, because a failed sync may have left the log's bytes only in the
+//! cache.
 use std::path::Path;
 
 use crate::{
@@ -16,7 +17,8 @@ use crate::{
 };
 
 impl Tree {
-    /// Opens the tree in a folder of the operating system, or creates both. The folder stays locked until the tree is dropped.
+    /// Opens the tree in a folder of the operating system, or creates both. The folder stays locked until the
+    /// tree is dropped.
     ///
     /// # Errors
     /// An option is out of range, or the folder is locked, damaged, of another format, or not writable.
@@ -29,7 +31,8 @@ impl Tree {
         )
     }
 
-    /// Opens or creates a tree in any folder, such as the crash tester's. All that the tree has recovered is durable.
+    /// Opens or creates a tree in any folder, such as the crash tester's. All that the tree has recovered is
+    /// durable.
     ///
     /// # Errors
     /// An option is out of range, or the folder is damaged, of another format, or not writable.
@@ -47,8 +50,9 @@ fn recover(mut files: Files, options: Options) -> Result<Tree, Error> {
     if last_number.is_some() || names.iter().any(|name| name == MANIFEST) {
         manifest = Manifest::read(&files.open_existing(MANIFEST, &names)?)?;
     }
-    // An empty manifest is durable before the first log is created, so logs or tables without a manifest always mean damage. If the
-    // empty one is already there, a killed process may have left its name unsynced.
+    // An empty manifest is durable before the first log is created, so logs or tables without a manifest
+    // always mean damage. If the empty one is already there, a killed process may have left its name
+    // unsynced.
     if manifest.logs.is_empty() {
         manifest.commit(&files)?;
     }

@@ -1,4 +1,5 @@
-//! Sorted tables, and runs of them. A table is a series of blocks and an index, each in a frame with a checksum.
+//! Sorted tables, and runs of them. A table is a series of blocks and an index, each in a frame with a
+//! checksum.
 use std::{cell::Cell, ops::Range};
 
 use synod_runtime_log::frame;
@@ -67,7 +68,8 @@ fn frame_number(table: u64, offset: usize) -> u64 {
     (table << 32).wrapping_add(offset as u64)
 }
 
-/// Reads and verifies the frame that fills this range. Returns its bytes, and the offset of its payload in them.
+/// Reads and verifies the frame that fills this range. Returns its bytes, and the offset of its payload in
+/// them.
 fn read_frame(file: &NamedFile, table: u64, range: Range<usize>, what: &str) -> Result<(Vec<u8>, usize)> {
     let bytes = file.read(range.clone())?;
     let frame = frame::read(&bytes, 0, frame_number(table, range.start), true)
@@ -262,7 +264,8 @@ impl TableWriter {
         self.index.blocks.push((self.last_key.clone(), self.bytes()));
     }
 
-    /// Writes the index, and makes the bytes of the table durable. Its name becomes durable with the next manifest.
+    /// Writes the index, and makes the bytes of the table durable. Its name becomes durable with the next
+    /// manifest.
     pub(crate) fn finish(mut self, bits_per_key: f64) -> Result<Table> {
         if !self.block.is_empty() {
             self.end_block();

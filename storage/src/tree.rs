@@ -22,8 +22,8 @@ use crate::{
 
 /// A sorted map from byte strings to byte strings, in a folder.
 ///
-/// Each batch gets the next sequence number. A read looks into the memtable, the sealed memtable and the runs, in this order, and the
-/// first version that it finds is the newest.
+/// Each batch gets the next sequence number. A read looks into the memtable, the sealed memtable and the
+/// runs, in this order, and the first version that it finds is the newest.
 ///
 /// A tree starts no thread. It is `Send` but not `Sync`, so threads share it through a mutex.
 pub struct Tree {
@@ -32,7 +32,8 @@ pub struct Tree {
     /// A full memtable that waits for its flush, with its log.
     sealed: Option<(Memtable, LogId)>,
     levels: Levels,
-    /// The ends of the snapshots, in strictly ascending order. A snapshot is open as long as it shares its entry.
+    /// The ends of the snapshots, in strictly ascending order. A snapshot is open as long as it shares its
+    /// entry.
     snapshots: Vec<Arc<u64>>,
     /// How often a Bloom filter let a get read a table that had no version for it.
     wasted_reads: Cell<u64>,
@@ -41,7 +42,8 @@ pub struct Tree {
     files: Files,
 }
 
-/// The contents of a tree at one moment. Compactions keep its versions until it is dropped. It does not outlive the process.
+/// The contents of a tree at one moment. Compactions keep its versions until it is dropped. It does not
+/// outlive the process.
 #[derive(Clone, Debug)]
 pub struct Snapshot(Arc<u64>);
 
@@ -100,8 +102,8 @@ impl Tree {
     /// If the memtable is full, this call first does all the [`work`](Tree::work) that is due.
     ///
     /// # Errors
-    /// The batch is too large, a table is damaged, or the disk has failed. In the last two cases the tree refuses all further writes, and
-    /// the next opening may or may not find the batch.
+    /// The batch is too large, a table is damaged, or the disk has failed. In the last two cases the tree
+    /// refuses all further writes, and the next opening may or may not find the batch.
     pub fn write(&mut self, batch: &Batch) -> Result<(), Error> {
         batch.check()?;
         self.change(|tree| {
@@ -109,7 +111,8 @@ impl Tree {
                 return Ok(());
             }
             let is_full = tree.memtable.bytes >= tree.levels.options.memtable_bytes;
-            // Each opening may add a run, so a tree that is often reopened needs compactions although it never fills a memtable.
+            // Each opening may add a run, so a tree that is often reopened needs compactions although it
+            // never fills a memtable.
             if is_full || (tree.memtable.bytes == 0 && tree.sealed.is_none()) {
                 while tree.step()? {}
             }
@@ -176,7 +179,8 @@ impl Tree {
         self.range(bounds(&range), self.end_of(snapshot))
     }
 
-    /// Does one flush or compaction, and returns false if none was due. A caller that does this when it is idle keeps its writes short.
+    /// Does one flush or compaction, and returns false if none was due. A caller that does this when it is
+    /// idle keeps its writes short.
     ///
     /// # Errors
     /// A table is damaged, or the disk has failed. The tree then refuses all further writes.
@@ -198,7 +202,8 @@ impl Tree {
         })
     }
 
-    /// Flushes, and merges all tables into one run. That frees the space of every version that no reader can see.
+    /// Flushes, and merges all tables into one run. That frees the space of every version that no reader can
+    /// see.
     ///
     /// # Errors
     /// See [`work`](Tree::work).
@@ -207,7 +212,8 @@ impl Tree {
         self.change(|tree| tree.run(tree.levels.full_job()).map(drop))
     }
 
-    /// Returns the sizes of the runs and the tree's counters, without reading a file. The memtable is not a run.
+    /// Returns the sizes of the runs and the tree's counters, without reading a file. The memtable is not a
+    /// run.
     pub fn stats(&self) -> Stats {
         let runs = self.levels.runs.iter().map(|run| RunStats {
             level: run.level,
@@ -221,7 +227,8 @@ impl Tree {
         Stats { runs: runs.collect(), table_bytes_written, wasted_reads }
     }
 
-    /// A failed write or sync may or may not have reached the disk, and only recovery can find out. So no change may follow a failed one.
+    /// A failed write or sync may or may not have reached the disk, and only recovery can find out. So no
+    /// change may follow a failed one.
     fn change<T>(&mut self, change: impl FnOnce(&mut Tree) -> Result<T>) -> Result<T> {
         if mem::replace(&mut self.has_failed, true) {
             return Err(Error::Failed);
@@ -233,7 +240,8 @@ impl Tree {
 
     /// Starts a new memtable and a new log. No sealed memtable may be waiting.
     fn seal(&mut self) -> Result<()> {
-        // The old log must be durable before the new one has a batch, or a crash could leave a hole between them.
+        // The old log must be durable before the new one has a batch, or a crash could leave a hole between
+        // them.
         self.wal.sync()?;
         let wal = Wal::create(&mut self.files, self.wal.next_sequence)?;
         self.sealed = Some((mem::take(&mut self.memtable), mem::replace(&mut self.wal, wal).id));
@@ -325,7 +333,8 @@ fn bounds<'a, K: AsRef<[u8]> + 'a>(range: &'a impl RangeBounds<K>) -> (Bound<&'a
     (range.start_bound().map(K::as_ref), range.end_bound().map(K::as_ref))
 }
 
-/// Dropping a tree hands its unsynced writes to the operating system. Only [`Tree::sync`] makes them durable and reports errors.
+/// Dropping a tree hands its unsynced writes to the operating system. Only [`Tree::sync`] makes them durable
+/// and reports errors.
 impl Drop for Tree {
     fn drop(&mut self) {
         let _ = self.change(|tree| tree.wal.write_buffer());

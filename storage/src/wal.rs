@@ -1,7 +1,7 @@
 //! The write-ahead log of one memtable: a segment of `synod-runtime-log`, with one frame for each batch.
 //!
-//! A frame's number is the sequence number of its batch. The two marks at the start of the file say which batches were synced, so
-//! recovery can tell a damaged frame from one that a crash has torn.
+//! A frame's number is the sequence number of its batch. The two marks at the start of the file say which
+//! batches were synced, so recovery can tell a damaged frame from one that a crash has torn.
 use synod_runtime_log::{
     frame::{self, Mark},
     segment::{self, HEADER_BYTES, SECTOR},
@@ -85,8 +85,8 @@ impl Wal {
     }
 }
 
-/// Applies the batches of a log up to its first broken frame, and returns the next sequence number. All batches below `required` and
-/// below the marks must be there.
+/// Applies the batches of a log up to its first broken frame, and returns the next sequence number. All
+/// batches below `required` and below the marks must be there.
 pub(crate) fn replay(file: &NamedFile, id: LogId, required: u64, memtable: &mut Memtable) -> Result<u64> {
     let bytes = file.read(0..usize::MAX)?;
     let marks = [0, SECTOR].into_iter().filter_map(|at| Mark::from_bytes(bytes.get(at..)?));

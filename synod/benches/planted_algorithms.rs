@@ -1,5 +1,5 @@
-//! Sweeps an algorithm with one planted bug, for `scripts/bench-detection`: `planted_algorithms ALGORITHM BUG FROM..TO FOLDER [NAME=VALUE]…`.
-//! Exit code 1 means a violation.
+//! Sweeps an algorithm with one planted bug, for `scripts/bench-detection`:
+//! `planted_algorithms ALGORITHM BUG FROM..TO FOLDER [NAME=VALUE]…`. Exit code 1 means a violation.
 use std::{env, process::ExitCode, time::Duration};
 
 use synod::{Sweep, sweep::plan::Seeds, testing::Test};

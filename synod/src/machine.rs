@@ -1,7 +1,7 @@
 //! Replicates your own state machine by Raft, Multi-Paxos or a chain.
 //!
-//! Implement [`StateMachine`](crate::node::StateMachine) and [`Workload`], and choose the algorithm by one type. The page "Replicate your
-//! state machine" of the manual has a whole program.
+//! Implement [`StateMachine`](crate::node::StateMachine) and [`Workload`], and choose the algorithm by one
+//! type. The page "Replicate your state machine" of the manual has a whole program.
 //!
 //! | feature | adds |
 //! |---|---|

@@ -4,8 +4,8 @@ pub use synod_lab::protocol::{
     Message, Never, NodeId, Quorum, Replicated, Signature, Stable, StateMachine, Time, Value, majority,
 };
 
-/// Derives the traits of [`Data`]: `Clone`, `Debug`, `PartialEq`, `Eq`, `Hash`, `Serialize` and `Deserialize`. Its arguments are further
-/// derives.
+/// Derives the traits of [`Data`]: `Clone`, `Debug`, `PartialEq`, `Eq`, `Hash`, `Serialize` and
+/// `Deserialize`. Its arguments are further derives.
 ///
 /// ```
 /// use synod::prelude::*;
@@ -20,7 +20,8 @@ pub use synod_lab::protocol::{
 /// struct Disk { term: u64 }
 /// ```
 ///
-/// Your crate needs no dependency on serde, and `#[serde(…)]` attributes work below it. The dependency must be named `synod`.
+/// Your crate needs no dependency on serde, and `#[serde(…)]` attributes work below it. The dependency must
+/// be named `synod`.
 #[doc(inline)]
 pub use synod_protocol_derive::data;
 

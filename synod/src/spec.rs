@@ -7,7 +7,8 @@ use synod_tla::{Followed, Module, SpecDir, Verdict, follow_with_details};
 /// Checks a module with the cfg of its name, as `synod spec FILE` does.
 ///
 /// # Panics
-/// A property is violated, and the message has the counterexample. Or there is no verdict, and the message says why.
+/// A property is violated, and the message has the counterexample. Or there is no verdict, and the message
+/// says why.
 #[track_caller]
 pub fn check_spec(file: &str) {
     let report = match Module::find(Path::new(file), None).and_then(|module| module.check(None)) {
@@ -28,12 +29,12 @@ pub fn check_spec(file: &str) {
     }
 }
 
-/// Runs each of these seeds under faults, as [`sweep`](crate::sweep()) does, and validates its trace against the trace spec of
-/// [`Conforms::SPEC`].
+/// Runs each of these seeds under faults, as [`sweep`](crate::sweep()) does, and validates its trace against
+/// the trace spec of [`Conforms::SPEC`].
 ///
 /// # Panics
-/// The spec does not allow a step: with the seed, the step, the conjunct that is false, and the state of the spec. Or the trace spec
-/// cannot be read, or no run has an action.
+/// The spec does not allow a step: with the seed, the step, the conjunct that is false, and the state of the
+/// spec. Or the trace spec cannot be read, or no run has an action.
 #[track_caller]
 pub fn validate<A: Conforms>(seeds: Range<u64>) {
     let specs = SpecDir::at(Path::new(""));

@@ -1,7 +1,7 @@
 //! The checkout of Synod that labs are cut from.
 //!
-//! To *cut* a lab is to copy an algorithm's code (the *reference*) without the bodies of the functions that the student writes. In an
-//! *open* lab the student writes a whole node, in Python, Go or Rust.
+//! To *cut* a lab is to copy an algorithm's code (the *reference*) without the bodies of the functions that
+//! the student writes. In an *open* lab the student writes a whole node, in Python, Go or Rust.
 use std::{
     collections::BTreeMap,
     env, fs,
@@ -26,8 +26,8 @@ pub struct Checkout {
 }
 
 impl Checkout {
-    /// Opens the checkout in this folder. Without a folder, it opens the one that was installed with this program, or else the one that
-    /// the program was built from.
+    /// Opens the checkout in this folder. Without a folder, it opens the one that was installed with this
+    /// program, or else the one that the program was built from.
     ///
     /// # Errors
     /// There is none.
@@ -51,7 +51,8 @@ impl Checkout {
         &self.root
     }
 
-    /// Returns the folder in which submissions are built unless the user names one. An installed tree belongs to its installer.
+    /// Returns the folder in which submissions are built unless the user names one. An installed tree belongs
+    /// to its installer.
     pub(crate) fn build_dir(&self) -> PathBuf {
         if !self.is_installed {
             return self.root.join("target/labs");

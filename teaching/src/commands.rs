@@ -1,8 +1,9 @@
 //! The command line of `synod lab`, and the output of its subcommands.
 //!
-//! To *cut* a lab is to copy an algorithm's code (the *reference*) without the bodies of the functions that the student writes. In an
-//! *open* lab the student writes a whole node, in Python, Go or Rust. A *part* is one graded check, and the *judge* is the program that
-//! runs it. A `Desk` is the lab's build directory, in which solutions are built and graded.
+//! To *cut* a lab is to copy an algorithm's code (the *reference*) without the bodies of the functions that
+//! the student writes. In an *open* lab the student writes a whole node, in Python, Go or Rust. A *part* is
+//! one graded check, and the *judge* is the program that runs it. A `Desk` is the lab's build directory, in
+//! which solutions are built and graded.
 use std::{
     env,
     ffi::OsString,
@@ -36,7 +37,8 @@ pub struct LabArgs {
     #[command(subcommand)]
     verb: LabCommand,
 
-    /// Take the labs from this checkout of Synod [default: the sources that this program was installed with, or built from]
+    /// Take the labs from this checkout of Synod [default: the sources that this program was installed with,
+    /// or built from]
     #[arg(long, value_name = "DIR", global = true)]
     path: Option<PathBuf>,
 }
@@ -55,11 +57,13 @@ enum LabCommand {
         /// The language of an open lab [default: python]
         #[arg(long, value_name = "NAME")]
         language: Option<Language>,
-        /// Depend on Synod in this Git repository, and copy no library into the project. An open lab needs neither
+        /// Depend on Synod in this Git repository, and copy no library into the project. An open lab needs
+        /// neither
         #[arg(long, value_name = "URL", value_parser = git_url)]
         git: Option<String>,
     },
-    /// Create a template repository for a class, with a course plan or some labs, and autograders for Gradescope
+    /// Create a template repository for a class, with a course plan or some labs, and autograders for
+    /// Gradescope
     #[command(after_help = EXAMPLES)]
     Export(ExportArgs),
     /// Test all parts of your project, and add up the points
@@ -98,8 +102,8 @@ enum LabCommand {
     },
     /// Grade submissions. This runs their code, so use a sandbox (docs/grading.md)
     Grade(GradeArgs),
-    /// Self-test labs: the reference solution gets all points, an empty one none, and typical mistakes lose the
-    /// expected parts
+    /// Self-test labs: the reference solution gets all points, an empty one none, and typical mistakes lose
+    /// the expected parts
     Check {
         /// The labs [default: all]
         names: Vec<String>,
@@ -109,7 +113,8 @@ enum LabCommand {
         #[command(flatten)]
         desk: DeskArgs,
     },
-    /// Run mutation tests on labs: each mutant of a solution must fail without any seed, or be listed as equivalent
+    /// Run mutation tests on labs: each mutant of a solution must fail without any seed, or be listed as
+    /// equivalent
     Mutate {
         /// The labs [default: all]
         names: Vec<String>,
@@ -149,7 +154,8 @@ struct GradeArgs {
     /// The lab [default: the one that most submissions name]
     #[arg(long, value_name = "NAME")]
     lab: Option<String>,
-    /// Grade only the parts that have this word in their names, such as a milestone, and those that they need; may be repeated
+    /// Grade only the parts that have this word in their names, such as a milestone, and those that they
+    /// need; may be repeated
     #[arg(long = "part", value_name = "WORD")]
     parts: Vec<String>,
     /// The output format
@@ -224,7 +230,8 @@ impl LabArgs {
         self.run_with_judge(out, None)
     }
 
-    /// Does the same in a program that has these arguments under `lab`. With a judge, an installed program grades open labs without Cargo.
+    /// Does the same in a program that has these arguments under `lab`. With a judge, an installed program
+    /// grades open labs without Cargo.
     #[doc(hidden)]
     pub fn run_with_judge(&self, out: &mut dyn Write, judge: Option<Judge>) -> Result<bool> {
         self.run_in(&Checkout::open(self.path.as_deref())?, out, judge)
@@ -371,7 +378,8 @@ fn grade(
             missing.display()
         )));
     }
-    // One level down is the project of an exported repository. Several projects there may as well be a whole class.
+    // One level down is the project of an exported repository. Several projects there may as well be a whole
+    // class.
     let only = |folder: &PathBuf| <[_; 1]>::try_from(projects_in(folder, 1)).ok().map(|[(_, lab)]| lab);
     let mut claimed: Vec<String> = folders.iter().filter_map(only).collect();
     claimed.retain(|name| checkout.lab(name).is_ok());
@@ -415,7 +423,8 @@ fn grade(
         let grades = grade_all(&|folder| desk.grade_parts(&Submission::read(folder, &project), &graded))?;
         (grades, desk.kills.check())
     };
-    // Gradescope publishes a grade unread. In the other formats the feedback names the signal, and the rest of a class keeps its grades.
+    // Gradescope publishes a grade unread. In the other formats the feedback names the signal, and the rest
+    // of a class keeps its grades.
     if *format == Format::Gradescope {
         no_kills?;
     }

@@ -1,4 +1,5 @@
-//! Cuts one function out of the reference. The student gets it as a plain function, and the given code calls that through a pointer.
+//! Cuts one function out of the reference. The student gets it as a plain function, and the given code calls
+//! that through a pointer.
 //!
 //! ```text
 //! reference   impl<S: StateMachine> Server<S> { fn on_vote(&mut self, voter: NodeId) { BODY } }
@@ -6,8 +7,9 @@
 //! student     pub fn on_vote(server: &mut Server<Store>, voter: NodeId) { todo!() }
 //! ```
 //!
-//! A `Write` is the function's entry in `lab.toml`. Its `task` becomes the student's doc comment, `fixed` hides parameters and gives them
-//! constant values, and `around` is given code that wraps the call. `types` maps type parameters to concrete types.
+//! A `Write` is the function's entry in `lab.toml`. Its `task` becomes the student's doc comment, `fixed`
+//! hides parameters and gives them constant values, and `around` is given code that wraps the call. `types`
+//! maps type parameters to concrete types.
 use std::collections::BTreeMap;
 
 use crate::{
@@ -162,7 +164,8 @@ impl Cut {
         Ok(self.for_student_crate(&(fixed.collect::<String>() + &body)))
     }
 
-    /// Spells code of the reference as another crate must: without `self`, `Self`, `crate` and type parameters.
+    /// Spells code of the reference as another crate must: without `self`, `Self`, `crate` and type
+    /// parameters.
     fn for_student_crate(&self, code: &str) -> String {
         // `S::Command` comes before `S` in this order.
         let concrete = |code: &str| {

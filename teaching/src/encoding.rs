@@ -6,7 +6,8 @@ pub(crate) fn decoded(bytes: &[u8]) -> String {
         let units: Vec<u16> = bytes.chunks_exact(2).map(|pair| unit([pair[0], pair[1]])).collect();
         String::from_utf16_lossy(&units)
     };
-    // Without a byte order mark, UTF-16 shows in the zero byte of the first character, because source files begin in ASCII.
+    // Without a byte order mark, UTF-16 shows in the zero byte of the first character, because source files
+    // begin in ASCII.
     let text = match bytes {
         [0xff, 0xfe, ..] | [1..=255, 0, ..] => utf16(bytes, u16::from_le_bytes),
         [0xfe, 0xff, ..] | [0, 1..=255, ..] => utf16(bytes, u16::from_be_bytes),

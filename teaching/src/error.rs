@@ -1,6 +1,8 @@
-//! An error in cutting or grading a lab. A problem with a submission is not an error: it is part of the grade.
+//! An error in cutting or grading a lab. A problem with a submission is not an error: it is part of the
+//! grade.
 //!
-//! To *cut* a lab is to copy an algorithm's code (the *reference*) without the bodies of the functions that the student writes.
+//! To *cut* a lab is to copy an algorithm's code (the *reference*) without the bodies of the functions that
+//! the student writes.
 use std::{
     fs, io,
     path::{Path, PathBuf},
@@ -35,7 +37,8 @@ impl Error {
         matches!(self, Error::Io { .. } | Error::Build { .. })
     }
 
-    /// As [`at`](Error::at), for a program that cannot be started. If it is not installed, the error says what it is needed for.
+    /// As [`at`](Error::at), for a program that cannot be started. If it is not installed, the error says
+    /// what it is needed for.
     pub(crate) fn starting(program: impl AsRef<Path>) -> impl FnOnce(io::Error) -> Error {
         move |source| {
             let advice = match program.as_ref().file_stem().and_then(|name| name.to_str()) {

@@ -1,8 +1,8 @@
 //! `synod lab export`: a template repository for a class to clone, and autograders for its staff.
 //!
-//! To *cut* a lab is to copy an algorithm's code (the *reference*) without the bodies of the functions that the student writes. The rest
-//! is the *given* code, which may contain another lab's solution. In an *open* lab the student writes a whole node, in Python, Go or
-//! Rust.
+//! To *cut* a lab is to copy an algorithm's code (the *reference*) without the bodies of the functions that
+//! the student writes. The rest is the *given* code, which may contain another lab's solution. In an *open*
+//! lab the student writes a whole node, in Python, Go or Rust.
 use std::{
     fs,
     path::{self, Component, Path, PathBuf},
@@ -55,7 +55,8 @@ pub(crate) struct ExportArgs {
     /// The language of the open labs [default: python]
     #[arg(long, value_name = "NAME")]
     language: Option<Language>,
-    /// Test the open labs with this wheel for Linux, so that they need no Rust. Synod's own wheel has all solutions
+    /// Test the open labs with this wheel for Linux, so that they need no Rust. Synod's own wheel has all
+    /// solutions
     #[arg(long, value_name = "URL", value_parser = url)]
     wheel: Option<String>,
     /// Where Synod's book is published, for the chapters' links to the playground and to other pages
@@ -64,10 +65,12 @@ pub(crate) struct ExportArgs {
     /// Write a Gradescope autograder for each lab into this directory, which is for the staff alone
     #[arg(long, value_name = "DIR")]
     gradescope: Option<PathBuf>,
-    /// With --gradescope: let the autograder of one lab grade only the parts that have this word in their names, and those that they need; may be repeated
+    /// With --gradescope: let the autograder of one lab grade only the parts that have this word in their
+    /// names, and those that they need; may be repeated
     #[arg(long = "part", value_name = "WORD", requires = "gradescope")]
     parts: Vec<String>,
-    /// With --gradescope: let the autograders also test with secret seeds, derived from this text [default: the environment variable SYNOD_SECRET]
+    /// With --gradescope: let the autograders also test with secret seeds, derived from this text [default:
+    /// the environment variable SYNOD_SECRET]
     #[arg(long, value_name = "TEXT", requires = "gradescope")]
     secret: Option<String>,
 }
@@ -102,7 +105,8 @@ impl Options<'_> {
     }
 }
 
-/// Writes the repository and the autograders, and returns what to do next. After a refusal, nothing is written.
+/// Writes the repository and the autograders, and returns what to do next. After a refusal, nothing is
+/// written.
 pub(crate) fn export(checkout: &Checkout, args: &ExportArgs) -> Result<String> {
     args.out.as_deref().map_or(Ok(()), check_vacant)?;
     let plans = Plans::read(checkout)?;

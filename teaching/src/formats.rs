@@ -1,7 +1,8 @@
 //! Grades as text for people, and as files for other programs.
 //!
-//! A grade has `points` out of `of`, and an entry for each *part* (graded check). A part's `story` is the feedback on its failure, and is
-//! `None` if it passed. `judged` is false if it was skipped. A grade's `problem` says why no part could be checked.
+//! A grade has `points` out of `of`, and an entry for each *part* (graded check). A part's `story` is the
+//! feedback on its failure, and is `None` if it passed. `judged` is false if it was skipped. A grade's
+//! `problem` says why no part could be checked.
 use clap::ValueEnum;
 use serde_json::json;
 
@@ -126,7 +127,8 @@ fn junit(grades: &[Grade]) -> String {
             "    <properties><property name=\"points\" value=\"{points}\"/><property name=\"of\" value=\"{of}\"/></properties>\n"
         );
         for part in parts {
-            // A part that was not checked is a failure too. Were it skipped, a solution that does not compile would pass.
+            // A part that was not checked is a failure too. Were it skipped, a solution that does not compile
+            // would pass.
             let failure = part.story.as_ref().map(|feedback| {
                 let why = escaped(grade.problem.as_ref().unwrap_or(&feedback.text));
                 format!("<failure message=\"{}\">{why}</failure>", why.lines().next().unwrap_or_default())

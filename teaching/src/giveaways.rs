@@ -1,4 +1,5 @@
-//! The format of `teaching/giveaways.toml`, which lists the code that solves a lab although the lab is not cut from it.
+//! The format of `teaching/giveaways.toml`, which lists the code that solves a lab although the lab is not
+//! cut from it.
 use std::collections::BTreeMap;
 
 use serde::Deserialize;

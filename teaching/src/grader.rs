@@ -1,6 +1,7 @@
 //! Builds and checks submissions in a fresh project of the lab, in which only the student's files change.
 //!
-//! A `Desk` is such a project in a locked build directory. A *part* is one graded check, and a `Story` is the feedback on its failure.
+//! A `Desk` is such a project in a locked build directory. A *part* is one graded check, and a `Story` is the
+//! feedback on its failure.
 use std::{
     env,
     ffi::OsString,
@@ -112,7 +113,8 @@ impl<'a> Desk<'a> {
     /// Grades a submission.
     ///
     /// # Errors
-    /// A file in the build directory cannot be written, or a program cannot be started. Nothing that a submission does is an error.
+    /// A file in the build directory cannot be written, or a program cannot be started. Nothing that a
+    /// submission does is an error.
     pub fn grade(&self, submission: &Submission) -> Result<Grade> {
         self.grade_parts(submission, &self.project.lab)
     }
@@ -140,7 +142,8 @@ impl<'a> Desk<'a> {
         })
     }
 
-    /// Writes a TLA+ module into the project, if the lab has one. Without a text, the starter replaces the previous submission's module.
+    /// Writes a TLA+ module into the project, if the lab has one. Without a text, the starter replaces the
+    /// previous submission's module.
     pub(crate) fn write_module(&self, text: Option<&str>) -> Result {
         let Some(spec) = &self.project.spec else { return Ok(()) };
         let path = self.folder().join(&spec.path);
@@ -185,7 +188,8 @@ impl<'a> Desk<'a> {
         cargo.env("CARGO_BUILD_BUILD_DIR", &target);
         cargo.arg(&target).args(self.options.release.then_some("--release"));
         cargo.current_dir(self.folder()).env_remove(SECRET);
-        // The student's crate reads this variable, so Cargo rebuilds it for each new solution, whatever the file's date.
+        // The student's crate reads this variable, so Cargo rebuilds it for each new solution, whatever the
+        // file's date.
         cargo.env("SYNOD_SUBMISSION", digest(solution).to_string());
         let ended = limits::run(&mut cargo, "")?;
         let messages = ended.json_lines();
@@ -218,7 +222,8 @@ impl<'a> Desk<'a> {
             let jobs = jobs.map_or("all".to_owned(), |jobs| jobs.to_string());
             let ended = limits::run(&mut command, &format!("{first_seed} {jobs}\n"))?;
             self.kills.note(was_killed(ended.status));
-            // The program prints `null` for a pass, or else the feedback. Any other ending means that it crashed or hit a limit.
+            // The program prints `null` for a pass, or else the feedback. Any other ending means that it
+            // crashed or hit a limit.
             match serde_json::from_str::<Option<Story>>(&ended.stdout).ok().filter(|_| ended.status.success())
             {
                 Some(None) => {}
@@ -236,7 +241,8 @@ impl<'a> Desk<'a> {
     }
 }
 
-/// Sanitises text that a submission may have influenced: truncates it, and removes control characters and these folders in paths.
+/// Sanitises text that a submission may have influenced: truncates it, and removes control characters and
+/// these folders in paths.
 pub(crate) fn shown(text: &str, folders: &[&Path]) -> String {
     let without = |text: String, folder: &&Path| text.replace(&folder.join("").display().to_string(), "");
     let text = folders.iter().fold(text.to_owned(), without);

@@ -18,7 +18,8 @@ const MAX_COPIES: usize = 16;
 /// At most this many manifests are read.
 const MAX_PROJECTS: usize = 200;
 
-/// All zip files of one hand-in may have this size together. A project that was zipped with its `target/` can be this large.
+/// All zip files of one hand-in may have this size together. A project that was zipped with its `target/` can
+/// be this large.
 const MAX_ZIP_BYTES: usize = 512 << 20;
 
 /// The files of one hand-in that may be its solution, and what else was seen.
@@ -39,7 +40,8 @@ struct Source {
     read: Box<dyn Fn() -> Result<String, String>>,
 }
 
-/// Returns the path and the text of a student's file in a folder, a zip file or a single file. `wanted` is its path in a project.
+/// Returns the path and the text of a student's file in a folder, a zip file or a single file. `wanted` is
+/// its path in a project.
 pub(crate) fn find(hand_in: &Path, lab: &str, wanted: &str) -> Result<(String, String), String> {
     let mut search = Search { wanted: wanted.to_owned(), ..Search::default() };
     if hand_in.is_dir() {
@@ -145,7 +147,8 @@ impl Search {
         }
     }
 
-    /// A repository may have the projects of several labs. Their manifests say which files belong to this one.
+    /// A repository may have the projects of several labs. Their manifests say which files belong to this
+    /// one.
     fn keep_project_of(&mut self, lab: &str) -> Result<(), String> {
         let manifests: Vec<Source> = self.sources.extract_if(.., |it| is_manifest(&it.path)).collect();
         let projects = manifests.iter().take(MAX_PROJECTS);
@@ -164,8 +167,9 @@ impl Search {
         Ok(())
     }
 
-    /// Takes the files called `solution.rs`, or else those with `solution` in their names, or else all Rust files that a project does not
-    /// come with. If they differ, the grader does not guess. A TLA+ module is chosen by its own name in the same way.
+    /// Takes the files called `solution.rs`, or else those with `solution` in their names, or else all Rust
+    /// files that a project does not come with. If they differ, the grader does not guess. A TLA+ module is
+    /// chosen by its own name in the same way.
     fn choose_solution(self) -> Result<(String, String), String> {
         let wanted = &self.wanted;
         if self.entries > MAX_ENTRIES {

@@ -10,8 +10,8 @@ Your file has the same names in scope as the files that its functions were cut f
 /// A lab with a TLA+ module has this in place of the paragraphs about clusters.
 const SPEC_FEEDBACK: &str = "A part that fails prints feedback. This lab simulates no cluster, so `cargo lab play` has nothing to show.";
 
-/// Returns the README. `lines` is the length of the reference solution. `lab.writes` are the functions that the student writes, and
-/// `lab.parts` the graded checks.
+/// Returns the README. `lines` is the length of the reference solution. `lab.writes` are the functions that
+/// the student writes, and `lab.parts` the graded checks.
 pub(crate) fn readme(lab: &Lab, handout: &str, lines: usize) -> String {
     let functions: Vec<String> = lab.writes.iter().map(|write| format!("`{}`", write.name())).collect();
     let (task, cut_functions) = if lab.whole_node {

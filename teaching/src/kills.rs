@@ -1,7 +1,8 @@
-//! Notices that the machine has killed a process, as Linux does when it lacks memory. A grade then says nothing about its submission.
+//! Notices that the machine has killed a process, as Linux does when it lacks memory. A grade then says
+//! nothing about its submission.
 //!
-//! Feedback and compiler messages quote the submission, so no word in them counts. The evidence is an exit status, or a tool's report of
-//! one, in a place that a submission cannot write.
+//! Feedback and compiler messages quote the submission, so no word in them counts. The evidence is an exit
+//! status, or a tool's report of one, in a place that a submission cannot write.
 use std::{
     io,
     process::ExitStatus,
@@ -57,7 +58,8 @@ fn reports_killed_compiler(stderr: &str) -> bool {
     error.starts_with("error: could not compile ") && cause.ends_with("` (signal: 9, SIGKILL: kill)")
 }
 
-/// A diagnostic that a submission words, such as that of `compile_error!`, has a place in the source. One about the linker has none.
+/// A diagnostic that a submission words, such as that of `compile_error!`, has a place in the source. One
+/// about the linker has none.
 fn reports_killed_linker(diagnostic: &Json) -> bool {
     let message = diagnostic["message"].as_str().unwrap_or_default();
     let children = diagnostic["children"].as_array().into_iter().flatten();

@@ -1,7 +1,7 @@
 //! The format of `teaching/courses/NAME/lab.toml`. `teaching/courses/README.md` explains each key.
 //!
-//! A lab is a copy of an algorithm's code (the *reference*) without the bodies of the functions that the student writes. The rest is the
-//! *given* code, and the lab's *judge* checks the result.
+//! A lab is a copy of an algorithm's code (the *reference*) without the bodies of the functions that the
+//! student writes. The rest is the *given* code, and the lab's *judge* checks the result.
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
@@ -53,7 +53,8 @@ pub struct Lab {
     #[serde(default, rename = "edit")]
     pub(crate) edits: Vec<Edit>,
     pub(crate) plant: Option<Plant>,
-    /// Whether each project's copy of the library lacks the bodies of this lab's functions. No judge may call them then.
+    /// Whether each project's copy of the library lacks the bodies of this lab's functions. No judge may call
+    /// them then.
     #[serde(default)]
     pub(crate) blank_in_library: bool,
     #[serde(rename = "part")]
@@ -125,8 +126,8 @@ pub struct Part {
     pub points: u32,
     /// What must hold, with its limits, for the handout.
     pub holds: String,
-    /// The earlier parts that must hold for this one to be checked. The first part is among them, unless the lab has
-    /// `independent_parts`.
+    /// The earlier parts that must hold for this one to be checked. The first part is among them, unless the
+    /// lab has `independent_parts`.
     #[serde(default)]
     pub needs: Vec<String>,
     /// A question, a pointer, and nearly the answer.
@@ -170,8 +171,9 @@ impl Lab {
         Ok(lab)
     }
 
-    /// Code that does nothing breaks no invariant, and must not get the points for keeping them. Unless a lab says that each of its parts
-    /// asks for progress, the later parts therefore count only if the first one holds.
+    /// Code that does nothing breaks no invariant, and must not get the points for keeping them. Unless a lab
+    /// says that each of its parts asks for progress, the later parts therefore count only if the first one
+    /// holds.
     pub(crate) fn all_parts_need_the_first(&self) -> bool {
         !self.independent_parts && !self.whole_node
     }
@@ -186,8 +188,8 @@ impl Lab {
         self.parts.iter().map(|part| part.points).sum()
     }
 
-    /// Returns the lab with only the parts that have one of these words in their names, or the whole lab if there are no words.
-    /// `with_needed` adds the parts that those need.
+    /// Returns the lab with only the parts that have one of these words in their names, or the whole lab if
+    /// there are no words. `with_needed` adds the parts that those need.
     pub(crate) fn only(&self, words: &[String], with_needed: bool) -> Result<Lab> {
         let matches_nothing = |word: &&String| !self.parts.iter().any(|part| part.name.contains(*word));
         if let Some(word) = words.iter().find(matches_nothing) {

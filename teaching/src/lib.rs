@@ -1,10 +1,12 @@
 //! Cuts course labs out of Synod's algorithms, and grades them: the subcommand `synod lab`.
 //!
-//! A [`Lab`] is a folder of `teaching/courses/` in a [`Checkout`]. [`Project`] cuts it: it copies the crates that the lab names, replaces
-//! the bodies of the student's functions by calls through a pointer, and writes those functions to `src/solution.rs`. A [`Desk`] builds a
-//! [`Submission`] in a fresh project and gives it a [`Grade`]. [`check()`] tests a lab with its own solution and mistakes.
+//! A [`Lab`] is a folder of `teaching/courses/` in a [`Checkout`]. [`Project`] cuts it: it copies the crates
+//! that the lab names, replaces the bodies of the student's functions by calls through a pointer, and writes
+//! those functions to `src/solution.rs`. A [`Desk`] builds a [`Submission`] in a fresh project and gives it a
+//! [`Grade`]. [`check()`] tests a lab with its own solution and mistakes.
 //!
-//! This crate reads source text and starts Cargo. It links no algorithm and no simulator, so it builds in seconds.
+//! This crate reads source text and starts Cargo. It links no algorithm and no simulator, so it builds in
+//! seconds.
 mod error;
 pub use error::{Error, Result};
 

@@ -1,7 +1,7 @@
 //! The manifests of a student's project: that of each given crate, of the judge, and of the student's own.
 //!
-//! A *given* crate is a copy of an algorithm without the functions that the student writes. The *judge* is the crate that checks them,
-//! and the *library* is the rest of Synod that both need.
+//! A *given* crate is a copy of an algorithm without the functions that the student writes. The *judge* is
+//! the crate that checks them, and the *library* is the rest of Synod that both need.
 use std::hash::Hasher;
 
 use fnv::FnvHasher;
@@ -85,7 +85,8 @@ const JUDGE_DEPENDENCIES: [&str; 7] = [
 /// Only the judge of a TLA+ module gets these. The student's crate must not, because they can read files.
 const SPEC_DEPENDENCIES: [&str; 2] = ["synod-tla", "tempfile"];
 
-/// The crates in which a sweep spends its time, besides the project's own. Optimising all crates would take 50 % longer.
+/// The crates in which a sweep spends its time, besides the project's own. Optimising all crates would take
+/// 50 % longer.
 const HOT: [&str; 6] = [
     "synod-kv",
     "synod-linearizability-core",
@@ -98,7 +99,8 @@ const HOT: [&str; 6] = [
 /// The place of a project: alone, or among others.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Layout<'a> {
-    /// The project is a workspace of its own. With the URL of a repository, it depends on that, and has no copy of the library.
+    /// The project is a workspace of its own. With the URL of a repository, it depends on that, and has no
+    /// copy of the library.
     Alone { git: Option<&'a str> },
     /// The project is a folder of an exported repository, which has the workspace and the library.
     Member,
@@ -160,7 +162,8 @@ impl Needs {
 /// The settings of Cargo at the root of a workspace.
 pub(crate) const CONFIG: &str = include_str!("../template/config.toml");
 
-/// Returns the manifests and the aliases of a project, without its workspace. No other project has the same `identity`.
+/// Returns the manifests and the aliases of a project, without its workspace. No other project has the same
+/// `identity`.
 pub(crate) fn manifests(
     checkout: &Checkout,
     lab: &Lab,
@@ -176,7 +179,8 @@ pub(crate) fn manifests(
     };
     let workspace = Workspace::read(checkout.root())?;
     let mut needed = Vec::new();
-    // Formats the dependencies of a manifest, and collects those that the library must have. `up` leads from it to the project's root.
+    // Formats the dependencies of a manifest, and collects those that the library must have. `up` leads from
+    // it to the project's root.
     let mut lines = |dependencies: &Table, up: &str| -> Result<String> {
         let library = format!("{up}{to_workspace}{LIBRARY}/");
         let line = |(name, own): (&String, &Value)| {
@@ -195,8 +199,8 @@ pub(crate) fn manifests(
         };
         dependencies.iter().map(line).collect()
     };
-    // Projects that share a target folder would share the builds of packages with equal names and versions, and Cargo could take the
-    // solution of one for that of another.
+    // Projects that share a target folder would share the builds of packages with equal names and versions,
+    // and Cargo could take the solution of one for that of another.
     let version = format!("0.1.0+{identity:016x}");
     let package = |name: &str| {
         format!(
@@ -215,7 +219,8 @@ pub(crate) fn manifests(
     for it in given {
         let mut dependencies = it.dependencies.clone();
         dependencies.extend(workspace_dependencies(["synod-teaching-pointer"]));
-        // The judge turns `std` on anyway. With `alloc` beside it, this lab would not share its build of the library with the others.
+        // The judge turns `std` on anyway. With `alloc` beside it, this lab would not share its build of the
+        // library with the others.
         let features =
             dependencies.get_mut("serde_json").and_then(|it| it.get_mut("features")?.as_array_mut());
         for feature in features.into_iter().flatten().filter(|it| it.as_str() == Some("alloc")) {
@@ -275,7 +280,8 @@ pub(crate) fn manifests(
     Ok((files, Needs { members, excluded: Vec::new(), profiles, dependencies: needed }))
 }
 
-/// Returns the files with which a workspace builds as the grader's does: they name the checkout's compiler and versions of crates.
+/// Returns the files with which a workspace builds as the grader's does: they name the checkout's compiler
+/// and versions of crates.
 pub(crate) fn pinned_versions(checkout: &Checkout) -> Result<Files> {
     ["Cargo.lock", "rust-toolchain.toml"]
         .into_iter()

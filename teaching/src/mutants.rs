@@ -1,7 +1,9 @@
-//! Finds the small changes that could be made to a solution: operators, conditions, constants, dropped statements, and early replies.
+//! Finds the small changes that could be made to a solution: operators, conditions, constants, dropped
+//! statements, and early replies.
 //!
-//! A solution's handlers put their effects into a parameter `out`: records for the disk, messages, replies, and events (`note`). A
-//! message waits for the records before it, so moving it ahead of them imitates a reply before the fsync.
+//! A solution's handlers put their effects into a parameter `out`: records for the disk, messages, replies,
+//! and events (`note`). A message waits for the records before it, so moving it ahead of them imitates a
+//! reply before the fsync.
 use std::{collections::BTreeMap, ops::Range};
 
 use syn::{
@@ -11,7 +13,8 @@ use syn::{
 
 use crate::source::{self, bytes};
 
-/// The function of a mutant, and a description of its change. The name has no line number, so it survives edits elsewhere.
+/// The function of a mutant, and a description of its change. The name has no line number, so it survives
+/// edits elsewhere.
 pub(crate) type Name = (String, String);
 
 #[derive(Clone, Debug)]
@@ -30,7 +33,8 @@ pub(crate) enum Change {
     Drop,
     /// The condition has a `let`, and its pattern never matches.
     NoMatch,
-    /// The statement's messages and answers go before all records that the function has written. The function's body begins at this byte.
+    /// The statement's messages and answers go before all records that the function has written. The
+    /// function's body begins at this byte.
     Early { body: usize },
 }
 
@@ -131,7 +135,8 @@ impl Finder<'_> {
         self.add(at, &format!("has {by} for {}", &text[piece]), Change::Replace(code));
     }
 
-    /// Forces a condition. The operands of `&&` and `||` are forced when they are visited, which covers the whole.
+    /// Forces a condition. The operands of `&&` and `||` are forced when they are visited, which covers the
+    /// whole.
     fn condition(&mut self, condition: &Expr) {
         match condition {
             Expr::Paren(inner) => self.condition(&inner.expr),

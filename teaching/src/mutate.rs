@@ -1,10 +1,12 @@
 //! Tests a lab's judge with mutants of its solution: `cargo lab mutate`.
 //!
-//! A mutant must lose a part without any seed, so that its grade does not depend on the secret. The only exceptions are those that the
-//! lab's `equivalent.toml` lists. They are correct solutions, and must keep all points.
+//! A mutant must lose a part without any seed, so that its grade does not depend on the secret. The only
+//! exceptions are those that the lab's `equivalent.toml` lists. They are correct solutions, and must keep all
+//! points.
 //!
-//! A *part* is one graded check, and a solution *loses* it by failing. A *script* is a check that uses no seeds. The *secret* is an
-//! instructor's text from which hidden seeds are derived. A `Desk` is the lab's build directory, in which solutions are built and graded.
+//! A *part* is one graded check, and a solution *loses* it by failing. A *script* is a check that uses no
+//! seeds. The *secret* is an instructor's text from which hidden seeds are derived. A `Desk` is the lab's
+//! build directory, in which solutions are built and graded.
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::{Path, PathBuf},
@@ -36,7 +38,8 @@ struct Loss {
     why: String,
 }
 
-/// Checks all mutants of a lab, and says whether each was caught or is listed. `print` gets the findings, and a line with the counts.
+/// Checks all mutants of a lab, and says whether each was caught or is listed. `print` gets the findings, and
+/// a line with the counts.
 ///
 /// # Errors
 /// The lab cannot be cut or built, or its `equivalent.toml` cannot be read.
@@ -106,7 +109,8 @@ pub(crate) fn mutants_of(project: &Project) -> Result<Vec<Mutant>> {
     mutants(&project.solution(Bodies::Reference)?).map_err(|why| project.lab.wrong(why))
 }
 
-/// Reads `equivalent.toml`, which has a table for each function, and in it a reason for each change. A lab may have no such file.
+/// Reads `equivalent.toml`, which has a table for each function, and in it a reason for each change. A lab
+/// may have no such file.
 pub(crate) fn listed(project: &Project) -> Result<BTreeSet<Name>> {
     let path = format!("teaching/courses/{}/equivalent.toml", project.lab.name);
     if !project.checkout.root().join(&path).exists() {
@@ -132,13 +136,15 @@ fn built(desk: &Desk<'_>, project: &Project, mutants: &[Mutant]) -> Result<(Path
     let solution = project.solution(Bodies::Reference)?;
     let mut uncompilable = BTreeSet::new();
     loop {
-        // A schema is one source text with all remaining mutants, of which an environment variable selects one at run time.
+        // A schema is one source text with all remaining mutants, of which an environment variable selects
+        // one at run time.
         let schema = Schema::of(&solution, mutants, &uncompilable);
         let built = desk.build(&schema.text, Command::new(cargo()))?;
         if let Some(program) = built.program {
             return Ok((program, uncompilable));
         }
-        // Each compiler error is traced to the mutant that caused it. Each round leaves out at least one more mutant, or is the last.
+        // Each compiler error is traced to the mutant that caused it. Each round leaves out at least one more
+        // mutant, or is the last.
         let before = uncompilable.len();
         uncompilable.extend(built.spans.iter().filter_map(|spans| schema.culprit(spans)));
         if uncompilable.len() == before {
@@ -161,8 +167,8 @@ fn first_loss(
     if ended.status.success() {
         return Ok(None);
     }
-    // The judge prints `script PART` or `seeds PART` before each check, and `why TEXT` after a failure. Without that last line, it
-    // crashed or hit a limit.
+    // The judge prints `script PART` or `seeds PART` before each check, and `why TEXT` after a failure.
+    // Without that last line, it crashed or hit a limit.
     let mut lines = ended.stdout.lines().rev().filter_map(|line| line.split_once(' ')).peekable();
     let why = lines.next_if(|(word, _)| *word == "why");
     let why = why.map_or_else(|| options.limits.why(&ended), |(_, why)| why.to_owned());

@@ -1,4 +1,5 @@
-//! Opens a copy of a crate to the student's functions, which stand in another crate: everything becomes public.
+//! Opens a copy of a crate to the student's functions, which stand in another crate: everything becomes
+//! public.
 use std::{collections::BTreeMap, ops::Range};
 
 use syn::{
@@ -9,9 +10,11 @@ use syn::{
 
 use crate::source::{self, bytes, spliced};
 
-/// Makes all items, fields and imports of a file public. So `use CRATE::MODULE::*` brings in the names that the file's own code sees.
+/// Makes all items, fields and imports of a file public. So `use CRATE::MODULE::*` brings in the names that
+/// the file's own code sees.
 ///
-/// Type parameters that are among `types` get the bound `'static`, because a function pointer is found by its `TypeId`.
+/// Type parameters that are among `types` get the bound `'static`, because a function pointer is found by its
+/// `TypeId`.
 pub(crate) fn opened(text: &str, types: &BTreeMap<String, String>) -> Result<String, String> {
     let mut opening = Opening { types, changes: Vec::new() };
     opening.visit_file(&source::parse(text)?);

@@ -1,10 +1,11 @@
-//! Open labs: the student writes a whole node in Python, Go or Rust, and a judge tests the program from outside.
+//! Open labs: the student writes a whole node in Python, Go or Rust, and a judge tests the program from
+//! outside.
 //!
-//! The labs are folders of `teaching/open/`. Their judge is a crate there. An installed `synod` has it built in. With a checkout,
-//! it is built when it is first needed, so that it fits the labs of that checkout.
+//! The labs are folders of `teaching/open/`. Their judge is a crate there. An installed `synod` has it built
+//! in. With a checkout, it is built when it is first needed, so that it fits the labs of that checkout.
 //!
-//! A *part* is one graded check, and a solution *loses* it by failing. A `Story` is the feedback on that failure. `shown` sanitises text
-//! that a submission may have influenced.
+//! A *part* is one graded check, and a solution *loses* it by failing. A `Story` is the feedback on that
+//! failure. `shown` sanitises text that a submission may have influenced.
 mod language;
 mod mutants;
 mod sources;
@@ -211,8 +212,9 @@ impl<'a> Grader<'a> {
         Ok(build(&sources, false)?.map_err(|output| self.shown(&format!("it does not build:\n{output}"))))
     }
 
-    /// Runs the judge on one part, once for each of these first seeds. Returns the feedback on the first failure, or `None` if all pass.
-    /// The judge's remarks go into `notes`, unless one there has the same first line.
+    /// Runs the judge on one part, once for each of these first seeds. Returns the feedback on the first
+    /// failure, or `None` if all pass. The judge's remarks go into `notes`, unless one there has the same
+    /// first line.
     fn judge(
         &self,
         first_seeds: &[u64],
@@ -241,8 +243,8 @@ impl<'a> Grader<'a> {
                     notes.push(note);
                 }
             }
-            // The judge prints `null` for a pass, or else the feedback. With `failures`, the feedback keeps its paths, which lead to the
-            // saved files.
+            // The judge prints `null` for a pass, or else the feedback. With `failures`, the feedback keeps
+            // its paths, which lead to the saved files.
             match serde_json::from_str::<Option<String>>(&ended.stdout)
                 .ok()
                 .filter(|_| ended.status.success())
@@ -260,7 +262,8 @@ impl<'a> Grader<'a> {
         shown(text, &[&self.folder(), self.checkout.root()])
     }
 
-    /// Returns whether each of the lab's solutions gets all points, the empty node none, and each mistake loses its parts.
+    /// Returns whether each of the lab's solutions gets all points, the empty node none, and each mistake
+    /// loses its parts.
     pub(crate) fn check(&self, is_verbose: bool, print: &mut dyn FnMut(&str) -> Result) -> Result<bool> {
         let lab = self.lab;
         let mut holds = true;
@@ -317,7 +320,8 @@ impl<'a> Grader<'a> {
     }
 }
 
-/// The judge's feedback has this if a node exited. It is a copy, so that `cargo lab` need not compile the judge's crates.
+/// The judge's feedback has this if a node exited. It is a copy, so that `cargo lab` need not compile the
+/// judge's crates.
 const EXITED_WITH_CODE: &str = "exited with code";
 
 /// An edit that only crashes the node proves nothing about a part.

@@ -1,4 +1,5 @@
-//! Plants bugs of `FAMILY/mutants/` in the given code, each behind a switch. So one build has the right algorithm and all wrong ones.
+//! Plants bugs of `FAMILY/mutants/` in the given code, each behind a switch. So one build has the right
+//! algorithm and all wrong ones.
 use std::collections::BTreeMap;
 
 use serde::Deserialize;

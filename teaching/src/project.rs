@@ -1,8 +1,8 @@
 //! A student's project: the given crates, the judge, and the file with the student's functions.
 //!
-//! To *cut* a lab is to copy an algorithm's code (the *reference*) without the bodies of the functions that the student writes. The rest
-//! is the *given* code. The *judge* is the crate that checks the student's functions, with one function for each graded *part*. The
-//! *library* is the copy of Synod's other crates.
+//! To *cut* a lab is to copy an algorithm's code (the *reference*) without the bodies of the functions that
+//! the student writes. The rest is the *given* code. The *judge* is the crate that checks the student's
+//! functions, with one function for each graded *part*. The *library* is the copy of Synod's other crates.
 use std::{collections::BTreeSet, fs, path::Path};
 
 use synod_teaching_sources::Library;
@@ -137,7 +137,8 @@ impl Project {
         self.spec.as_ref().map(|spec| spec.written(bodies))
     }
 
-    /// Checks, without a build, that each entry of the lab's `equivalent.toml` names a mutant of our solution.
+    /// Checks, without a build, that each entry of the lab's `equivalent.toml` names a mutant of our
+    /// solution.
     ///
     /// # Errors
     /// The file cannot be read, or has a stale entry.
@@ -180,7 +181,8 @@ impl Project {
         &self.sources
     }
 
-    /// Writes the project as a student gets it. Unchanged files are left alone, so that Cargo does not build them again.
+    /// Writes the project as a student gets it. Unchanged files are left alone, so that Cargo does not build
+    /// them again.
     ///
     /// # Errors
     /// A file cannot be read or written.
@@ -193,7 +195,8 @@ impl Project {
         self.for_grading().write(folder)
     }
 
-    /// Leaves out the program of a whole node, so that a grader shares the build of the library among all labs.
+    /// Leaves out the program of a whole node, so that a grader shares the build of the library among all
+    /// labs.
     pub(crate) fn for_grading(&self) -> Project {
         Project { whole_node: self.whole_node.as_ref().map(WholeNode::without_program), ..self.clone() }
     }
@@ -213,7 +216,8 @@ impl Project {
         write_all(&folder, files, library)
     }
 
-    /// Returns the files of the project, without its workspace. Projects share builds only if their `origin` is the same.
+    /// Returns the files of the project, without its workspace. Projects share builds only if their `origin`
+    /// is the same.
     pub(crate) fn files(&self, origin: &str, layout: Layout<'_>, has_hints: bool) -> Result<(Files, Needs)> {
         let identity = digest(&format!("{origin} {has_hints} {:?} {:?}", self.lab.parts, self.sources));
         let program = self.whole_node.as_ref().and_then(|node| node.program.clone());
@@ -244,7 +248,8 @@ pub(crate) fn write_all(folder: &Path, files: Files, library: Option<Library>) -
     Ok(library.map_or(Ok(()), |library| library.write(&folder.join(LIBRARY)))?)
 }
 
-/// Changes the reference as the lab says, and cuts the student's functions out. Returns them, and the imports that they need.
+/// Changes the reference as the lab says, and cuts the student's functions out. Returns them, and the imports
+/// that they need.
 fn cut(lab: &Lab, given: &[Given], reference: &mut Files) -> Result<(Vec<Cut>, String)> {
     let mut change =
         |file: &str, how: &mut dyn FnMut(&mut String, &Given) -> std::result::Result<(), String>| {

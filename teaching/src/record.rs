@@ -1,7 +1,8 @@
 //! `cargo lab record`: stores what the reference does in a lab's generated states.
 //!
-//! Some checks of a lab run the student's functions in fixed, randomly generated states, and compare the results with this recording of
-//! the reference solution. A `Desk` is the lab's build directory, in which solutions are built and graded.
+//! Some checks of a lab run the student's functions in fixed, randomly generated states, and compare the
+//! results with this recording of the reference solution. A `Desk` is the lab's build directory, in which
+//! solutions are built and graded.
 use std::{fs, process::Command};
 
 use crate::{

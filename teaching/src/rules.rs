@@ -1,8 +1,9 @@
-//! The rules for the text of a solution. Each project has a copy of this file, so that `cargo test` refuses what the grader refuses.
+//! The rules for the text of a solution. Each project has a copy of this file, so that `cargo test` refuses
+//! what the grader refuses.
 use proc_macro2::{Delimiter, TokenStream, TokenTree};
 
-/// With any of these words, a solution could get at more than its arguments: the standard library, files and the environment of the
-/// build, or memory that outlives a run.
+/// With any of these words, a solution could get at more than its arguments: the standard library, files and
+/// the environment of the build, or memory that outlives a run.
 pub(crate) const REFUSED: [&str; 8] =
     ["extern", "mod", "static", "include", "include_str", "include_bytes", "env", "option_env"];
 
@@ -51,8 +52,8 @@ pub(crate) fn admitted(solution: &str) -> Result<(), String> {
     Ok(())
 }
 
-/// Removes each `#[cfg(test)] mod NAME { … }` at the top level, because the grader never compiles one. Within brackets, the same tokens
-/// could be the input of a macro that drops the attribute, so they stay.
+/// Removes each `#[cfg(test)] mod NAME { … }` at the top level, because the grader never compiles one. Within
+/// brackets, the same tokens could be the input of a macro that drops the attribute, so they stay.
 fn without_unit_tests(tokens: TokenStream) -> TokenStream {
     let mut kept = Vec::new();
     for token in tokens {

@@ -1,4 +1,5 @@
-//! Puts all mutants of a solution into one file, each behind a switch, so that one build serves all of them ("mutant schemata").
+//! Puts all mutants of a solution into one file, each behind a switch, so that one build serves all of them
+//! ("mutant schemata").
 use std::{cmp::Reverse, collections::BTreeSet, ops::Range};
 
 use crate::mutants::{Change, Mutant};
@@ -16,7 +17,8 @@ pub(crate) struct Schema {
 impl Schema {
     /// Mutants are numbered by their indices in `mutants`. Those in `left_out` get no switch.
     pub(crate) fn of(solution: &str, mutants: &[Mutant], left_out: &BTreeSet<usize>) -> Schema {
-        // At one byte, code closes before other code opens, and the switch of a longer range encloses that of a shorter one.
+        // At one byte, code closes before other code opens, and the switch of a longer range encloses that of
+        // a shorter one.
         let mut insertions = Vec::new();
         let mut bodies = BTreeSet::new();
         for (number, Mutant { at, change, .. }) in mutants.iter().enumerate() {
@@ -28,14 +30,16 @@ impl Schema {
                 Change::Replace(code) => (format!("(if !{on} {{ "), format!(" }} else {{ {code} }})")),
                 Change::Drop => (format!("if !{on} {{ "), " }".to_owned()),
                 Change::NoMatch => (format!("!{on} && "), String::new()),
-                // This mutant moves the statement's outputs before the function's earlier effects. The template defines `send_first`.
+                // This mutant moves the statement's outputs before the function's earlier effects. The
+                // template defines `send_first`.
                 Change::Early { body } => {
                     bodies.insert(*body);
                     let send = format!("if {on} {{ send_first(out, first_effect, own_effect) }}");
                     ("{ let own_effect = out.as_slice().len(); ".to_owned(), format!("; {send} }}"))
                 }
             };
-            // An insertion sorts by its byte, then by its depth if it opens a switch, then by its reversed depth if it closes one.
+            // An insertion sorts by its byte, then by its depth if it opens a switch, then by its reversed
+            // depth if it closes one.
             let depth = (Reverse(at.len()), number);
             insertions.push(((at.start, Some(depth), None), Some(number), before));
             insertions.push(((at.end, None, Some(Reverse(depth))), Some(number), after));
@@ -57,13 +61,15 @@ impl Schema {
         Schema { text, pieces }
     }
 
-    /// Returns the mutant that has most likely caused a compiler's error at these spans, the primary one first.
+    /// Returns the mutant that has most likely caused a compiler's error at these spans, the primary one
+    /// first.
     pub(crate) fn culprit(&self, spans: &[Range<usize>]) -> Option<usize> {
         let at = |span: &Range<usize>| self.pieces.iter().find(|(_, piece)| piece.contains(&span.start));
         if let Some((number, _)) = spans.iter().find_map(at) {
             return Some(*number);
         }
-        // The error is in original code, so the innermost switch around it is blamed, or else the last one before its end.
+        // The error is in original code, so the innermost switch around it is blamed, or else the last one
+        // before its end.
         let span = spans.first()?;
         let mut before = self.pieces.iter().rev().filter(|(_, piece)| piece.start < span.end);
         let closes_later =

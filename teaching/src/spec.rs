@@ -1,7 +1,7 @@
 //! A lab in which the student writes a TLA+ module, and then repairs the given functions with its help.
 //!
-//! The lab's folder `spec/` has the module that the student starts from, our solution, and a cfg. The judge reads the student's module
-//! when it runs, so a change to the module compiles nothing.
+//! The lab's folder `spec/` has the module that the student starts from, our solution, and a cfg. The judge
+//! reads the student's module when it runs, so a change to the module compiles nothing.
 use serde::Deserialize;
 
 use crate::{Bodies, Checkout, Lab, Mistake, Result, checkout::COURSES, source::edited};

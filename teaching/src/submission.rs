@@ -1,4 +1,5 @@
-//! A student's submission. Only `src/solution.rs` and the lab's TLA+ module are read as code, and nothing of the folder is built or run.
+//! A student's submission. Only `src/solution.rs` and the lab's TLA+ module are read as code, and nothing of
+//! the folder is built or run.
 use std::{
     fs,
     path::{Path, PathBuf},
@@ -26,7 +27,8 @@ pub struct Submission {
 }
 
 impl Submission {
-    /// Returns a solution without a folder. It is refused if it has a forbidden word, such as `extern` or `static`.
+    /// Returns a solution without a folder. It is refused if it has a forbidden word, such as `extern` or
+    /// `static`.
     pub fn of(name: &str, solution: &str) -> Submission {
         let solution = admitted(solution).map(|()| solution.to_owned());
         Submission { name: name.to_owned(), solution, module: None, notes: Vec::new() }
@@ -86,7 +88,8 @@ pub(crate) fn claimed_lab(folder: &Path) -> Option<String> {
     text(folder, "Cargo.toml").ok().and_then(|manifest| lab_of(&manifest)).or_else(marked)
 }
 
-/// Returns the projects in a folder, each with its lab: the folder itself, or else those at most `depth` levels below it.
+/// Returns the projects in a folder, each with its lab: the folder itself, or else those at most `depth`
+/// levels below it.
 pub(crate) fn projects_in(folder: &Path, depth: u8) -> Vec<(PathBuf, String)> {
     if let Some(lab) = claimed_lab(folder) {
         return vec![(folder.to_owned(), lab)];

@@ -1,7 +1,9 @@
-//! A lab in which the student writes a whole node in Rust, with its own state and messages, so that nothing is cut out.
+//! A lab in which the student writes a whole node in Rust, with its own state and messages, so that nothing
+//! is cut out.
 //!
-//! The lab's `reference/lib.rs` is the given crate, which the student's file knows as `synod`. The folder `node/` has the file that the
-//! student starts from, our solution, and the program that runs the student's node as `synod` runs its own algorithms.
+//! The lab's `reference/lib.rs` is the given crate, which the student's file knows as `synod`. The folder
+//! `node/` has the file that the student starts from, our solution, and the program that runs the student's
+//! node as `synod` runs its own algorithms.
 use crate::{Bodies, Checkout, Lab, Result, source::edited};
 
 /// The subfolder of the lab that has these files.
@@ -55,7 +57,8 @@ impl WholeNode {
     }
 }
 
-/// Returns the items of `src/lib.rs` that follow the student's module. `library` is the name of the given crate.
+/// Returns the items of `src/lib.rs` that follow the student's module. `library` is the name of the given
+/// crate.
 pub(crate) fn exports(library: &str) -> String {
     format!("extern crate {library} as synod;\npub use solution::Server;\n")
 }

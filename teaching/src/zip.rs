@@ -1,4 +1,5 @@
-//! Reads files of a zip archive into memory. Nothing is extracted, so no name in an archive is ever used as a path.
+//! Reads files of a zip archive into memory. Nothing is extracted, so no name in an archive is ever used as a
+//! path.
 use std::io::Read;
 
 use flate2::{Crc, read::DeflateDecoder};

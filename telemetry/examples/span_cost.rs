@@ -1,6 +1,9 @@
-//! Measures the time to encode a span of a real node: with the direct writer that nodes use, and through the SDK's `SpanData`.
+//! Measures the time to encode a span of a real node: with the direct writer that nodes use, and through the
+//! SDK's `SpanData`.
 //!
-//! `cargo run --release -p synod-telemetry --features nodes --example span_cost --config profile.release.package.opentelemetry.opt-level=3 --config profile.release.package.opentelemetry_sdk.opt-level=3`
+//! `cargo run --release -p synod-telemetry --features nodes --example span_cost --config
+//! profile.release.package.opentelemetry.opt-level=3 --config
+//! profile.release.package.opentelemetry_sdk.opt-level=3`
 use std::{
     hint::black_box,
     time::{Duration, Instant, UNIX_EPOCH},
@@ -81,7 +84,8 @@ fn directly() -> Vec<u8> {
     batch.spans.remove(&Service::Node).unwrap_or_default()
 }
 
-/// Takes the shortest path through the SDK, without a `Tracer` or a processor: the steps of an exporter of `opentelemetry-otlp`.
+/// Takes the shortest path through the SDK, without a `Tracer` or a processor: the steps of an exporter of
+/// `opentelemetry-otlp`.
 fn with_sdk() -> Vec<u8> {
     let context =
         |span: u64| SpanContext::new(TRACE.into(), span.into(), TraceFlags::SAMPLED, false, TraceState::NONE);

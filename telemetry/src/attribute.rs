@@ -1,7 +1,7 @@
 //! Span attributes, and the keys that this crate uses.
 //!
-//! Each activity of a run, such as a client's call or an election, gets a trace. A summary span stands for a whole exchange, such as a
-//! request with its retries and its reply.
+//! Each activity of a run, such as a client's call or an election, gets a trace. A summary span stands for a
+//! whole exchange, such as a request with its retries and its reply.
 use std::{borrow::Cow, fmt};
 
 use serde::Serialize;
@@ -30,8 +30,8 @@ pub enum Value {
     Truth(bool),
 }
 
-/// The keys of attributes. A field of a message has the key `synod.` and its name. If that is one of these keys
-/// already, it is `synod.field.` and the name, so that keys are unique in a span.
+/// The keys of attributes. A field of a message has the key `synod.` and its name. If that is one of these
+/// keys already, it is `synod.field.` and the name, so that keys are unique in a span.
 pub mod key {
     /// A step's number in the run.
     pub const STEP: &str = "synod.step";
@@ -39,7 +39,8 @@ pub mod key {
     pub const PACKET: &str = "synod.packet";
     /// A packet's fate: `delivered`, `dropped`, or `in_flight` at the end of the run.
     pub const FATE: &str = "synod.fate";
-    /// `true` on a dropped packet, on a summary span whose request or reply was dropped, and on the root of that span's trace.
+    /// `true` on a dropped packet, on a summary span whose request or reply was dropped, and on the root of
+    /// that span's trace.
     pub const LOST: &str = "synod.lost";
     /// Marks a packet that the network duplicated from another, and the step that received it.
     pub const DUPLICATE: &str = "synod.duplicate";
@@ -137,13 +138,14 @@ impl Attribute {
         Attribute { key: key.into(), value: value.into() }
     }
 
-    /// Returns the scalar fields of a value, each under `synod.` and its name, with dots for nesting. Lists and maps give only their length
-    /// (`synod.entries.count`), and absent values give nothing.
+    /// Returns the scalar fields of a value, each under `synod.` and its name, with dots for nesting. Lists
+    /// and maps give only their length (`synod.entries.count`), and absent values give nothing.
     pub fn fields_of(value: &impl Serialize) -> Vec<Attribute> {
         fields::collect("synod", value)
     }
 
-    /// Works like [`fields_of`](Attribute::fields_of), but puts the value's variant, or the value itself, under `synod.` and `name`.
+    /// Works like [`fields_of`](Attribute::fields_of), but puts the value's variant, or the value itself,
+    /// under `synod.` and `name`.
     pub fn fields_under(name: &str, value: &impl Serialize) -> Vec<Attribute> {
         fields::collect(&format!("synod.{name}"), value)
     }

@@ -12,9 +12,10 @@
 //!   raft-n2    first commit
 //! ```
 //!
-//! `requests`, `campaign`, `tenure` and `timers` serve both the simulator and real nodes, so that their traces read alike. `history`
-//! collects them from all steps of a simulated run, with its `faults`, and `changes` divides that history into traces. A real node sees
-//! only its own steps, and does both in `real/elections.rs`.
+//! `requests`, `campaign`, `tenure` and `timers` serve both the simulator and real nodes, so that their
+//! traces read alike. `history` collects them from all steps of a simulated run, with its `faults`, and
+//! `changes` divides that history into traces. A real node sees only its own steps, and does both in
+//! `real/elections.rs`.
 pub(crate) mod requests;
 pub(crate) mod campaign;
 pub(crate) mod tenure;

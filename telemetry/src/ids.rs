@@ -1,5 +1,5 @@
-//! Deterministic trace and span ids ([`Ids`]): the same seed gives the same ids. A live export, which sends spans to a collector instead
-//! of a file, gets its own.
+//! Deterministic trace and span ids ([`Ids`]): the same seed gives the same ids. A live export, which sends
+//! spans to a collector instead of a file, gets its own.
 #[cfg(feature = "grpc")]
 use std::fmt;
 use std::hash::Hasher;
@@ -28,7 +28,8 @@ enum Role {
 }
 
 impl Ids {
-    /// Derives the ids from the run's header, so that the same seed with other faults does not land in the same traces of a backend.
+    /// Derives the ids from the run's header, so that the same seed with other faults does not land in the
+    /// same traces of a backend.
     pub(crate) fn of_run(header: &Header) -> Ids {
         let run = format!("{} {} {} {}", header.algorithm, header.seed, header.nodes, header.config);
         Ids { run: mix(hash(0, &run)) }
@@ -52,7 +53,8 @@ impl Ids {
         self.span(number, Role::Step)
     }
 
-    /// Returns the id of a span in a summary trace, the short form of an election or a call. These spans are numbered within the run.
+    /// Returns the id of a span in a summary trace, the short form of an election or a call. These spans are
+    /// numbered within the run.
     pub(crate) fn summary_span(self, number: usize) -> SpanId {
         self.span(number as u64, Role::Summary)
     }
@@ -63,8 +65,8 @@ impl Ids {
     }
 }
 
-/// The ids of one live export, which are the run's ids under one random mapping. Otherwise a collector would mix a second export of a run
-/// with the first.
+/// The ids of one live export, which are the run's ids under one random mapping. Otherwise a collector would
+/// mix a second export of a run with the first.
 #[cfg(feature = "grpc")]
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ExportIds {

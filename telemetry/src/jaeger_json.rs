@@ -1,9 +1,12 @@
-//! Writes a run's spans as the JSON file that Jaeger's UI loads without a backend: `{"data":[{traceID,spans,processes}…]}`.
+//! Writes a run's spans as the JSON file that Jaeger's UI loads without a backend:
+//! `{"data":[{traceID,spans,processes}…]}`.
 //!
-//! Times are microseconds. Jaeger takes a span's first reference within its trace as the parent, so the parent comes before the links.
+//! Times are microseconds. Jaeger takes a span's first reference within its trace as the parent, so the
+//! parent comes before the links.
 //!
-//! The UI lists the latest traces first, which would put a run's last heartbeats on top. The file therefore shifts the dates: summaries of
-//! elections and other cluster events by two days, summaries of calls by one, and detailed traces not at all. The time of day stays.
+//! The UI lists the latest traces first, which would put a run's last heartbeats on top. The file therefore
+//! shifts the dates: summaries of elections and other cluster events by two days, summaries of calls by one,
+//! and detailed traces not at all. The time of day stays.
 use std::{
     collections::{BTreeMap, BTreeSet},
     io::{self, Write},
@@ -100,7 +103,8 @@ struct Log<'a> {
     fields: Tags<'a>,
 }
 
-/// A list of Jaeger tags. Before the attributes come the `special` tags: the kind and the error of a span, or the name of an event.
+/// A list of Jaeger tags. Before the attributes come the `special` tags: the kind and the error of a span, or
+/// the name of an event.
 struct Tags<'a> {
     special: [Option<Tag<'a>>; 3],
     attributes: &'a [Attribute],
@@ -194,7 +198,8 @@ impl<'a> Tag<'a> {
     }
 }
 
-/// Returns the date at which a trace's times start. `Epoch::FILE` is 2000-01-01, a fixed date that keeps files reproducible.
+/// Returns the date at which a trace's times start. `Epoch::FILE` is 2000-01-01, a fixed date that keeps
+/// files reproducible.
 fn shifted_start_date(run: &Spans, trace: &Trace) -> Epoch {
     match (trace.is_summary(), trace.is_call()) {
         // A node's campaigns without a winner stay among the messages.

@@ -1,7 +1,9 @@
-//! Turns the steps of any [`synod_protocol::Node`] into OpenTelemetry traces, for Jaeger or any other OTLP collector.
+//! Turns the steps of any [`synod_protocol::Node`] into OpenTelemetry traces, for Jaeger or any other OTLP
+//! collector.
 //!
-//! An algorithm needs no instrumentation. A harness records each step of a run, and this crate builds the spans afterwards: one trace
-//! for each change of leader and each client call, with a link to every message that was sent, delivered, dropped or duplicated.
+//! An algorithm needs no instrumentation. A harness records each step of a run, and this crate builds the
+//! spans afterwards: one trace for each change of leader and each client call, with a link to every message
+//! that was sent, delivered, dropped or duplicated.
 //!
 //! # Example
 //!
@@ -44,9 +46,10 @@
 //!
 //! # Ids and times
 //!
-//! Files are deterministic: their ids come from the run's [header](trace_file::Header) and their times begin on 2000-01-01, so the same
-//! seed gives the same bytes. An export to a collector gets fresh ids, so that two exports of one run stay apart. Its times are shifted
-//! to end at a moment that you give, because Jaeger searches recent traces.
+//! Files are deterministic: their ids come from the run's [header](trace_file::Header) and their times begin
+//! on 2000-01-01, so the same seed gives the same bytes. An export to a collector gets fresh ids, so that two
+//! exports of one run stay apart. Its times are shifted to end at a moment that you give, because Jaeger
+//! searches recent traces.
 //!
 //! # Features
 //!

@@ -1,7 +1,8 @@
 //! Exports the spans of a run to Jaeger or any other OTLP collector, over gRPC or HTTP.
 //!
-//! An [`Exporter`] blocks on a tokio runtime of its own, so call it outside of async code. An export loses no span silently: it counts
-//! the spans that the collector rejects, and an error says how many spans arrived before it.
+//! An [`Exporter`] blocks on a tokio runtime of its own, so call it outside of async code. An export loses no
+//! span silently: it counts the spans that the collector rejects, and an error says how many spans arrived
+//! before it.
 use std::time::{Duration, Instant, SystemTime};
 
 use opentelemetry_proto::tonic::collector::trace::v1::ExportTracePartialSuccess;
@@ -32,7 +33,8 @@ use backoff::jittered;
 use client::{Client, Payload};
 use failure::{FailedAttempt, printable};
 
-/// The largest request, as protobuf. A proxy such as nginx takes 1 MiB by default, and the resource needs room too.
+/// The largest request, as protobuf. A proxy such as nginx takes 1 MiB by default, and the resource needs
+/// room too.
 const REQUEST_BYTES: usize = 768 << 10;
 /// The same limit for JSON, which is many times as long as protobuf, because `opentelemetry-otlp` indents it.
 const REQUEST_BYTES_FOR_JSON: usize = 96 << 10;
@@ -124,12 +126,14 @@ fn protocol_name(endpoint: &str) -> &'static str {
     if endpoint.trim_end_matches('/').matches('/').count() > 2 { "HTTP" } else { "gRPC" }
 }
 
-/// Returns the middle of the question "is this its gRPC port (4317 by default)?", which several errors end with.
+/// Returns the middle of the question "is this its gRPC port (4317 by default)?", which several errors end
+/// with.
 fn default_port_phrase(endpoint: &str) -> &'static str {
     if protocol_name(endpoint) == "HTTP" { "HTTP port (4318" } else { "gRPC port (4317" }
 }
 
-/// A server that does not implement the export is probably not a collector, so the message suggests the usual port.
+/// A server that does not implement the export is probably not a collector, so the message suggests the usual
+/// port.
 fn port_hint(endpoint: &str, code: Code) -> String {
     match code {
         Code::Unimplemented => format!("; is this its {} by default)?", default_port_phrase(endpoint)),
@@ -140,7 +144,8 @@ fn port_hint(endpoint: &str, code: Code) -> String {
 /// The result of an export.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Delivery {
-    /// The id of this export. The collector finds its spans by it, because their resources have it as `synod.run`.
+    /// The id of this export. The collector finds its spans by it, because their resources have it as
+    /// `synod.run`.
     pub run: String,
     /// The number of spans that the collector has acknowledged.
     pub accepted: u64,
@@ -228,7 +233,8 @@ impl Exporter {
         unreachable!("the waits come to an end")
     }
 
-    /// Works like [`deliver`](Exporter::deliver), but a rejected span is an error. Returns the number of spans.
+    /// Works like [`deliver`](Exporter::deliver), but a rejected span is an error. Returns the number of
+    /// spans.
     ///
     /// # Errors
     /// Any but [`ExportError::BadEndpoint`].
@@ -242,10 +248,11 @@ impl Exporter {
         Err(ExportError::Rejected { endpoint, rejected, why, accepted })
     }
 
-    /// Sends all spans, so that the run ends at `run_ends_at`: Jaeger's search looks at recent times only. A collector that is busy is
-    /// asked again ([`Backoff`]).
+    /// Sends all spans, so that the run ends at `run_ends_at`: Jaeger's search looks at recent times only. A
+    /// collector that is busy is asked again ([`Backoff`]).
     ///
-    /// The ids are this export's own, and not those of the run: Jaeger would put two exports of one run into the same traces.
+    /// The ids are this export's own, and not those of the run: Jaeger would put two exports of one run into
+    /// the same traces.
     ///
     /// # Errors
     /// The collector did not take a request.
@@ -285,7 +292,8 @@ impl Exporter {
         self.ids.map(|ids| ids.trace(trace))
     }
 
-    /// Sends a request, and retries until the collector takes it or a retry cannot help. Each attempt consumes a payload.
+    /// Sends a request, and retries until the collector takes it or a retry cannot help. Each attempt
+    /// consumes a payload.
     fn send<'a>(
         &mut self,
         payload: &dyn Fn() -> Payload<'a>,
@@ -341,7 +349,8 @@ impl Exporter {
     ) -> Option<Duration> {
         let Target { patience: timeouts, mut backoff, .. } = self.target;
         if failure.is_unanswered && !self.has_answered {
-            // Perhaps there is no collector at all, so the total time of all retries is cut to the connect timeout.
+            // Perhaps there is no collector at all, so the total time of all retries is cut to the connect
+            // timeout.
             backoff.in_all = backoff.in_all.min(timeouts.connect);
         }
         // A collector that has answered before will probably be reachable again.

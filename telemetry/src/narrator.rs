@@ -1,13 +1,15 @@
 //! The [`Narrator`] trait, with which an algorithm groups its steps into traces and names their spans.
 //!
-//! The span builder calls a narrator for each step, which is one input that a node handles. For an election in Raft, a narrator returns:
+//! The span builder calls a narrator for each step, which is one input that a node handles. For an election
+//! in Raft, a narrator returns:
 //!
 //! * a [`TraceKey`] for the trace that the step belongs to: `election term=3 n2`;
 //! * a `LeadershipChange` for each change of role: n2 asks for votes, and later leads;
 //! * a `question`, which names the span of each request: `vote`;
 //! * a `Verdict`, the reply that this span shows: `no: voted for n1`.
 //!
-//! By default, leadership changes and verdicts come from the `Note` with which the algorithm describes an event.
+//! By default, leadership changes and verdicts come from the `Note` with which the algorithm describes an
+//! event.
 use std::{
     borrow::Cow,
     fmt::{self, Write},
@@ -32,7 +34,8 @@ pub struct TraceKey {
     pub(crate) trace_kind: TraceKind,
 }
 
-/// The identifying part of a [`TraceKey`]. For a call it is not a string, because a real node looks each call up several times.
+/// The identifying part of a [`TraceKey`]. For a call it is not a string, because a real node looks each call
+/// up several times.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum TraceName {
     Text(String),
@@ -70,8 +73,9 @@ pub(crate) enum TraceKind {
 }
 
 impl TraceKey {
-    /// Creates the key for an operation that can succeed or fail, such as `election term=3 n2`. The title identifies the trace. The root
-    /// span takes its name from the words before the first number (`election`), because a tracing backend lists every distinct name.
+    /// Creates the key for an operation that can succeed or fail, such as `election term=3 n2`. The title
+    /// identifies the trace. The root span takes its name from the words before the first number
+    /// (`election`), because a tracing backend lists every distinct name.
     pub fn attempt(owner: NodeId, title: impl Into<String>) -> TraceKey {
         TraceKey::new(RootOwner::Node(owner), title.into(), TraceKind::Attempt)
     }
@@ -81,7 +85,8 @@ impl TraceKey {
         TraceKey::new(RootOwner::Node(owner), title.into(), TraceKind::Background)
     }
 
-    /// Creates the key for a node's heartbeats in one term, ballot or epoch. The trace of the leader's election links to it.
+    /// Creates the key for a node's heartbeats in one term, ballot or epoch. The trace of the leader's
+    /// election links to it.
     pub fn heartbeats(node: NodeId, unit: &str, number: &dyn fmt::Display) -> TraceKey {
         TraceKey::background(node, format!("heartbeats {unit}={number} {node}"))
     }
@@ -120,7 +125,8 @@ impl TraceKey {
     }
 }
 
-/// Returns the generic prefix of a title. It ends before the first colon, bracket, or word that contains a number or a value.
+/// Returns the generic prefix of a title. It ends before the first colon, bracket, or word that contains a
+/// number or a value.
 pub(crate) fn title_without_values(title: &str) -> &str {
     let begins_value = |c: char| c.is_ascii_digit() || ":=\"'([{".contains(c);
     let Some(value_start) = title.find(begins_value) else { return title };
@@ -130,7 +136,8 @@ pub(crate) fn title_without_values(title: &str) -> &str {
     }
 }
 
-/// Returns the first word of a value's `Display` text: `put` for `put k v`. The rest of the value is not formatted.
+/// Returns the first word of a value's `Display` text: `put` for `put k v`. The rest of the value is not
+/// formatted.
 pub fn first_word(value: &dyn fmt::Display) -> String {
     struct Word(String);
     impl Write for Word {
@@ -145,7 +152,8 @@ pub fn first_word(value: &dyn fmt::Display) -> String {
     word.0
 }
 
-/// A node's reply to a request, as the request's span shows it: `yes`, or `no: voted for n2`. Viewers show about 30 characters.
+/// A node's reply to a request, as the request's span shows it: `yes`, or `no: voted for n2`. Viewers show
+/// about 30 characters.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Verdict {
     pub(crate) text: Cow<'static, str>,
@@ -170,7 +178,8 @@ impl Verdict {
         Verdict { text: what.into(), yes: None, cause: None }
     }
 
-    /// Returns the reply in a note, if there is one. A reason loses its leading "it", to keep the span's name short.
+    /// Returns the reply in a note, if there is one. A reason loses its leading "it", to keep the span's name
+    /// short.
     pub fn of(note: Note) -> Option<Verdict> {
         Some(match note.reply? {
             Reply::Yes => Verdict::yes(),
@@ -185,7 +194,8 @@ impl Verdict {
     }
 }
 
-/// A change in a node's leadership role. These changes make up the trace from the loss of one leader to the election of the next.
+/// A change in a node's leadership role. These changes make up the trace from the loss of one leader to the
+/// election of the next.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum LeadershipChange {
     /// The messages of this step request votes.
@@ -239,12 +249,13 @@ impl LeadershipChange {
     }
 }
 
-/// Work that outlasts one request and its reply, such as an attempt at a map task, or a server that joins. A task has its own span, and the
-/// requests that it sends are that span's children.
+/// Work that outlasts one request and its reply, such as an attempt at a map task, or a server that joins. A
+/// task has its own span, and the requests that it sends are that span's children.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Task {
-    /// `node` starts the task. If `part_of` is a call, the span goes into the call's trace, and a title such as `map 3` gives it the name
-    /// `map`. Otherwise the task gets its own trace, named by the whole title: `n5 joins`.
+    /// `node` starts the task. If `part_of` is a call, the span goes into the call's trace, and a title such
+    /// as `map 3` gives it the name `map`. Otherwise the task gets its own trace, named by the whole title:
+    /// `n5 joins`.
     Begins {
         /// [`Task::Ends`] finds the task by this text.
         title: String,
@@ -264,7 +275,8 @@ pub enum Task {
     },
 }
 
-/// A round in which one node waits for a quorum, without sending a request, as in PBFT, where each replica broadcasts its vote.
+/// A round in which one node waits for a quorum, without sending a request, as in PBFT, where each replica
+/// broadcasts its vote.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Round {
@@ -278,8 +290,9 @@ pub struct Round {
 }
 
 impl Round {
-    /// Creates a round. `votes` has the arrival time of each other voter's vote, if it was counted. A round without voters only sends its
-    /// step's messages. The round gets a span in each of `calls`, or else in the leader change that its step completes.
+    /// Creates a round. `votes` has the arrival time of each other voter's vote, if it was counted. A round
+    /// without voters only sends its step's messages. The round gets a span in each of `calls`, or else in
+    /// the leader change that its step completes.
     pub fn new(
         phase: &'static str,
         began: Time,
@@ -289,8 +302,8 @@ impl Round {
         Round { phase, began, votes, calls, is_announcement: false, own_vote_at: began }
     }
 
-    /// Creates the round in which a new leader announces itself, with the messages whose question is `phase`. It belongs to the
-    /// step that wins the election.
+    /// Creates the round in which a new leader announces itself, with the messages whose question is `phase`.
+    /// It belongs to the step that wins the election.
     #[doc(hidden)]
     pub fn announcement(phase: &'static str, at: Time) -> Round {
         Round { is_announcement: true, ..Round::new(phase, at, Vec::new(), Vec::new()) }
@@ -334,17 +347,20 @@ impl Milestone {
         Milestone { trace_key, outcome: None }
     }
 
-    /// Ends a trace with an outcome, such as `won`. Has no effect if the trace has not begun, or already has an outcome.
+    /// Ends a trace with an outcome, such as `won`. Has no effect if the trace has not begun, or already has
+    /// an outcome.
     pub fn end(trace_key: TraceKey, outcome: impl Into<Cow<'static, str>>) -> Milestone {
         Milestone { trace_key, outcome: Some(outcome.into()) }
     }
 }
 
-/// Groups an algorithm's steps into OpenTelemetry traces, and names their spans. Only [`service`](Narrator::service) is required. The
-/// defaults give one trace for each client call, each timer that fires, and each incarnation of a node.
+/// Groups an algorithm's steps into OpenTelemetry traces, and names their spans. Only
+/// [`service`](Narrator::service) is required. The defaults give one trace for each client call, each timer
+/// that fires, and each incarnation of a node.
 ///
-/// By default, a step and the messages that it sends join the trace of the packet that caused the step. Override
-/// [`timer_story`](Narrator::timer_story) and [`message_stories`](Narrator::message_stories) to group them differently.
+/// By default, a step and the messages that it sends join the trace of the packet that caused the step.
+/// Override [`timer_story`](Narrator::timer_story) and [`message_stories`](Narrator::message_stories) to
+/// group them differently.
 ///
 /// Each call and each leader change also gets a summary trace, with one span for each request and its reply.
 /// [`question`](Narrator::question) and [`describe`](Narrator::describe) supply the names of those spans.
@@ -357,7 +373,8 @@ pub trait Narrator<N: Node> {
         let _ = step;
     }
 
-    /// Returns the trace that a timer's step belongs to. `None` gives the step its own trace. `view` is the node's view after the step.
+    /// Returns the trace that a timer's step belongs to. `None` gives the step its own trace. `view` is the
+    /// node's view after the step.
     fn timer_story(
         &mut self,
         node: NodeId,
@@ -369,8 +386,8 @@ pub trait Narrator<N: Node> {
         None
     }
 
-    /// Returns the traces of a message that `from` sends. Its span goes into the first, and links to the others. If the list
-    /// is empty, the message stays in the trace of the step that sent it.
+    /// Returns the traces of a message that `from` sends. Its span goes into the first, and links to the
+    /// others. If the list is empty, the message stays in the trace of the step that sent it.
     fn message_stories(&mut self, from: NodeId, to: NodeId, message: &N::Message) -> Vec<TraceKey> {
         let _ = (from, to, message);
         Vec::new()
@@ -382,27 +399,28 @@ pub trait Narrator<N: Node> {
         Vec::new()
     }
 
-    /// Names what a message requests, such as `vote`, for its span in a summary trace. `None` omits that span. A reply is shown as part of
-    /// its request's span, whatever this returns.
+    /// Names what a message requests, such as `vote`, for its span in a summary trace. `None` omits that
+    /// span. A reply is shown as part of its request's span, whatever this returns.
     fn question(&self, message: &N::Message) -> Option<&'static str> {
         Some(message.kind())
     }
 
-    /// Describes an event. By default, [`verdict`](Narrator::verdict) and [`turn`](Narrator::turn) follow from this note.
+    /// Describes an event. By default, [`verdict`](Narrator::verdict) and [`turn`](Narrator::turn) follow
+    /// from this note.
     fn describe(&self, event: &N::Event) -> Note {
         let _ = event;
         Note::default()
     }
 
-    /// Returns a better note for an event, if its whole step shows more than the event itself. A reply in this note overrides the
-    /// [`verdict`](Narrator::verdict).
+    /// Returns a better note for an event, if its whole step shows more than the event itself. A reply in
+    /// this note overrides the [`verdict`](Narrator::verdict).
     fn describe_in_step(&self, step: &Step<'_, N>, event: &N::Event) -> Option<Note> {
         let _ = (step, event);
         None
     }
 
-    /// Returns the reply that this event gives to the request being handled. In a timer's step, it returns the action that the node takes
-    /// on its own, such as `takes over`.
+    /// Returns the reply that this event gives to the request being handled. In a timer's step, it returns
+    /// the action that the node takes on its own, such as `takes over`.
     fn verdict(&mut self, node: NodeId, event: &N::Event) -> Option<Verdict> {
         let _ = node;
         Verdict::of(self.describe(event))
@@ -426,7 +444,8 @@ pub trait Narrator<N: Node> {
         0
     }
 
-    /// Observes a step for [`summaries`](Narrator::summaries). Only a simulated run calls this, also for the steps that get no span.
+    /// Observes a step for [`summaries`](Narrator::summaries). Only a simulated run calls this, also for the
+    /// steps that get no span.
     #[doc(hidden)]
     fn watch_run(&mut self, step: &Step<'_, N>, has_span: bool) {
         let _ = (step, has_span);
@@ -439,7 +458,8 @@ pub trait Narrator<N: Node> {
         Vec::new()
     }
 
-    /// Returns the reply that this message carries. It overrides the [`verdict`](Narrator::verdict) of the same step's events.
+    /// Returns the reply that this message carries. It overrides the [`verdict`](Narrator::verdict) of the
+    /// same step's events.
     fn answer(&self, message: &N::Message) -> Option<Verdict> {
         let _ = message;
         None
@@ -456,8 +476,8 @@ pub trait Narrator<N: Node> {
         Vec::new()
     }
 
-    /// Returns the call that this message forwards. A real node exports a call's rounds only if it received the call in such a message, or
-    /// from the client.
+    /// Returns the call that this message forwards. A real node exports a call's rounds only if it received
+    /// the call in such a message, or from the client.
     fn carried_call(&self, message: &N::Message) -> Option<TraceKey> {
         let _ = message;
         None
@@ -475,7 +495,8 @@ pub trait Narrator<N: Node> {
         "call".to_owned()
     }
 
-    /// Names a call's span on a real node, such as `put`. The name must not contain a key or a value, which may be secret.
+    /// Names a call's span on a real node, such as `put`. The name must not contain a key or a value, which
+    /// may be secret.
     fn request_name(&self, request: &N::Request) -> String {
         first_word(&title_without_values(&self.request_title(request)))
     }

@@ -2,7 +2,8 @@
 //!
 //! The spans are finished and have their ids, so they need no `Tracer`: an exporter takes them as they are.
 //!
-//! `ExportIds` maps the run's deterministic ids to fresh ones, so that two exports stay apart. `Epoch` turns virtual times into dates.
+//! `ExportIds` maps the run's deterministic ids to fresh ones, so that two exports stay apart. `Epoch` turns
+//! virtual times into dates.
 use std::time::{Duration, UNIX_EPOCH};
 
 use opentelemetry::{
@@ -65,7 +66,8 @@ pub(crate) fn batches<'a>(
     batches
 }
 
-/// The part of a span that fits into a request. The root of a long trace can have thousands of events, and OTLP counts those left out.
+/// The part of a span that fits into a request. The root of a long trace can have thousands of events, and
+/// OTLP counts those left out.
 struct Fit {
     links: usize,
     events: usize,

@@ -1,8 +1,9 @@
 //! OTLP JSON lines: an `ExportTraceServiceRequest` a line, as OpenTelemetry's file exporter writes it and
 //! the collector's `otlpjsonfile` receiver reads it.
 //!
-//! The JSON is written directly from the spans, because a run has many, and OTLP's own structs would spell out every default.
-//! Virtual times count from a fixed date (`Epoch::FILE`), so a file does not depend on when it was written.
+//! The JSON is written directly from the spans, because a run has many, and OTLP's own structs would spell
+//! out every default. Virtual times count from a fixed date (`Epoch::FILE`), so a file does not depend on
+//! when it was written.
 use std::io::{self, Write};
 
 use serde::{Serialize, Serializer, ser::SerializeMap};
@@ -57,7 +58,8 @@ fn end_line(line: &mut Vec<u8>, out: &mut impl Write) -> io::Result<()> {
     Ok(())
 }
 
-/// OTLP's JSON encodes 64-bit numbers as strings, and bytes in hexadecimal. `Text` serializes its value as a string.
+/// OTLP's JSON encodes 64-bit numbers as strings, and bytes in hexadecimal. `Text` serializes its value as a
+/// string.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 struct OtlpSpan<'a> {

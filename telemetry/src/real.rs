@@ -1,8 +1,9 @@
 //! Spans of a real node, made while it runs.
 //!
-//! A [`SpanBuilder`](crate::SpanBuilder) sees a whole run after it ends. A real node sees only its own steps, so a [`NodeSpans`] reads
-//! each step's parent from the incoming packet, and attaches a trace context to each outgoing one. Spans contain names, numbers and
-//! booleans, but no text from a request or message, because that may be secret.
+//! A [`SpanBuilder`](crate::SpanBuilder) sees a whole run after it ends. A real node sees only its own steps,
+//! so a [`NodeSpans`] reads each step's parent from the incoming packet, and attaches a trace context to each
+//! outgoing one. Spans contain names, numbers and booleans, but no text from a request or message, because
+//! that may be secret.
 mod node_spans;
 #[doc(hidden)]
 #[deprecated(note = "renamed to `NodeSpans`")]
@@ -25,7 +26,8 @@ pub use variables::Rules;
 mod encode;
 pub use encode::Batch;
 
-// These modules send the two signals, spans and metrics, to a collector, with the resource attributes that describe the node.
+// These modules send the two signals, spans and metrics, to a collector, with the resource attributes that
+// describe the node.
 #[cfg(feature = "nodes")]
 mod export;
 #[cfg(feature = "nodes")]

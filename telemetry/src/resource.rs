@@ -26,8 +26,8 @@ pub(crate) fn resource(spans: &Spans, service: &str) -> [Attribute; 7] {
         Attribute::new(key::SERVICE_VERSION, VERSION),
         Attribute::new(key::ALGORITHM, spans.algorithm.clone()),
         Attribute::new(key::SEED, spans.seed),
-        // All times come from one clock, but Jaeger adjusts the times of different hosts, and warns about it. Its UI identifies a host only
-        // by its address, under a key that is specific to Jaeger.
+        // All times come from one clock, but Jaeger adjusts the times of different hosts, and warns about it.
+        // Its UI identifies a host only by its address, under a key that is specific to Jaeger.
         Attribute::new(key::HOST, "simulator"),
         Attribute::new(key::ADDRESS, "127.0.0.1"),
     ]

@@ -1,8 +1,10 @@
-//! Builds the summary traces, which describe a run in the algorithm's terms. A [`SummaryRow`] is one of their spans, with its children.
+//! Builds the summary traces, which describe a run in the algorithm's terms. A [`SummaryRow`] is one of their
+//! spans, with its children.
 //!
-//! The span builder gives each message a span, in message traces that show causality. A call is hard to read in those, so this
-//! module derives a summary from them for each client call ([`calls`]), and each long task, such as a server that joins ([`tasks`]). It
-//! also gives ids to the changes of leader and to the narrator's own summaries. All of it is compiled once, whatever the algorithm.
+//! The span builder gives each message a span, in message traces that show causality. A call is hard to read
+//! in those, so this module derives a summary from them for each client call ([`calls`]), and each long task,
+//! such as a server that joins ([`tasks`]). It also gives ids to the changes of leader and to the narrator's
+//! own summaries. All of it is compiled once, whatever the algorithm.
 use std::collections::{BTreeMap, HashMap, HashSet};
 
 use synod_protocol::{NodeId, Time};
@@ -21,7 +23,8 @@ mod exchanges;
 mod tasks;
 use tasks::RecordedTask;
 
-/// The suffix of service names in message traces. Summary traces use the bare names, so that a search for a server finds them.
+/// The suffix of service names in message traces. Summary traces use the bare names, so that a search for a
+/// server finds them.
 pub(crate) const MESSAGES: &str = " messages";
 
 /// The data that is collected for the summary traces while a run is recorded.
@@ -29,7 +32,8 @@ pub(crate) const MESSAGES: &str = " messages";
 pub(crate) struct SummaryInput {
     /// The name of each message's request, by its span.
     pub(crate) request_kinds: HashMap<SpanId, &'static str>,
-    /// The label that the algorithm gives a step's reply or event, such as a refused vote with its reason, by the step's span.
+    /// The label that the algorithm gives a step's reply or event, such as a refused vote with its reason, by
+    /// the step's span.
     pub(crate) reply_labels: HashMap<SpanId, Verdict>,
     pub(crate) elections: History,
     /// The traces that the narrator has built itself.
@@ -84,7 +88,8 @@ struct SummaryRow {
     service: String,
     /// The outcome, with its reason: `no: voted for n3`.
     name: String,
-    /// The kind of request: `vote`. It follows the name, because viewers truncate long names and the reason matters more.
+    /// The kind of request: `vote`. It follows the name, because viewers truncate long names and the reason
+    /// matters more.
     request_kind: Option<String>,
     start: Time,
     end: Time,
@@ -274,7 +279,8 @@ impl<'a> MessageTraces<'a> {
         service.strip_suffix(MESSAGES).unwrap_or(service)
     }
 
-    /// Returns the attribute that explains a summary's gaps, or `None` if no step of this interval was omitted.
+    /// Returns the attribute that explains a summary's gaps, or `None` if no step of this interval was
+    /// omitted.
     fn gap_attribute(&self, start: Time, end: Time) -> Option<Attribute> {
         let overlaps = |(from, to): &(Time, Time)| *from <= end && start <= *to;
         let why = "the run was long, and some of these steps were left out; --whole keeps them";
@@ -319,7 +325,8 @@ struct TraceBuilder {
 
 impl TraceBuilder {
     fn add_trace(&mut self, nth: usize, mut summary: SummaryRow) {
-        // A search matches single spans, and users search by the root's service, so the root needs the attribute too.
+        // A search matches single spans, and users search by the root's service, so the root needs the
+        // attribute too.
         if !summary.attributes.iter().any(|attribute| attribute.key == key::LOST) && summary.has_lost() {
             summary.attributes.push(Attribute::new(key::LOST, true));
         }

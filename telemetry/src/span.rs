@@ -1,10 +1,12 @@
 //! The span model that all exporters share.
 //!
-//! Times count from the start of the run, and an [`Epoch`] turns them into dates on export. The same spans can thus go to files, whose
-//! bytes must not depend on the date, and to a live Jaeger, which hides spans older than its search window.
+//! Times count from the start of the run, and an [`Epoch`] turns them into dates on export. The same spans
+//! can thus go to files, whose bytes must not depend on the date, and to a live Jaeger, which hides spans
+//! older than its search window.
 //!
-//! A message trace has a span for each packet and step of one activity, such as a call or an election. A summary trace has one span for
-//! each request with its reply. Only summary spans carry the attribute `key::TIME`, which is how they are recognised.
+//! A message trace has a span for each packet and step of one activity, such as a call or an election. A
+//! summary trace has one span for each request with its reply. Only summary spans carry the attribute
+//! `key::TIME`, which is how they are recognised.
 use std::{
     borrow::Cow,
     collections::{BTreeSet, HashMap},
@@ -155,7 +157,8 @@ pub enum Detail {
 pub(crate) const LEADS: &str = "there is a leader";
 
 impl Trace {
-    /// Returns whether this is a summary trace, which links to its messages. Other traces contain the messages themselves.
+    /// Returns whether this is a summary trace, which links to its messages. Other traces contain the
+    /// messages themselves.
     pub fn is_summary(&self) -> bool {
         self.spans.first().is_some_and(|root| root.attributes.iter().any(|it| it.key == key::TIME))
     }
@@ -170,8 +173,9 @@ impl Trace {
         self.spans.first()?.events.iter().find(|event| event.name == LEADS).map(|event| event.at)
     }
 
-    /// Makes siblings start at least a microsecond apart, in their order, and makes every span last at least that long. Many simulated
-    /// steps share a timestamp, but viewers sort siblings by their start in microseconds, and draw no bar for a span of zero length.
+    /// Makes siblings start at least a microsecond apart, in their order, and makes every span last at least
+    /// that long. Many simulated steps share a timestamp, but viewers sort siblings by their start in
+    /// microseconds, and draw no bar for a span of zero length.
     pub(crate) fn spread(&mut self) {
         const MICROSECOND: u64 = 1_000;
         // The index of each span, and the earliest start of its next child.
@@ -235,7 +239,8 @@ impl Spans {
         summaries.filter_map(|trace| Some((trace.id, trace.leads_at()?, &*trace.spans[0].name)))
     }
 
-    /// Returns the call for which a client waited longest, answered or not. The first wins a tie. Returns `None` if there are no calls.
+    /// Returns the call for which a client waited longest, answered or not. The first wins a tie. Returns
+    /// `None` if there are no calls.
     pub fn longest_wait(&self) -> Option<Wait<'_>> {
         self.waits().reduce(|longest, wait| if wait.lasted > longest.lasted { wait } else { longest })
     }

@@ -1,10 +1,12 @@
 //! [`SpanBuilder`] turns the steps of a run into spans.
 //!
-//! A packet is one span, from when it is sent until it is delivered or dropped. The receiving step is its child, and lasts until its own
-//! outputs are sent. Handling takes no time, so a step's length is its wait for fsync (outputs wait for earlier writes).
+//! A packet is one span, from when it is sent until it is delivered or dropped. The receiving step is its
+//! child, and lasts until its own outputs are sent. Handling takes no time, so a step's length is its wait
+//! for fsync (outputs wait for earlier writes).
 //!
-//! The algorithm's [`Narrator`] assigns each step to the trace of one activity, such as a call or an election. Each span belongs to
-//! the OpenTelemetry service of its `RootOwner`: a node, the clients or the network.
+//! The algorithm's [`Narrator`] assigns each step to the trace of one activity, such as a call or an
+//! election. Each span belongs to the OpenTelemetry service of its `RootOwner`: a node, the clients or the
+//! network.
 use std::{collections::BTreeMap, marker::PhantomData};
 
 use synod_protocol::{
@@ -176,7 +178,8 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
                     (Input::Message(peer, notice), None) => self.on_reconnected(node, *peer, notice),
                     (_, None) => return Err(BuildSpansError::NoPacket { step: step.number }),
                 };
-                // The step's events go on its span, and its messages and replies wait in `outputs` until they are sent.
+                // The step's events go on its span, and its messages and replies wait in `outputs` until they
+                // are sent.
                 narration = self.record_effects(node, step, Some(step_span));
             }
             StepKind::Sent { packet, cause, effect, .. } => {
@@ -225,7 +228,8 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
     /// Ends the run, and with it every span that has not ended. Returns all spans.
     pub fn finish(mut self) -> Spans {
         let end = self.now;
-        // The spans of packets in flight, of steps with unsent outputs, and of running nodes are lengthened to the end of the run.
+        // The spans of packets in flight, of steps with unsent outputs, and of running nodes are lengthened
+        // to the end of the run.
         for Packet { producer: packet_span, .. } in self.packets.into_values() {
             self.traces.extend(packet_span, end);
             self.traces.span_mut(packet_span).attributes.push(Attribute::new(key::FATE, "in_flight"));
@@ -257,7 +261,8 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         Spans { algorithm, seed, services, traces, end }
     }
 
-    /// Returns the index of the owner's service. The suffix `MESSAGES` tells it from the same service in the summary traces.
+    /// Returns the index of the owner's service. The suffix `MESSAGES` tells it from the same service in the
+    /// summary traces.
     fn service(&mut self, owner: RootOwner) -> usize {
         self.traces.service(owner, || match owner {
             RootOwner::Node(node) => {

@@ -34,7 +34,8 @@ impl Summary {
         Summary { name: name.into(), start, end: end.max(start), ..Summary::default() }
     }
 
-    /// Creates a root in the algorithm's own service. Its children are sorted by their start, and cut to its length.
+    /// Creates a root in the algorithm's own service. Its children are sorted by their start, and cut to its
+    /// length.
     pub fn root(name: impl Into<String>, start: Time, end: Time, mut children: Vec<Summary>) -> Summary {
         children.sort_by_key(|child| child.start);
         let mut root = Summary { children, ..Summary::of_cluster(name, start, end) };

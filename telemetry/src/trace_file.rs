@@ -31,16 +31,17 @@
 //! | `duplicated` | `packet`, `twin` (the id of the copy) | network |
 //! | `fault` | `what`: `"cut n1 n3 \| n2 n4 n5"` | network |
 //!
-//! `input` is `{"Message":[from, …]}`, `{"Timer":…}` or `{"Request":[caller, …]}`; `effects` are `Send`, `Reply`, `Persist`, `SetTimer`,
-//! `CancelTimer` and `Event`. The algorithm defines their contents, and the `view`.
+//! `input` is `{"Message":[from, …]}`, `{"Timer":…}` or `{"Request":[caller, …]}`; `effects` are `Send`,
+//! `Reply`, `Persist`, `SetTimer`, `CancelTimer` and `Event`. The algorithm defines their contents, and the
+//! `view`.
 //!
-//! The file of a long run may keep only stretches of it. Where steps are missing on purpose, a line says how many, which nodes are up
-//! after them with which view, and which faults were announced meanwhile:
-//! `{"left_out":4711,"up":[[1,{…}],[3,{…}]],"faults":["cut n1 | n2 n3"],"fault_events":[{…}],"fault_times":[…]}`.
-//! Older files lack the later keys.
+//! The file of a long run may keep only stretches of it. Where steps are missing on purpose, a line says how
+//! many, which nodes are up after them with which view, and which faults were announced meanwhile:
+//! `{"left_out":4711,"up":[[1,{…}],[3,{…}]],"faults":["cut n1 | n2
+//! n3"],"fault_events":[{…}],"fault_times":[…]}`. Older files lack the later keys.
 //!
-//! The format belongs to this crate and not to the simulator, because all harnesses emit steps, and no harness
-//! knows another.
+//! The format belongs to this crate and not to the simulator, because all harnesses emit steps, and no
+//! harness knows another.
 use std::{
     io::{self, BufRead, Write},
     marker::PhantomData,
@@ -213,7 +214,8 @@ pub fn append_step<N: Node>(
     end_line(out, event)
 }
 
-/// Adds the event to the JSON object at the end of `out`. A wrapper with `serde(flatten)` would compile each algorithm's types again.
+/// Adds the event to the JSON object at the end of `out`. A wrapper with `serde(flatten)` would compile each
+/// algorithm's types again.
 fn end_line(out: &mut Vec<u8>, event: Option<&FaultEvent>) -> serde_json::Result<()> {
     if let Some(event) = event {
         out.pop();
@@ -225,7 +227,8 @@ fn end_line(out: &mut Vec<u8>, event: Option<&FaultEvent>) -> serde_json::Result
     Ok(())
 }
 
-/// Returns a line of a [`Writer`] without its fault event, if it has one. Replay files store hashes of lines in that form.
+/// Returns a line of a [`Writer`] without its fault event, if it has one. Replay files store hashes of lines
+/// in that form.
 #[doc(hidden)]
 pub fn without_fault_event(line: &[u8]) -> Option<String> {
     // The third field decides, because an algorithm's values may have keys of any name.
@@ -270,8 +273,8 @@ impl<W: Write> Writer<W> {
         self.line(&serde_json::json!({ "left_out": steps }))
     }
 
-    /// Does the same, and adds the state of nodes and faults after these steps. Without that, a reader would take a node that has
-    /// crashed meanwhile for one that still leads.
+    /// Does the same, and adds the state of nodes and faults after these steps. Without that, a reader would
+    /// take a node that has crashed meanwhile for one that still leads.
     pub fn leave_out_until<N: Node>(
         &mut self,
         steps: u64,
@@ -282,7 +285,8 @@ impl<W: Write> Writer<W> {
         self.line(&LeftOut { left_out: steps, up, faults, fault_events: &[], fault_times: &[] })
     }
 
-    /// Does the same as [`leave_out_until`](Writer::leave_out_until), and stores the faults as events with their times too.
+    /// Does the same as [`leave_out_until`](Writer::leave_out_until), and stores the faults as events with
+    /// their times too.
     pub fn leave_out_with_faults<N: Node>(
         &mut self,
         steps: u64,

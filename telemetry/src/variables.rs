@@ -1,6 +1,7 @@
 //! Reads OpenTelemetry's environment variables, for real nodes and for the export of a simulated run.
 //!
-//! As the specification asks, an empty variable counts as unset, choices ignore case, and an invalid value is ignored with a warning.
+//! As the specification asks, an empty variable counts as unset, choices ignore case, and an invalid value is
+//! ignored with a warning.
 use std::time::Duration;
 
 /// Reads environment variables, and collects a warning for each invalid one.

@@ -1,10 +1,12 @@
 //! Which crate may depend on which.
 //!
-//! Algorithms and harnesses never depend on each other. They share `protocol`, and the lab crates put them together. That is why a model
-//! checker, a simulator and a real runtime can all run the same source of an algorithm. A harness is what drives nodes, and a family is a
-//! group of related algorithms with one lab crate.
+//! Algorithms and harnesses never depend on each other. They share `protocol`, and the lab crates put them
+//! together. That is why a model checker, a simulator and a real runtime can all run the same source of an
+//! algorithm. A harness is what drives nodes, and a family is a group of related algorithms with one lab
+//! crate.
 //!
-//! Crates are named here without `synod-`: `raft-lab` is the package `synod-raft-lab`, in the folder `raft/lab`.
+//! Crates are named here without `synod-`: `raft-lab` is the package `synod-raft-lab`, in the folder
+//! `raft/lab`.
 use serde::Deserialize;
 use synod_tests_child::Program;
 
@@ -20,7 +22,8 @@ struct Rule {
     why: &'static str,
 }
 
-/// The crates below the lab, such as algorithms and harnesses: all whose rule names no group, except `lab-core`.
+/// The crates below the lab, such as algorithms and harnesses: all whose rule names no group, except
+/// `lab-core`.
 const PARTS: &str = "(parts)";
 /// The lab crates of the families of algorithms, whose names end in `-lab`.
 const FAMILY_LABS: &str = "(family labs)";
@@ -39,7 +42,8 @@ const ALGORITHM: Rule = rule(
     "an algorithm uses no harness, no lab crate and no other algorithm (a crate of another kind needs a line in RULES)",
 );
 
-/// The rule for every crate of [`FAMILY_LABS`]. One may build on another, as a chain with Raft for its master does.
+/// The rule for every crate of [`FAMILY_LABS`]. One may build on another, as a chain with Raft for its master
+/// does.
 const FAMILY_LAB: Rule = rule(
     "",
     &[PARTS, "lab-core", FAMILY_LABS],
@@ -268,7 +272,8 @@ const IN_TESTS: &[(&str, &[&str])] = &[
 /// These crates are not published, so only tests may use them.
 const ONLY_FOR_TESTS: &[&str] = &["tests-child", "lab-checks"];
 
-/// Only these crates may depend on a crate of this name, or on one whose name begins with it and a hyphen. That holds for tests too.
+/// Only these crates may depend on a crate of this name, or on one whose name begins with it and a hyphen.
+/// That holds for tests too.
 const RESERVED: &[(&str, &[&str], &str)] = &[
     (
         "tokio",
@@ -284,7 +289,8 @@ const RESERVED: &[(&str, &[&str], &str)] = &[
     ),
 ];
 
-/// Creates a rule from the name of a crate, the crates of this repository and from elsewhere that it may use, and the reason.
+/// Creates a rule from the name of a crate, the crates of this repository and from elsewhere that it may use,
+/// and the reason.
 const fn rule(
     name: &'static str,
     ours: &'static [&'static str],
@@ -425,7 +431,8 @@ impl Package {
     }
 }
 
-/// The packages of the workspace, as their manifests declare them. Cargo resolves, downloads and writes nothing for this.
+/// The packages of the workspace, as their manifests declare them. Cargo resolves, downloads and writes
+/// nothing for this.
 fn packages() -> Vec<Package> {
     #[derive(Deserialize)]
     struct Metadata {
@@ -480,7 +487,8 @@ fn is_in(name: &str, group: &str) -> bool {
     }
 }
 
-/// Whether the crate in this folder must be `no_std`, so that the compiler keeps clocks, threads, sockets and files out of it.
+/// Whether the crate in this folder must be `no_std`, so that the compiler keeps clocks, threads, sockets and
+/// files out of it.
 pub(crate) fn is_pure(folder: &str) -> bool {
     [SERDE, SERDE_AND_JSON, SERDE_JSON_AND_SHA].contains(&rule_of(&folder.replace('/', "-")).others)
 }

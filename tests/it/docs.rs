@@ -1,7 +1,7 @@
 //! The repository's rules for its Markdown files, as tests.
 //!
-//! A rule returns what is wrong with one file. `holds` applies a rule to every file of the repository. `fails` and `passes` apply it to a
-//! made-up path and text.
+//! A rule returns what is wrong with one file. `holds` applies a rule to every file of the repository.
+//! `fails` and `passes` apply it to a made-up path and text.
 use std::{fs, path::Path};
 
 use crate::{
@@ -20,7 +20,8 @@ fn snippets_that_name_their_file_stand_in_it() {
     passes(snippets_match_their_files, "docs/a.md", "\n```rust\n// A comment.\nfn a() {}\n```\n");
 }
 
-/// A snippet whose first line is a comment with a path has lines of that file, in their order; `…` is what it leaves out.
+/// A snippet whose first line is a comment with a path has lines of that file, in their order; `…` is what it
+/// leaves out.
 fn snippets_match_their_files(file: &File) -> Option<String> {
     if !file.path.ends_with(".md") {
         return None;

@@ -1,6 +1,7 @@
 //! The files of the repository, and the functions that try a rule on them.
 //!
-//! Only Git can tell these files from a user's own. Without Git or its index, the rules have nothing to judge, and say so.
+//! Only Git can tell these files from a user's own. Without Git or its index, the rules have nothing to
+//! judge, and say so.
 use std::{
     fs,
     io::{self, Write},
@@ -98,7 +99,8 @@ fn only_tracked_files_are_judged() {
     assert_eq!(paths().is_some(), root().join(".git").exists(), "the rules must not skip a clone");
 }
 
-/// CI's `cargo test` has no Git, so a module that the step `rules` does not name would never judge a file there.
+/// CI's `cargo test` has no Git, so a module that the step `rules` does not name would never judge a file
+/// there.
 #[test]
 #[ignore = "slow"]
 fn the_step_rules_names_each_module_that_needs_git() {

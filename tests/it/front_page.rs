@@ -1,4 +1,5 @@
-//! The documentation of `synod` sorts items into groups by hand. These tests notice an item that was added and not sorted.
+//! The documentation of `synod` sorts items into groups by hand. These tests notice an item that was added
+//! and not sorted.
 
 /// These items stay reachable, and the documentation of `synod` leaves them out on purpose.
 const INTERNAL: &[&str] = &[

@@ -1,4 +1,5 @@
-//! The modules of `lab/core` form layers: each one names only modules that `lib.rs` declares before it, so they have no cycle.
+//! The modules of `lab/core` form layers: each one names only modules that `lib.rs` declares before it, so
+//! they have no cycle.
 //!
 //! The test follows paths that start with `crate::` or `super::`. It does not follow method calls.
 use std::collections::{BTreeMap, BTreeSet};
@@ -96,7 +97,8 @@ fn references(sources: &Sources) -> BTreeSet<(&str, String)> {
     found
 }
 
-/// Expands the path or `use` tree at the start. Returns each path with the name that it binds, and the number of tokens read.
+/// Expands the path or `use` tree at the start. Returns each path with the name that it binds, and the number
+/// of tokens read.
 fn paths<'a>(tokens: &[&'a str]) -> (Vec<(Vec<&'a str>, &'a str)>, usize) {
     match tokens {
         ["{", ..] => {

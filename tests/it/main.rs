@@ -18,7 +18,8 @@ mod children;
 mod front_page;
 mod layers;
 
-// Handlers and the actions of the TLA+ specs name each other. Whether runs keep to the specs is tested in `tla/`.
+// Handlers and the actions of the TLA+ specs name each other. Whether runs keep to the specs is tested in
+// `tla/`.
 mod spec_link;
 
 // Algorithms with something wrong: the violations that are found, and the counterexamples made from them.

@@ -43,7 +43,8 @@ impl Page {
         Page { undefined, ..page }
     }
 
-    /// Whether the anchor works both on GitHub and in mdBook. They differ in characters such as `²`, which only mdBook keeps.
+    /// Whether the anchor works both on GitHub and in mdBook. They differ in characters such as `²`, which
+    /// only mdBook keeps.
     pub(crate) fn has_anchor(&self, anchor: &str) -> bool {
         let has = |keeps: fn(char) -> bool| {
             let slug =

@@ -1,8 +1,9 @@
 //! End-to-end tests of the program with broken algorithms, for the failure reports that Raft never triggers.
 //!
-//! Each is a variant of Raft. `doomed` has the false invariant that no server leads a third term, and `forgetful` records a read of a
-//! value that was never written. The workload of `leaky` depends on a global counter, and that of `restless` on the process id. Exit code
-//! 1 means a violation, and 2 invalid input. In JSON, `as_told` says that a replay ended in the recorded violation.
+//! Each is a variant of Raft. `doomed` has the false invariant that no server leads a third term, and
+//! `forgetful` records a read of a value that was never written. The workload of `leaky` depends on a global
+//! counter, and that of `restless` on the process id. Exit code 1 means a violation, and 2 invalid input. In
+//! JSON, `as_told` says that a replay ended in the recorded violation.
 use std::{
     fs,
     path::{Path, PathBuf},
@@ -24,7 +25,8 @@ fn folder(test: &str) -> PathBuf {
     path
 }
 
-/// Runs the program with these arguments in this folder, expects this exit code, and returns stdout and stderr.
+/// Runs the program with these arguments in this folder, expects this exit code, and returns stdout and
+/// stderr.
 fn synod(folder: &Path, line: &str, exit: i32) -> (String, String) {
     let mut command = Program::new(env!("CARGO_BIN_EXE_synod-wrong"));
     let Output { status, stdout, stderr } =
@@ -108,7 +110,8 @@ fn what_a_check_finds_can_be_replayed() {
     assert_eq!(json(&dir, &format!("replay {file}"), 1)["as_told"], true);
 }
 
-/// The first run of a process gets a request that no later one does, so it differs from a repetition with either event queue.
+/// The first run of a process gets a request that no later one does, so it differs from a repetition with
+/// either event queue.
 #[test]
 #[ignore = "slow"]
 fn the_doctor_finds_a_leak() {

@@ -1,6 +1,7 @@
 //! The rules that let the public interfaces grow without breaking their users.
 //!
-//! The rules read declarations by their indentation, which rustfmt fixes. Unlike a parser, they therefore also see those in macros.
+//! The rules read declarations by their indentation, which rustfmt fixes. Unlike a parser, they therefore
+//! also see those in macros.
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::files::{File, files};
@@ -108,7 +109,8 @@ fn the_crates_that_users_name_demand_docs() {
     assert!(lacking.is_empty(), "add `#![warn(missing_docs)]` to src/lib.rs of {lacking:?}");
 }
 
-/// Returns the file and name of each exhaustive type that `released` does not list. An entry there excuses one type of its name.
+/// Returns the file and name of each exhaustive type that `released` does not list. An entry there excuses
+/// one type of its name.
 fn new_exhaustive_types(files: &[File], released: &str) -> Vec<String> {
     let mut new = Vec::new();
     for (folder, items) in items_of_published_crates(files) {
@@ -231,7 +233,8 @@ impl Item<'_> {
         body.split(',').map(str::trim_start).filter(|field| !field.is_empty()).map(str::to_owned).collect()
     }
 
-    /// Says whether this is a module that contains the item, or a `use` that re-exports it from below under its own name.
+    /// Says whether this is a module that contains the item, or a `use` that re-exports it from below under
+    /// its own name.
     fn exports(&self, item: &Item<'_>) -> bool {
         let module = self.path.trim_end_matches(".rs").trim_end_matches("/lib").trim_end_matches("/mod");
         let rest_of_path = item.path.strip_prefix(&format!("{module}/{}", self.name));

@@ -1,10 +1,12 @@
 //! Code and specs name each other: every action of a spec has its handlers, and every handler its actions.
 //!
-//! The handlers say which spec their code follows (`Spec: Raft!HandleAppendEntriesRequest`), the list of algorithms says which specs
-//! there are, and `tla/x/exceptions.toml` has the exceptions. So a new algorithm needs no edit here.
+//! The handlers say which spec their code follows (`Spec: Raft!HandleAppendEntriesRequest`), the list of
+//! algorithms says which specs there are, and `tla/x/exceptions.toml` has the exceptions. So a new algorithm
+//! needs no edit here.
 //!
-//! A handler notes an event by calling `out.note(…)`, and an event may name the TLA+ action that it starts. The test scans the source
-//! text, and compares three sets: the spec's actions, those in `Spec:` lines, and those of events.
+//! A handler notes an event by calling `out.note(…)`, and an event may name the TLA+ action that it starts.
+//! The test scans the source text, and compares three sets: the spec's actions, those in `Spec:` lines, and
+//! those of events.
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs,
@@ -23,8 +25,8 @@ use crate::{
 #[derive(Default, Deserialize)]
 #[serde(default)]
 struct Exceptions {
-    /// Specs that are put together from modules, which count as one spec. Their actions `CoreX` and `FullX` are the `X` of the first
-    /// module, with what the others add.
+    /// Specs that are put together from modules, which count as one spec. Their actions `CoreX` and `FullX`
+    /// are the `X` of the first module, with what the others add.
     composed: Vec<String>,
     /// For each module: the actions that no event stands for, each with the reason.
     without_event: BTreeMap<String, BTreeMap<String, String>>,
@@ -114,7 +116,8 @@ struct Function {
     notes: Vec<String>,
 }
 
-/// The source of the algorithms, by path: `raft/src/log`, without its ending. Lab crates and courses are no part of it.
+/// The source of the algorithms, by path: `raft/src/log`, without its ending. Lab crates and courses are no
+/// part of it.
 struct Code(BTreeMap<String, String>);
 
 impl Code {
@@ -170,8 +173,8 @@ impl Code {
         functions
     }
 
-    /// Finds each event's action, in `#[event(action = "…")]` or in a match arm with `=> Some("…")`. Several specs may share the events of a
-    /// crate; then only those count that this folder notes.
+    /// Finds each event's action, in `#[event(action = "…")]` or in a match arm with `=> Some("…")`. Several
+    /// specs may share the events of a crate; then only those count that this folder notes.
     fn events(&self, folder: &str, functions: &[Function]) -> BTreeMap<String, String> {
         let package = folder.split('/').next().unwrap_or_default();
         let says = |(path, text): &(&String, &String)| {
@@ -240,8 +243,8 @@ fn in_each_folder_of_specs(name: &str) -> Vec<PathBuf> {
     folders.map(|it| it.expect("it can be listed").path().join(name)).filter(|file| file.is_file()).collect()
 }
 
-/// Returns the actions of a spec: the definitions that `Next`, `ElectionNext` and so on refer to, and that prime a variable or use
-/// `UNCHANGED`, directly or through other definitions.
+/// Returns the actions of a spec: the definitions that `Next`, `ElectionNext` and so on refer to, and that
+/// prime a variable or use `UNCHANGED`, directly or through other definitions.
 fn actions(spec: &str) -> BTreeSet<String> {
     let definitions = definitions(spec);
     let mut changing: BTreeSet<&str> = BTreeSet::new();

@@ -1,6 +1,7 @@
 //! The counterexamples of Raft's mutants (`docs/bug-stories.md`) violate nothing in the correct Raft.
 //!
-//! `synod sweep` wrote these tests. `cargo x mutants NAME --stories tests/it/stories` writes the test of a mutant again.
+//! `synod sweep` wrote these tests. `cargo x mutants NAME --stories tests/it/stories` writes the test of a
+//! mutant again.
 mod raft_acknowledged_before_sync;
 mod raft_log_not_compared;
 mod raft_minority_quorum;

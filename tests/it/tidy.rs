@@ -3,8 +3,8 @@
 //! A rule looks at one file at a time and says what is wrong with it. Each is tried on a bad file too:
 //! a rule that cannot complain would hold for any repository.
 //!
-//! `holds` applies a rule to every file of the repository. `fails` and `passes` apply it to a made-up path and text. A pure crate is one
-//! that must be `no_std`, such as an algorithm.
+//! `holds` applies a rule to every file of the repository. `fails` and `passes` apply it to a made-up path
+//! and text. A pure crate is one that must be `no_std`, such as an algorithm.
 use std::{
     fs,
     path::{Path, PathBuf},
@@ -15,7 +15,8 @@ use crate::{
     files::{File, fails, files, holds, passes, root},
 };
 
-const MAX_LINES: usize = 600;
+/// Blank lines and comments do not count, so that the limit never argues against them.
+const MAX_LINES_OF_CODE: usize = 500;
 
 #[test]
 fn every_crate_is_the_package_of_its_folder() {
@@ -59,7 +60,8 @@ fn takes_the_lints_of_the_workspace(file: &File) -> Option<String> {
     (!inherits).then(|| "has no `[lints] workspace = true`".into())
 }
 
-/// `test = false` saves compiling a library a second time. Cargo would silently skip a unit test in such a crate.
+/// `test = false` saves compiling a library a second time. Cargo would silently skip a unit test in such a
+/// crate.
 #[test]
 fn a_crate_that_is_not_built_for_unit_tests_has_none() {
     holds(has_no_skipped_unit_test);
@@ -82,7 +84,8 @@ fn has_no_skipped_unit_test(file: &File) -> Option<String> {
         .then(|| format!("has a unit test that never runs: remove `test = false` from {folder}/Cargo.toml"))
 }
 
-/// `cargo x slow` finds its test programs by name. The README's failing test is the only other one that `cargo test` leaves out.
+/// `cargo x slow` finds its test programs by name. The README's failing test is the only other one that
+/// `cargo test` leaves out.
 #[test]
 fn every_test_program_is_in_a_tier() {
     holds(has_no_skipped_test_program);
@@ -143,7 +146,8 @@ fn packages_hold_the_files_that_they_include() {
     passes(includes_only_its_own, "paxos/lab/src/paxos/mod.rs", "include_str!(\"../../README.md\")");
 }
 
-/// `cargo package` leaves out what lies elsewhere. `checkout::COPIES` lists the copies that packages have instead.
+/// `cargo package` leaves out what lies elsewhere. `checkout::COPIES` lists the copies that packages have
+/// instead.
 fn includes_only_its_own(file: &File) -> Option<String> {
     let (_, path) = file.path.split_once("/src/")?;
     let folders_up_to_package = 1 + path.matches('/').count();
@@ -195,7 +199,8 @@ fn is_without_std(file: &File) -> Option<String> {
             return Some("begins with `#![no_std]`, after its doc".into());
         }
     }
-    // A macro may name `::std`, because it expands in the caller's crate. Anywhere else the compiler would reject it.
+    // A macro may name `::std`, because it expands in the caller's crate. Anywhere else the compiler would
+    // reject it.
     names_any_of(&text.replace("::std::", "::"), &["std::", "extern crate std"])
 }
 
@@ -220,12 +225,15 @@ fn is_deterministic(file: &File) -> Option<String> {
 #[test]
 fn no_file_is_a_monster() {
     holds(is_short);
-    fails(is_short, "raft/src/raft.rs", &"//! Long.\n".repeat(MAX_LINES + 1));
+    fails(is_short, "raft/src/raft.rs", &"step();\n".repeat(MAX_LINES_OF_CODE + 1));
+    passes(is_short, "raft/src/raft.rs", &"    // Why.\n    step();\n\n".repeat(MAX_LINES_OF_CODE));
 }
 
 fn is_short(file: &File) -> Option<String> {
-    let lines = file.text.lines().count();
-    (file.is_rust() && lines > MAX_LINES).then(|| format!("has {lines} lines, more than {MAX_LINES}"))
+    let is_code = |line: &&str| !line.trim().is_empty() && !line.trim_start().starts_with("//");
+    let lines = file.text.lines().filter(is_code).count();
+    (file.is_rust() && lines > MAX_LINES_OF_CODE)
+        .then(|| format!("has {lines} lines of code, more than {MAX_LINES_OF_CODE}"))
 }
 
 #[test]
@@ -324,7 +332,8 @@ fn no_test_waits_for_a_child_without_a_limit() {
     passes(starts_children_with_a_limit, "cli/tests/it/run.rs", "Program::new(\"sh\").output();\n");
 }
 
-/// `std::process::Command` waits without a limit, and hands the caller's stdin and environment to the child. `Program` does neither.
+/// `std::process::Command` waits without a limit, and hands the caller's stdin and environment to the child.
+/// `Program` does neither.
 fn starts_children_with_a_limit(file: &File) -> Option<String> {
     if !file.is_rust() || MAY_WAIT.contains(&file.path.as_str()) {
         return None;

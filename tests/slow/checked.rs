@@ -1,9 +1,11 @@
-//! The model checker's counterexamples work like any others. Raft violates nothing, so these tests use broken variants.
+//! The model checker's counterexamples work like any others. Raft violates nothing, so these tests use broken
+//! variants.
 //!
-//! `Doomed` has the false invariant that no server leads a third term, and `Forgetful` records a read of a value that was never written.
-//! A scope is a named configuration of the checker, and its opening is a scripted start that may single out a node. A `Subject` is a
-//! table of type-erased functions for one algorithm, and `holds` replays the text of a counterexample. The closure passed to `explore` is
-//! a progress callback that never stops the search.
+//! `Doomed` has the false invariant that no server leads a third term, and `Forgetful` records a read of a
+//! value that was never written. A scope is a named configuration of the checker, and its opening is a
+//! scripted start that may single out a node. A `Subject` is a table of type-erased functions for one
+//! algorithm, and `holds` replays the text of a counterexample. The closure passed to `explore` is a progress
+//! callback that never stops the search.
 use synod_lab::{
     Subject,
     counterexample::replay::Until,
@@ -40,8 +42,8 @@ fn a_violated_invariant_and_what_clients_saw_are_found_also_with_symmetry() {
     is_found::<Forgetful>("Linearizability", Engine::Dfs { symmetry: true });
 }
 
-/// Of states that differ only in the names of nodes, symmetry leaves one. With three nodes that is at best one of six,
-/// and less is saved after an opening.
+/// Of states that differ only in the names of nodes, symmetry leaves one. With three nodes that is at best
+/// one of six, and less is saved after an opening.
 #[test]
 fn symmetry_leaves_one_of_each_and_the_verdict() {
     for (scope, without_symmetry, with_symmetry) in [("boot", 15_597, 2_619), ("takeover", 6_991, 3_498)] {

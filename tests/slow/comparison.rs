@@ -1,8 +1,8 @@
 //! The comparison page is up to date, and agrees with the papers.
 //!
-//! The page compares the simulated performance of replication algorithms, the contestants, and a `Side` has the measurements of one. In
-//! CRAQ (Terrace and Freedman 2009), every server of a chain answers reads. A read is dirty if its object has an uncommitted write, so
-//! that the server must ask the tail.
+//! The page compares the simulated performance of replication algorithms, the contestants, and a `Side` has
+//! the measurements of one. In CRAQ (Terrace and Freedman 2009), every server of a chain answers reads. A
+//! read is dirty if its object has an uncommitted write, so that the server must ask the tail.
 use std::{fs, path::Path, sync::LazyLock, time::Duration};
 
 use synod_cli::compare::{Figures, Page, Side, busy, contestants};
@@ -64,7 +64,8 @@ fn dirty_reads_take_longer_than_clean_ones() {
     );
 }
 
-/// Batching explains why the page shows a tail that answers more calls than it could receive in separate messages.
+/// Batching explains why the page shows a tail that answers more calls than it could receive in separate
+/// messages.
 #[test]
 fn one_message_down_the_chain_brings_several_writes() {
     let (writes, updates) = side("chain").writes_and_updates().unwrap_or_default();

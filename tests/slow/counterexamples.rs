@@ -1,12 +1,14 @@
-//! A sweep's violation becomes a counterexample that is printed, replayed, stepped through and shrunk again. Raft violates nothing, so
-//! these tests use broken variants.
+//! A sweep's violation becomes a counterexample that is printed, replayed, stepped through and shrunk again.
+//! Raft violates nothing, so these tests use broken variants.
 //!
-//! `Doomed` has the false invariant that no server leads a third term, and `Forgetful` records a read of a value that was never written.
-//! `Lazy` never starts an election, and `Punctual` has an invariant that fast clocks violate.
+//! `Doomed` has the false invariant that no server leads a third term, and `Forgetful` records a read of a
+//! value that was never written. `Lazy` never starts an election, and `Punctual` has an invariant that fast
+//! clocks violate.
 //!
-//! A counterexample is a list of actions or, if it needs timing, a run's deviations from a fault-free one. `before` is its length before
-//! shrinking. A `Subject` is a table of type-erased functions for one algorithm. `holds` replays a file's text, and `walk` is the
-//! interactive stepper: `n` next, `b` back, `g 5` go to step 5, `1` show n1, `d` diagram, `q` quit.
+//! A counterexample is a list of actions or, if it needs timing, a run's deviations from a fault-free one.
+//! `before` is its length before shrinking. A `Subject` is a table of type-erased functions for one
+//! algorithm. `holds` replays a file's text, and `walk` is the interactive stepper: `n` next, `b` back, `g 5`
+//! go to step 5, `1` show n1, `d` diagram, `q` quit.
 use std::{
     path::Path,
     sync::{LazyLock, atomic::AtomicBool},
@@ -47,7 +49,8 @@ fn plain(lines: &[String]) -> String {
     lines.iter().map(|line| anstream::adapter::strip_str(line).to_string() + "\n").collect()
 }
 
-/// Replays up to this row of the diagram, or to the end, and captures the state of the node with the number `state`.
+/// Replays up to this row of the diagram, or to the end, and captures the state of the node with the number
+/// `state`.
 fn replay<A: Simulated>(found: &Counterexample, row: Option<usize>, state: u32) -> Replayed {
     let until = Until { row, state: Some(NodeId(state)) };
     (Subject::of::<A>().replay)(found, until).expect("it can be played")

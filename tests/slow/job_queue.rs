@@ -1,7 +1,9 @@
-//! A state machine of one's own on `synod_raft::Server`, swept under all faults. `docs/raft.md` sends its readers here.
+//! A state machine of one's own on `synod_raft::Server`, swept under all faults. `docs/raft.md` sends its
+//! readers here.
 //!
-//! `synod::sweep` simulates one run for each seed. `Watch` checks Raft's invariants, and `promise` checks the clients' history against a
-//! queue. After the faults, only the responses for which `takes_effect` holds count as progress.
+//! `synod::sweep` simulates one run for each seed. `Watch` checks Raft's invariants, and `promise` checks the
+//! clients' history against a queue. After the faults, only the responses for which `takes_effect` holds
+//! count as progress.
 use std::{collections::VecDeque, time::Duration};
 
 use serde::{Deserialize, Serialize};
@@ -59,7 +61,8 @@ impl Algorithm for JobQueue {
     type Node = Server<Jobs>;
     const NAME: &'static str = "jobs";
 
-    /// A run has about a hundred calls. With the usual sizes and times it would take no snapshot, and no session would expire.
+    /// A run has about a hundred calls. With the usual sizes and times it would take no snapshot, and no
+    /// session would expire.
     fn config(nodes: u32) -> Settings {
         let mut settings = Settings::new((1..=nodes).map(NodeId));
         settings.snapshot_after_bytes = Some(100);
@@ -71,14 +74,16 @@ impl Algorithm for JobQueue {
 }
 
 impl Simulated for JobQueue {
-    /// These include wiped disks. The simulator wipes one only when `is_whole` says that all other servers have joined.
+    /// These include wiped disks. The simulator wipes one only when `is_whole` says that all other servers
+    /// have joined.
     const FAULTS: &'static [Fault] = &Fault::WITH_WIPE;
 
     fn has_rejoined(server: &Self::Node) -> bool {
         server.has_joined()
     }
 
-    /// A majority of the servers may lack a majority of the voters, so all are healed before calls have to succeed.
+    /// A majority of the servers may lack a majority of the voters, so all are healed before calls have to
+    /// succeed.
     fn tolerance(nodes: u32) -> Tolerance {
         Tolerance { needed: Some(nodes), ..Tolerance::default() }
     }

@@ -1,9 +1,9 @@
 //! Runs made of compound moves reach states that single faults rarely do.
 //!
-//! A move is a group of related actions, such as firing a node's timers and then delivering only on its side of a partition. `random_walk` applies
-//! random moves to an `UntimedCluster`. Spared nodes never crash, and clients prefer the favourite, which is the leader.
-//! `Lazy` is a Raft that never starts an election. `subject.moves` returns the violation of a seed's runs of this kind, and
-//! `shrink_moves` shrinks it.
+//! A move is a group of related actions, such as firing a node's timers and then delivering only on its side
+//! of a partition. `random_walk` applies random moves to an `UntimedCluster`. Spared nodes never crash, and
+//! clients prefer the favourite, which is the leader. `Lazy` is a Raft that never starts an election.
+//! `subject.moves` returns the violation of a seed's runs of this kind, and `shrink_moves` shrinks it.
 use std::{cell::RefCell, collections::BTreeSet};
 
 use synod_lab::{Algorithm, Simulated, Subject, counterexample::replay::Until, raft::Raft};
@@ -54,7 +54,8 @@ fn a_spared_node_never_goes_down() {
     assert_eq!(crashes(&BTreeSet::from([NodeId(1)])), 0);
 }
 
-/// A run that ends without a leader breaks no rule. But if no server ever starts an election by itself, no client is answered afterwards.
+/// A run that ends without a leader breaks no rule. But if no server ever starts an election by itself, no
+/// client is answered afterwards.
 #[test]
 fn a_state_that_leads_nowhere_is_found_and_reported() {
     let subject = Subject::of::<Lazy>();

@@ -1,8 +1,10 @@
-//! Variants of Raft with something wrong in what surrounds it: its clients, its settings, or the properties that it is held to.
+//! Variants of Raft with something wrong in what surrounds it: its clients, its settings, or the properties
+//! that it is held to.
 //!
-//! Tests of failure reports need them, because the real Raft never fails. `request` generates the workload, `promise` is the consistency
-//! check of the clients' history, and `invariants` are checked after each step. `Explored` gives the model checker's configurations
-//! (scopes), each with an opening of scripted first steps.
+//! Tests of failure reports need them, because the real Raft never fails. `request` generates the workload,
+//! `promise` is the consistency check of the clients' history, and `invariants` are checked after each step.
+//! `Explored` gives the model checker's configurations (scopes), each with an opening of scripted first
+//! steps.
 use std::{
     process,
     sync::atomic::{AtomicU64, Ordering},
@@ -88,7 +90,8 @@ like_raft!(
     Lazy, "lazy", config: lazy, request: Raft::request, promise: Raft::promise(), invariants: Raft::invariants()
 );
 like_raft!(
-    /// Must keep a property that wrong clocks break: a leader's clock is ahead by a thirtieth and half a second at most.
+    /// Must keep a property that wrong clocks break: a leader's clock is ahead by a thirtieth and half a
+    /// second at most.
     Punctual, "punctual", config: Raft::config, request: Raft::request, promise: Raft::promise(),
     invariants: Box::new(RightClocks)
 );
@@ -189,7 +192,8 @@ impl Explored for Forgetful {
     fn scopes() -> Vec<Scope<RaftNode>> {
         let mut scopes = Raft::scopes();
         scopes.retain(|scope| scope.name == "sessions");
-        // Keep only the first two scripted steps, and allow two requests, because only a client's second call is corrupted.
+        // Keep only the first two scripted steps, and allow two requests, because only a client's second call
+        // is corrupted.
         scopes[0].opening.truncate(2);
         scopes[0].budget = "requests=2".parse().expect("a budget");
         scopes

@@ -1,7 +1,7 @@
 //! The visible text: a rope, and the latest edit beside it.
 //!
-//! People type and delete one letter after the other at one place. These letters are collected, and go into the rope together when the
-//! edits move on. So the rope has a tenth of the work.
+//! People type and delete one letter after the other at one place. These letters are collected, and go into
+//! the rope together when the edits move on. So the rope has a tenth of the work.
 use std::{iter, ops::Range};
 
 use ropey::Rope;

@@ -19,8 +19,9 @@ pub enum Edit {
 }
 
 impl Edit {
-    /// Maps an index through this edit, so that it stays before the same character, or at its position if it was deleted. Editors use this
-    /// to move cursors. An editor that does not follow every edit can use character ids ([`Text::name_at`](crate::Text::name_at)).
+    /// Maps an index through this edit, so that it stays before the same character, or at its position if it
+    /// was deleted. Editors use this to move cursors. An editor that does not follow every edit can use
+    /// character ids ([`Text::name_at`](crate::Text::name_at)).
     pub fn shift(&self, index: usize) -> usize {
         match self {
             Edit::Insert { index: at, text } if *at <= index => index + text.chars().count(),
@@ -29,7 +30,8 @@ impl Edit {
         }
     }
 
-    /// Adds a deletion to the edits that it follows. One word, of which the letters lie in several spans, is one edit.
+    /// Adds a deletion to the edits that it follows. One word, of which the letters lie in several spans, is
+    /// one edit.
     pub(crate) fn push_deletion(edits: &mut Vec<Edit>, range: Range<usize>) {
         match edits.last_mut() {
             Some(Edit::Delete { range: last }) if last.start == range.start => last.end += range.len(),

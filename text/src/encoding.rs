@@ -6,8 +6,8 @@
 //!
 //! Numbers have seven bits in each byte, the lowest first, and the eighth says that more follow.
 //!
-//! An operation inserts or deletes a run of characters, whose ids are a Lamport time and a replica. Its `after` counts its replica's
-//! earlier changes, and `seen` lists the changes of others that it depends on.
+//! An operation inserts or deletes a run of characters, whose ids are a Lamport time and a replica. Its
+//! `after` counts its replica's earlier changes, and `seen` lists the changes of others that it depends on.
 use flate2::Crc;
 use synod_vector_clock::{Dot, ProcessId};
 
@@ -32,7 +32,8 @@ pub fn encode(operations: &[Operation]) -> Vec<u8> {
 }
 
 /// # Errors
-/// Fails if [`encode`] did not write the bytes. [`Text::apply`](crate::Text::apply) validates the operations themselves.
+/// Fails if [`encode`] did not write the bytes. [`Text::apply`](crate::Text::apply) validates the operations
+/// themselves.
 pub fn decode(bytes: &[u8]) -> Result<Vec<Operation>, DecodeError> {
     let mut input = Input(open(OPERATIONS, bytes)?);
     let mut operations = Vec::new();
@@ -96,7 +97,8 @@ const SAW_OTHERS: u8 = 8;
 /// The operation refers to a character of another replica.
 const OF_OTHER: u8 = 16;
 
-/// Writes an operation without its replica, `after` and text. Times are written as differences, beginning with `time`.
+/// Writes an operation without its replica, `after` and text. Times are written as differences, beginning
+/// with `time`.
 pub(crate) fn write_operation(out: &mut Vec<u8>, operation: &Operation, time: u64) {
     // `new` is the time of an insertion. `reference` is its parent, or the first character of a deletion.
     let (flags, new, reference) = match &operation.change {

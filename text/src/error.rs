@@ -14,8 +14,8 @@ pub enum TextError {
         /// The number of visible characters.
         len: usize,
     },
-    /// An earlier operation of the same replica is missing. Request it with [`Text::version`](crate::Text::version), or retry when it
-    /// arrives.
+    /// An earlier operation of the same replica is missing. Request it with
+    /// [`Text::version`](crate::Text::version), or retry when it arrives.
     #[error(
         "the operation follows change {expected_after} by {replica}, but only {known} of its changes have arrived"
     )]
@@ -30,7 +30,8 @@ pub enum TextError {
     /// Like [`Gap`](TextError::Gap), but the missing operation is another replica's.
     #[error("the operation's author had seen change {0}, which has not arrived yet")]
     NotSeenYet(Dot),
-    /// Two replicas share a number, or one lost its latest changes and continued. When in doubt, take a new number.
+    /// Two replicas share a number, or one lost its latest changes and continued. When in doubt, take a new
+    /// number.
     #[error(
         "{0} is used by two replicas: a different operation has the same id; give each replica its own number"
     )]

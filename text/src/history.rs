@@ -13,15 +13,18 @@ pub(crate) struct Entry {
     pub(crate) run: Run,
     /// Where in [`History::inserted`] its text begins, in bytes.
     pub(crate) text: usize,
-    /// The index of the first character, if the replica knew exactly the history before this entry. Then all else follows from it.
+    /// The index of the first character, if the replica knew exactly the history before this entry. Then all
+    /// else follows from it.
     pub(crate) index: Option<u32>,
-    /// The latest remote changes that the replica had newly seen, as sorted pairs of a replica and its count of changed characters.
+    /// The latest remote changes that the replica had newly seen, as sorted pairs of a replica and its count
+    /// of changed characters.
     pub(crate) seen: Box<[(u32, u32)]>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Run {
-    /// The names count up from `first`. That one hangs on `parent`, and each other one to the right of the one before it.
+    /// The names count up from `first`. That one hangs on `parent`, and each other one to the right of the
+    /// one before it.
     Insert { first: Id, parent: Id, side: Side },
     /// The names count up from `first`, or backwards down to it.
     Delete { first: Id, backwards: bool },
@@ -34,7 +37,8 @@ impl Run {
         }
     }
 
-    /// Returns the part of a run of `len` characters that begins after the first `skip`, and has `count` characters.
+    /// Returns the part of a run of `len` characters that begins after the first `skip`, and has `count`
+    /// characters.
     pub(crate) fn cut(self, len: u32, skip: u32, count: u32) -> Run {
         match self {
             Run::Insert { first, .. } if skip > 0 => {
@@ -64,8 +68,8 @@ impl Entry {
                 (continues && self.index.map(|index| index + len) == next.index).then_some(self.run)
             }
             (Run::Delete { first, backwards }, Run::Delete { first: then, backwards: also }) => {
-                // Forward deletions continue at the same index with the next name. Backward ones continue at a lower index with the
-                // previous name. A deletion of one character fits both directions.
+                // Forward deletions continue at the same index with the next name. Backward ones continue at
+                // a lower index with the previous name. A deletion of one character fits both directions.
                 let forward = !backwards && !also && then == first.plus(len) && self.index == next.index;
                 let backward = (backwards || len == 1)
                     && (also || next.len == 1)
@@ -93,7 +97,8 @@ pub(crate) struct History {
     by_agent: Vec<Vec<u32>>,
     /// How many characters each replica has changed.
     known: Vec<u32>,
-    /// The changes that no other change has seen, as sorted pairs of a replica and its count of changed characters.
+    /// The changes that no other change has seen, as sorted pairs of a replica and its count of changed
+    /// characters.
     heads: Vec<(u32, u32)>,
 }
 
@@ -112,12 +117,14 @@ impl History {
         }
     }
 
-    /// Returns whether a new change by this replica knows the whole history, if `seen` is what it has seen of others.
+    /// Returns whether a new change by this replica knows the whole history, if `seen` is what it has seen of
+    /// others.
     pub(crate) fn is_all_seen(&self, agent: u32, seen: &[(u32, u32)]) -> bool {
         self.heads.iter().all(|head| head.0 == agent || seen.binary_search(head).is_ok())
     }
 
-    /// Appends a change, merging it into the last entry if possible. It replaces its replica's head, and the heads that it has seen.
+    /// Appends a change, merging it into the last entry if possible. It replaces its replica's head, and the
+    /// heads that it has seen.
     pub(crate) fn push(&mut self, entry: Entry) {
         let head = (entry.agent, entry.end());
         match &mut self.heads[..] {

@@ -1,13 +1,14 @@
 //! Stable character ids, for cursors and for undo among concurrent edits.
 //!
-//! `order.spans` holds all characters in text order, including deleted ones, as runs. `Id` is a name with this copy's local number for
-//! the replica.
+//! `order.spans` holds all characters in text order, including deleted ones, as runs. `Id` is a name with
+//! this copy's local number for the replica.
 use std::ops::Range;
 
 use crate::{ElementId, Text, TextError, span::Id};
 
 impl Text {
-    /// Returns the name of the character at this index, or `None` at the end. It stays the same wherever the character goes.
+    /// Returns the name of the character at this index, or `None` at the end. It stays the same wherever the
+    /// character goes.
     ///
     /// A cursor comes before a character, or at the end:
     ///
@@ -48,7 +49,8 @@ impl Text {
         let placed = placed.ok_or(TextError::NoSuchElement(name))?;
         let index = self.order.index_of(placed);
         let current = self.order.place(index);
-        // If an insertion at this index would get the same parent and side, the history can store just the index.
+        // If an insertion at this index would get the same parent and side, the history can store just the
+        // index.
         let follows = (current.parent, current.side) == (placed.parent, placed.side);
         self.insert_placed(self.agent, placed, index as usize, follows, text, len);
         Ok(index as usize)
@@ -71,8 +73,8 @@ impl Text {
         self.place_of(name).filter(|index| self.name_at(*index) == Some(name))
     }
 
-    /// Returns the index of this character or, if it was deleted, the index that it would have: what is inserted there stands where it
-    /// stood. `None` if it never was here.
+    /// Returns the index of this character or, if it was deleted, the index that it would have: what is
+    /// inserted there stands where it stood. `None` if it never was here.
     pub fn place_of(&self, name: ElementId) -> Option<usize> {
         let at = self.order.spans.find(self.find_name(name)?)?;
         Some(self.order.spans.look_up_index(at) as usize)

@@ -14,8 +14,8 @@ pub struct Operation {
     pub replica: ProcessId,
     /// How many characters the replica had inserted and deleted before.
     pub after: u64,
-    /// The latest remote changes that the replica saw since its last operation, as pairs of a replica and its count of changed characters.
-    /// Their own dependencies are not repeated.
+    /// The latest remote changes that the replica saw since its last operation, as pairs of a replica and its
+    /// count of changed characters. Their own dependencies are not repeated.
     pub seen: Vec<Dot>,
     /// The edit, which names characters by their ids and so fits any replica.
     pub change: Change,
@@ -24,7 +24,8 @@ pub struct Operation {
 /// The content of an [`Operation`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Change {
-    /// The first character attaches at `place`, and each later one is the right child of the previous one. Their times rise by one.
+    /// The first character attaches at `place`, and each later one is the right child of the previous one.
+    /// Their times rise by one.
     Insert {
         /// The Lamport time of the first character. With the author, it makes up that character's id.
         time: u64,

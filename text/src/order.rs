@@ -1,12 +1,14 @@
 //! Orders elements by Fugue's tree over the spans.
 //!
-//! Weidner & Kleppmann, *The Art of the Fugue*, 2023. `synod_crdt::Sequence` has the same in its plainest form, and explains the rule: an
-//! element *hangs* (is a child) to the right of its left neighbour if nothing hangs there yet, and otherwise to the left of its right
-//! neighbour. Of several that hang at one place, the later one is further left.
+//! Weidner & Kleppmann, *The Art of the Fugue*, 2023. `synod_crdt::Sequence` has the same in its plainest
+//! form, and explains the rule: an element *hangs* (is a child) to the right of its left neighbour if nothing
+//! hangs there yet, and otherwise to the left of its right neighbour. Of several that hang at one place, the
+//! later one is further left.
 //!
-//! An *element* is a character, and its *name* is its id: a Lamport time and an *agent*, this copy's number for a replica. A *span* is a
-//! run of elements with consecutive names, and a *gap* is a position between two elements. Most elements hang on their replica's previous
-//! one (`OnPrevious`); only the others are *listed* in `Order::hanging`.
+//! An *element* is a character, and its *name* is its id: a Lamport time and an *agent*, this copy's number
+//! for a replica. A *span* is a run of elements with consecutive names, and a *gap* is a position between two
+//! elements. Most elements hang on their replica's previous one (`OnPrevious`); only the others are *listed*
+//! in `Order::hanging`.
 use std::collections::{BTreeMap, BTreeSet};
 
 use synod_vector_clock::ProcessId;
@@ -20,7 +22,8 @@ use crate::{
 /// The root, which has only right children. No element has this name: times begin with 1.
 pub(crate) const ROOT: Id = Id { agent: u32::MAX, time: 0 };
 
-/// An element that hangs on another one, in the order in which one finds them: by place, and there from right to left.
+/// An element that hangs on another one, in the order in which one finds them: by place, and there from right
+/// to left.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Hanging {
     parent: Id,
@@ -98,7 +101,8 @@ pub(crate) struct Placed {
 }
 
 impl Order {
-    /// Returns where the rule puts a new element that shall have this index, which is at most the number of visible ones.
+    /// Returns where the rule puts a new element that shall have this index, which is at most the number of
+    /// visible ones.
     pub(crate) fn place(&mut self, index: u32) -> Placed {
         let (left, gap) = match index.checked_sub(1) {
             None => (ROOT, self.spans.start()),
@@ -117,7 +121,8 @@ impl Order {
 
     /// `gap` is the one after `left`.
     fn place_in(&self, left: Id, gap: Position) -> Placed {
-        // Nothing hangs on the latest element yet, because an element is later than the one on which it hangs.
+        // Nothing hangs on the latest element yet, because an element is later than the one on which it
+        // hangs.
         if left.time == self.latest {
             return Placed { parent: left, side: Side::Right, gap };
         }
@@ -135,8 +140,8 @@ impl Order {
         }
     }
 
-    /// Inserts the elements with these names, each but the first to the right of the one before it. Returns the gap after
-    /// them.
+    /// Inserts the elements with these names, each but the first to the right of the one before it. Returns
+    /// the gap after them.
     pub(crate) fn insert(&mut self, placed: Placed, first: Id, len: u32) -> Position {
         let Placed { parent, side, gap } = placed;
         let hangs = match first.previous() == parent {
@@ -164,7 +169,8 @@ impl Order {
         Stamp { time: id.time, process: self.agents.process(id.agent), agent: id.agent }
     }
 
-    /// Returns the gap for a new element that hangs here, between what hangs here already. Returns `None` if there is no such parent.
+    /// Returns the gap for a new element that hangs here, between what hangs here already. Returns `None` if
+    /// there is no such parent.
     pub(crate) fn find_gap(&self, parent: Id, side: Side, new: Id, process: ProcessId) -> Option<Placed> {
         let new = Stamp { time: new.time, process, agent: new.agent };
         let at = match parent {
@@ -173,8 +179,9 @@ impl Order {
         };
         let on_previous = self.child_on_previous(parent, side).then(|| self.stamp(parent.plus(1)));
         let key = Hanging { parent, side, stamp: new };
-        // Later siblings stand further left. So a right child goes after the subtree of its next later sibling, and a left child before
-        // the subtree of its next earlier one. Without such a sibling, it goes beside its parent.
+        // Later siblings stand further left. So a right child goes after the subtree of its next later
+        // sibling, and a left child before the subtree of its next earlier one. Without such a sibling, it
+        // goes beside its parent.
         let gap = match side {
             Side::Right => {
                 let listed = self.hanging.range(key..=Hanging { stamp: Stamp::LAST, ..key }).next();
@@ -219,7 +226,8 @@ impl Order {
     /// Returns the last element of the subtree below this one, or the element itself.
     fn rightmost(&self, mut id: Id) -> Id {
         loop {
-            // In a span, each element hangs to the right of the one before. The search leaves the span where another hangs further right.
+            // In a span, each element hangs to the right of the one before. The search leaves the span where
+            // another hangs further right.
             let at = self.position(id);
             let last = self.spans.span(at).end().previous();
             let from = Hanging { parent: id, side: Side::Left, stamp: Stamp::FIRST };

@@ -4,11 +4,11 @@
 //! 'T'  format  CRC-32  length  deflated: replicas, three columns, all text that was ever inserted
 //! ```
 //!
-//! An edit whose author knew all of the history before it is written by index, such as "three characters at 17". Loading the text carries
-//! it out again. All other edits are written with the names of the characters.
+//! An edit whose author knew all of the history before it is written by index, such as "three characters at
+//! 17". Loading the text carries it out again. All other edits are written with the names of the characters.
 //!
-//! The three columns are `runs` (a header for each run of edits), `indexes` (each as its difference from the `expected` index) and
-//! `named` (the edits by name).
+//! The three columns are `runs` (a header for each run of edits), `indexes` (each as its difference from the
+//! `expected` index) and `named` (the edits by name).
 use std::{
     collections::BTreeMap,
     io::{Read, Write},
@@ -49,14 +49,16 @@ impl Text {
         seal(TEXT, &deflated.expect("a vector takes all bytes"))
     }
 
-    /// Loads a saved text. `replica` is a new number, or that of the copy which saved the text, if it did nothing since.
+    /// Loads a saved text. `replica` is a new number, or that of the copy which saved the text, if it did
+    /// nothing since.
     ///
     /// # Errors
     /// Fails if [`save`](Text::save) did not write the bytes.
     pub fn load(replica: ProcessId, bytes: &[u8]) -> Result<Text, DecodeError> {
         let mut input = Input(open(TEXT, bytes)?);
         let len = input.number()?;
-        // Deflate makes bytes a thousand times smaller at most, so this bounds the memory that few bytes can ask for.
+        // Deflate makes bytes a thousand times smaller at most, so this bounds the memory that few bytes can
+        // ask for.
         if len / 1100 > bytes.len() as u64 {
             return Err(DecodeError::Malformed("its stated length is impossible"));
         }
@@ -84,7 +86,8 @@ impl Text {
     }
 }
 
-/// The kind of a run, in the lowest two bits of its header. The third bit says that another replica follows, and the rest is the length.
+/// The kind of a run, in the lowest two bits of its header. The third bit says that another replica follows,
+/// and the rest is the length.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Kind {
     Insert,
@@ -128,7 +131,8 @@ impl HistoryWriter {
             write_signed(&mut self.indexes, i64::from(index) - i64::from(self.expected));
             self.expected = next_index(kind, index, entry.len);
         } else {
-            // Convert the whole entry, skipping no characters, and replace each replica by its short number in the file.
+            // Convert the whole entry, skipping no characters, and replace each replica by its short number
+            // in the file.
             let mut operation = text.operation(entry, 0);
             rename(&mut operation, |process| {
                 let agent = text.order.agents.find(process).expect("the history knows its replicas");
@@ -208,7 +212,8 @@ impl<'a> HistoryReader<'a> {
     }
 
     fn read_named(&mut self, text: &mut Text, process: ProcessId, len: u32) -> Result<(), DecodeError> {
-        // The file omits how many characters the replica had changed before, because the history so far gives that.
+        // The file omits how many characters the replica had changed before, because the history so far gives
+        // that.
         let after = text.order.agents.find(process).map_or(0, |agent| text.history.known(agent));
         let mut operation =
             self.named.operation(ProcessId(self.agent), after.into(), text.order.latest.into())?;

@@ -95,9 +95,11 @@ impl Span {
     }
 }
 
-/// Deletes a part of a span, and joins it with what was deleted beside it: deleting letter by letter leaves one span.
+/// Deletes a part of a span, and joins it with what was deleted beside it: deleting letter by letter leaves
+/// one span.
 pub(crate) fn delete_part(spans: &mut Vec<Span>, span: usize, offset: u32, len: u32) {
-    // If a user deletes letter by letter, backwards or forwards, the deleted span beside this one grows, and nothing is split.
+    // If a user deletes letter by letter, backwards or forwards, the deleted span beside this one grows, and
+    // nothing is split.
     if offset > 0
         && let Some([this, next]) = spans.get_mut(span..span + 2)
         && next.deleted

@@ -8,10 +8,11 @@
 //!                                         all visible or all deleted (~).
 //! ```
 //!
-//! Nothing is ever taken out of the tree, since a deleted element keeps its place. So there is no rebalancing but splits.
+//! Nothing is ever taken out of the tree, since a deleted element keeps its place. So there is no rebalancing
+//! but splits.
 //!
-//! An *element* is a character. Its *name* is its id: a Lamport time and an *agent*, this copy's number for a replica. `Hangs` gives its
-//! parent in Fugue's ordering tree, which is separate from this B-tree.
+//! An *element* is a character. Its *name* is its id: a Lamport time and an *agent*, this copy's number for a
+//! replica. `Hangs` gives its parent in Fugue's ordering tree, which is separate from this B-tree.
 use std::collections::BTreeMap;
 
 use crate::{
@@ -19,7 +20,8 @@ use crate::{
     span::{Hangs, Id, Span, delete_part},
 };
 
-/// An element in the tree, or the gap in front of it. After the last element of a span, `offset` is the span's length.
+/// An element in the tree, or the gap in front of it. After the last element of a span, `offset` is the
+/// span's length.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Position {
     leaf: u32,
@@ -136,7 +138,8 @@ impl Spans {
         self.find_in(leaf, index - before)
     }
 
-    /// Returns the visible element with this index, which must be there. This does not update the recent leaf.
+    /// Returns the visible element with this index, which must be there. This does not update the recent
+    /// leaf.
     pub(crate) fn look_up(&self, index: u32) -> Position {
         let Recent { leaf, before, untold } = self.recent;
         if index < before {
@@ -163,7 +166,8 @@ impl Spans {
         unreachable!("a leaf has as many visible elements as it says")
     }
 
-    /// Returns the leaf with this visible index, and the number of visible elements before that leaf, by the counts in the inner nodes.
+    /// Returns the leaf with this visible index, and the number of visible elements before that leaf, by the
+    /// counts in the inner nodes.
     fn descend(&self, index: u32) -> (u32, u32) {
         let mut node = &self.nodes[self.root as usize];
         let mut before = 0;
@@ -354,14 +358,15 @@ impl Spans {
 
 /// Splits of leaves and nodes.
 impl Spans {
-    /// Returns the same position, in a leaf that has room for two more spans. `is_gap` is true for an insertion, and false for a
-    /// deletion.
+    /// Returns the same position, in a leaf that has room for two more spans. `is_gap` is true for an
+    /// insertion, and false for a deletion.
     fn make_room(&mut self, at: Position, is_gap: bool) -> Position {
         let spans = &mut self.leaves[at.leaf as usize].spans;
         if spans.len() + 2 <= SPANS_PER_LEAF {
             return at;
         }
-        // An insertion at an end of a full leaf begins a new one. So writing from back to front moves nothing, and keeps old leaves full.
+        // An insertion at an end of a full leaf begins a new one. So writing from back to front moves
+        // nothing, and keeps old leaves full.
         if is_gap && at.span == 0 && at.offset == 0 {
             let leaf = self.add_leaf(at.leaf, 0, Vec::new());
             self.recent.leaf = leaf;

@@ -1,7 +1,8 @@
 //! The text, with local edits by index and remote operations.
 //!
-//! `order` holds all characters, including deleted ones, in the tree of the Fugue algorithm, whose *rule* gives each new character a
-//! parent and a side. `history` logs the changes as runs, and `content` is the visible text.
+//! `order` holds all characters, including deleted ones, in the tree of the Fugue algorithm, whose *rule*
+//! gives each new character a parent and a side. `history` logs the changes as runs, and `content` is the
+//! visible text.
 use std::{fmt, ops::Range};
 
 use synod_vector_clock::{Dot, ProcessId, VersionVector};
@@ -32,7 +33,8 @@ pub struct Text {
 
 /// Reading and editing.
 impl Text {
-    /// Creates an empty text. The replica's number belongs to this copy alone, and to no clone of it that is edited.
+    /// Creates an empty text. The replica's number belongs to this copy alone, and to no clone of it that is
+    /// edited.
     pub fn new(replica: ProcessId) -> Text {
         let mut order = Order::default();
         let agent = order.agents.find_or_add(replica);
@@ -103,7 +105,8 @@ impl Text {
         Ok(())
     }
 
-    /// Inserts at a place that has this index. `follows`: it is the one that the rule would give to the index.
+    /// Inserts at a place that has this index. `follows`: it is the one that the rule would give to the
+    /// index.
     pub(crate) fn insert_placed(
         &mut self,
         agent: u32,
@@ -204,8 +207,9 @@ impl Text {
         self.history.known(self.agent).into()
     }
 
-    /// Returns the operations that this copy made itself, without the first `known` characters. To send each edit to those who have all
-    /// earlier ones, this takes less time than [`since`](Text::since), which looks at all replicas.
+    /// Returns the operations that this copy made itself, without the first `known` characters. To send each
+    /// edit to those who have all earlier ones, this takes less time than [`since`](Text::since), which looks
+    /// at all replicas.
     ///
     /// ```
     /// use synod_text::{ProcessId, Text, encode};
@@ -250,7 +254,8 @@ impl Text {
             counter: (*known).into(),
         };
         let mut seen: Vec<Dot> = seen.iter().map(dot).collect();
-        // Copies number the replicas differently, and so each has them in another order. The operation must be the same in all.
+        // Copies number the replicas differently, and so each has them in another order. The operation must
+        // be the same in all.
         seen.sort_unstable();
         Operation {
             replica: self.order.agents.process(entry.agent),
@@ -263,12 +268,14 @@ impl Text {
     /// Applies a remote operation. A duplicate changes nothing.
     ///
     /// # Errors
-    /// [`TextError::Gap`] and [`TextError::NotSeenYet`], if others have to come first; any other, if the operation can never be right.
+    /// [`TextError::Gap`] and [`TextError::NotSeenYet`], if others have to come first; any other, if the
+    /// operation can never be right.
     pub fn apply(&mut self, operation: &Operation) -> Result<(), TextError> {
         self.apply_and_note(operation, None)
     }
 
-    /// Applies an operation like [`apply`](Text::apply), and returns the resulting edits, so that an editor need not diff the text.
+    /// Applies an operation like [`apply`](Text::apply), and returns the resulting edits, so that an editor
+    /// need not diff the text.
     ///
     /// # Errors
     /// The same errors as [`apply`](Text::apply).
@@ -291,7 +298,8 @@ impl Text {
         self.execute(operation, edits)
     }
 
-    /// Validates an operation, and applies the part of it that is new here. `edits`, if given, receives the resulting edits by index.
+    /// Validates an operation, and applies the part of it that is new here. `edits`, if given, receives the
+    /// resulting edits by index.
     pub(crate) fn execute(
         &mut self,
         operation: &Operation,
@@ -319,7 +327,8 @@ impl Text {
         if !self.matches_history(agent, after, len, run, text) {
             return Err(TextError::ReplicaUsedTwice(replica));
         }
-        // Both count the characters that the author has changed: `known` as far as this copy knows, and `after` before this operation.
+        // Both count the characters that the author has changed: `known` as far as this copy knows, and
+        // `after` before this operation.
         let skip = known - after;
         if skip >= len {
             return Ok(());
@@ -358,7 +367,8 @@ impl Text {
         }
     }
 
-    /// Returns whether the part of a run that had come before is the same as what the history has under its names.
+    /// Returns whether the part of a run that had come before is the same as what the history has under its
+    /// names.
     fn matches_history(&self, agent: u32, after: u32, len: u32, run: Run, text: &str) -> bool {
         let entries = self.history.entries_beyond(agent, after);
         let entries = entries.iter().map(|entry| &self.history.entries[*entry as usize]);
@@ -372,7 +382,8 @@ impl Text {
         })
     }
 
-    /// Returns an operation's dependencies as sorted (agent, count) pairs. Fails if one of them has not been applied here.
+    /// Returns an operation's dependencies as sorted (agent, count) pairs. Fails if one of them has not been
+    /// applied here.
     fn read_seen(&self, operation: &Operation) -> Result<Box<[(u32, u32)]>, TextError> {
         let read = |dot: &Dot| match self.order.agents.find(dot.process) {
             _ if dot.process == operation.replica => Err(TextError::Malformed("it depends on itself")),

@@ -19,8 +19,8 @@ use crate::{Edit, ElementId, Text, TextError};
 /// # Ok::<(), synod_text::TextError>(())
 /// ```
 ///
-/// Deleted characters are restored as new ones with new ids, right beside the old ones. A concurrent insertion there may land on either
-/// side.
+/// Deleted characters are restored as new ones with new ids, right beside the old ones. A concurrent
+/// insertion there may land on either side.
 #[derive(Clone, Debug, Default)]
 pub struct Undo {
     /// The undo and redo stacks. The latest step comes last.
@@ -90,7 +90,8 @@ impl Undo {
     /// Undoes the last step, and returns the resulting edits. Without a step, it changes nothing.
     ///
     /// # Errors
-    /// [`TextError::Full`]; [`TextError::NoSuchElement`], if this is not the text in which the steps were done.
+    /// [`TextError::Full`]; [`TextError::NoSuchElement`], if this is not the text in which the steps were
+    /// done.
     pub fn undo(&mut self, text: &mut Text) -> Result<Vec<Edit>, TextError> {
         let Some(step) = self.done.last() else { return Ok(Vec::new()) };
         self.check(text, step)?;
@@ -126,7 +127,8 @@ impl Undo {
                 }
             }
         }
-        // Inserting or deleting a character advances the replica's 32-bit count of changes, which must not overflow.
+        // Inserting or deleting a character advances the replica's 32-bit count of changes, which must not
+        // overflow.
         text.check_room(text.history.known(text.agent), count).map(drop)
     }
 
@@ -180,7 +182,8 @@ impl Undo {
         inserted
     }
 
-    /// Returns the name that a character has now: its own, or that under which it was last brought back. So a cursor returns to its letter.
+    /// Returns the name that a character has now: its own, or that under which it was last brought back. So a
+    /// cursor returns to its letter.
     ///
     /// ```
     /// use synod_text::{ProcessId, Text, Undo};

@@ -1,7 +1,7 @@
 //! The kinds of check that `scripts/tlc` runs with TLC.
 //!
-//! A `Model` is a TLA+ module with a cfg, and an `Edit` is a bug planted in a spec. `Reach` measures which actions and branches of the
-//! specs their models cover.
+//! A `Model` is a TLA+ module with a cfg, and an `Edit` is a bug planted in a spec. `Reach` measures which
+//! actions and branches of the specs their models cover.
 use synod_tla::{Edit, Engine, Model, Module, Reach, SpecDir, TlaError, Verdict};
 
 /// The command of a folder's README, up to the name of the module.
@@ -40,8 +40,8 @@ impl Check<'_> {
         }
     }
 
-    /// Runs the check. The inner `Ok` describes the expected result, and the inner `Err` how the result differs. The outer error means
-    /// that there is no verdict.
+    /// Runs the check. The inner `Ok` describes the expected result, and the inner `Err` how the result
+    /// differs. The outer error means that there is no verdict.
     pub(crate) fn run(&self, specs: &SpecDir) -> Result<Result<String, String>, TlaError> {
         Ok(match self {
             Check::Model(model) => {

@@ -1,7 +1,7 @@
 //! Checks a model with the built-in engine, and falls back to TLC if that gives no verdict.
 //!
-//! The built-in engine is this crate's own parser (`translate`) and `search`. It ends as `Unfinished` at a limit, at a mistake in the
-//! spec, or at a construct that it does not support.
+//! The built-in engine is this crate's own parser (`translate`) and `search`. It ends as `Unfinished` at a
+//! limit, at a mistake in the spec, or at a construct that it does not support.
 use std::thread;
 
 use crate::{
@@ -13,8 +13,9 @@ use crate::{
     translate::{Purpose, TranslatedModel, does_io, lexemes, translate, with_a_deep_stack},
 };
 
-/// TLC checks liveness during the search, so it may need far fewer states for a violation. If it is installed, it takes a model with such
-/// a property over at this size. Any other model goes to it only at the memory limit.
+/// TLC checks liveness during the search, so it may need far fewer states for a violation. If it is
+/// installed, it takes a model with such a property over at this size. Any other model goes to it only at the
+/// memory limit.
 const STATES_BEFORE_TLC: usize = 1_000_000;
 
 /// Checks a model from a spec directory.
@@ -63,7 +64,8 @@ fn check_with_built_in_engine(
         let mut report = search(&model, checks_deadlock, limits)?;
         report.warnings.extend(warnings(&model));
         report.notes.extend(model.notes);
-        // The count of evaluation steps (`work`) depends on how threads are scheduled. Clearing it keeps reports reproducible.
+        // The count of evaluation steps (`work`) depends on how threads are scheduled. Clearing it keeps
+        // reports reproducible.
         Ok(Report { work: 0, ..report })
     })
 }
@@ -82,7 +84,8 @@ pub(crate) fn warnings(model: &TranslatedModel) -> Vec<String> {
         .collect()
 }
 
-/// Runs TLC after the built-in engine has given up. If TLC is unwanted or missing, the built-in engine's reason becomes the error.
+/// Runs TLC after the built-in engine has given up. If TLC is unwanted or missing, the built-in engine's
+/// reason becomes the error.
 fn fall_back_to_tlc(
     why: Unfinished,
     module: &Module,

@@ -1,11 +1,11 @@
 //! Tests that the models of this repository's TLA+ specs are not too small to find bugs.
 //!
-//! A model with only one key cannot reveal that a spec confuses two keys. So each constant must be a number of at least two, or have at
-//! least two elements, in some model that is expected to hold and that CI checks. A Boolean constant needs both values, and a string all
-//! those that its comment lists.
+//! A model with only one key cannot reveal that a spec confuses two keys. So each constant must be a number
+//! of at least two, or have at least two elements, in some model that is expected to hold and that CI checks.
+//! A Boolean constant needs both values, and a string all those that its comment lists.
 //!
-//! The test only reads the constants, and explores no state. The planted bugs and the pinned state counts show that a model uses its
-//! second element.
+//! The test only reads the constants, and explores no state. The planted bugs and the pinned state counts
+//! show that a model uses its second element.
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs,
@@ -30,7 +30,8 @@ pub(crate) fn checkout_specs() -> SpecDir {
 #[derive(Default, Deserialize)]
 #[serde(default)]
 struct Exceptions {
-    /// These constants name one node, so they have no size. The same is true of a constant that a cfg gives its own name (`s1 = s1`).
+    /// These constants name one node, so they have no size. The same is true of a constant that a cfg gives
+    /// its own name (`s1 = s1`).
     node_names: Vec<String>,
 }
 
@@ -72,7 +73,8 @@ Rich == [k \in {"x", "y"} |-> 2]
             undersized_constants(&SpecDir::open(copy.folder()).expect("the toy's models"), "toy");
         undersized.iter().filter_map(|line| line.split(['!', ':']).nth(1)).collect::<Vec<_>>().join(" ")
     };
-    // At first only `small` counts. Once CI checks `large` too, `Boss` is still a single node, and `Mode` is never "c".
+    // At first only `small` counts. Once CI checks `large` too, `Boss` is still a single node, and `Mode` is
+    // never "c".
     assert_eq!(reported_constants(&expected), "Boss Fast Key Mode Most Start");
     assert_eq!(reported_constants(&expected.replace("'asked'", "'ci'")), "Boss Mode");
 }
@@ -84,11 +86,13 @@ fn undersized_constants(specs: &SpecDir, folder: &str) -> Vec<String> {
         fs::read_to_string(specs.folder().join(folder).join("exceptions.toml")).unwrap_or_default();
     let Exceptions { node_names } =
         toml::from_str(&exceptions).unwrap_or_else(|error| panic!("{folder}/exceptions.toml: {error}"));
-    // `uncovered` maps each module and constant that is not covered yet to its possible strings and the values seen. A spec must cover the
-    // constants that it inherits, too: `Raft` with two calls shows nothing about `CoreRaft` with two.
+    // `uncovered` maps each module and constant that is not covered yet to its possible strings and the
+    // values seen. A spec must cover the constants that it inherits, too: `Raft` with two calls shows nothing
+    // about `CoreRaft` with two.
     let mut uncovered = BTreeMap::new();
     for (name, module) in &modules {
-        // A module named `MC…` only wraps a spec for model checking, so it answers for its own constants alone.
+        // A module named `MC…` only wraps a spec for model checking, so it answers for its own constants
+        // alone.
         let declaring_modules =
             if name.starts_with("MC") { vec![module] } else { module.with_extended(&modules) };
         for declaring in declaring_modules {
@@ -100,7 +104,8 @@ fn undersized_constants(specs: &SpecDir, folder: &str) -> Vec<String> {
             );
         }
     }
-    // `breaks` names the property that a model is expected to violate, and `When::Asked` marks a model that is too slow for CI.
+    // `breaks` names the property that a model is expected to violate, and `When::Asked` marks a model that
+    // is too slow for CI.
     let must_hold_in_ci =
         |model: &&Model| model.algorithm() == folder && model.breaks.is_none() && model.when != When::Asked;
     for model in specs.models().iter().filter(must_hold_in_ci) {
@@ -121,7 +126,8 @@ fn undersized_constants(specs: &SpecDir, folder: &str) -> Vec<String> {
         .collect()
 }
 
-/// Returns whether the values that the models give to a constant are enough. `allowed_strings` are the strings that it may be.
+/// Returns whether the values that the models give to a constant are enough. `allowed_strings` are the
+/// strings that it may be.
 fn is_enough(
     constant: &str,
     allowed_strings: &[Value],
@@ -137,7 +143,8 @@ fn is_enough(
         }
         View::Bool(is_set) => seen.contains(&Value::bool(!is_set)),
         View::Str(_) => allowed_strings.len() >= 2 && allowed_strings.iter().all(|mode| seen.contains(mode)),
-        // One model value is enough only if the constant stands for itself, as in `Nil = Nil`, or names one node.
+        // One model value is enough only if the constant stands for itself, as in `Nil = Nil`, or names one
+        // node.
         View::Model(name) => name == constant || node_names.iter().any(|it| it == constant),
     })
 }
@@ -150,7 +157,8 @@ fn constants_of(specs: &SpecDir, model: &Model, wanted: &[&str]) -> BTreeMap<Str
         return BTreeMap::new();
     }
     let files = specs.module(model);
-    // Only a translation for trace validation takes further definitions, by which the constants can be evaluated.
+    // Only a translation for trace validation takes further definitions, by which the constants can be
+    // evaluated.
     let purpose =
         Purpose::Trace { supplied_constants: &[], extra_definitions: wanted, keeps_source_text: false };
     let translated = translate(&files.tla, &files.cfg, purpose).expect(&model.cfg);
@@ -169,7 +177,8 @@ struct ModuleDeclarations {
 }
 
 impl ModuleDeclarations {
-    /// Returns the modules of a folder, by name. The trace specs are left out, because a recorded run gives them their constants.
+    /// Returns the modules of a folder, by name. The trace specs are left out, because a recorded run gives
+    /// them their constants.
     fn all(specs: &SpecDir, folder: &str) -> BTreeMap<String, ModuleDeclarations> {
         let mut modules = BTreeMap::new();
         for file in fs::read_dir(specs.folder().join(folder)).expect("a folder of specs can be read") {

@@ -1,7 +1,7 @@
 //! Planted bugs in the specs, each with a model that must catch it. Each folder lists them in `edits.toml`.
 //!
-//! A model whose bounds never reach a rule holds whatever that rule says, and a property that is a tautology holds of any spec. Only a
-//! wrong edit shows either.
+//! A model whose bounds never reach a rule holds whatever that rule says, and a property that is a tautology
+//! holds of any spec. Only a wrong edit shows either.
 use serde::Deserialize;
 
 use crate::{Engine, SpecDir, TlaError, Verdict, cfg};
@@ -51,8 +51,8 @@ impl Edit {
         [&self.breaks].into_iter().chain(&self.also).map(String::as_str)
     }
 
-    /// Makes the edit in a copy of the specs, and checks the model with one property at a time, so that no other one breaks first. Returns
-    /// the properties that still hold.
+    /// Makes the edit in a copy of the specs, and checks the model with one property at a time, so that no
+    /// other one breaks first. Returns the properties that still hold.
     ///
     /// # Errors
     /// The edit does not fit the spec or its model, or the engine has no verdict.
@@ -62,7 +62,8 @@ impl Edit {
             path: specs.folder().join(model.algorithm()).join("edits.toml"),
             why: format!("{}: {why}", self.what),
         };
-        // Some models are meant to violate a property, which their `breaks` names. `model.cfg` is the name of the model.
+        // Some models are meant to violate a property, which their `breaks` names. `model.cfg` is the name of
+        // the model.
         if model.breaks.is_some() {
             return Err(bad(format!("{} breaks without the edit, too; name a model that holds", model.cfg)));
         }

@@ -27,8 +27,8 @@ impl Engine {
         }
     }
 
-    /// Explores the model to its end, or to the first violation. A bounded model ends somewhere, so a deadlock is a
-    /// violation only if the cfg has `CHECK_DEADLOCK TRUE`.
+    /// Explores the model to its end, or to the first violation. A bounded model ends somewhere, so a
+    /// deadlock is a violation only if the cfg has `CHECK_DEADLOCK TRUE`.
     ///
     /// # Errors
     /// There is no verdict: the spec is wrong, the engine warned or gave up, or it is not installed.

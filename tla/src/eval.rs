@@ -1,10 +1,11 @@
 //! The evaluator of model checks, trace validation and mutation.
 //!
-//! The `Compiler` turns an `Expr` into closures, which run on a `Machine`. That keeps each variable and bound name in a numbered slot. A
-//! `Code` computes a value, a `Predicate` a Boolean, and a `Relation` enumerates the states or steps that satisfy a formula.
+//! The `Compiler` turns an `Expr` into closures, which run on a `Machine`. That keeps each variable and bound
+//! name in a numbered slot. A `Code` computes a value, a `Predicate` a Boolean, and a `Relation` enumerates
+//! the states or steps that satisfy a formula.
 //!
-//! A model check must fail wherever TLC does. So an evaluation may stop as `invalid`, which TLC reports too, or as `undefined`, which
-//! leaves the verdict to TLC.
+//! A model check must fail wherever TLC does. So an evaluation may stop as `invalid`, which TLC reports too,
+//! or as `undefined`, which leaves the verdict to TLC.
 use std::sync::Arc;
 
 use crate::{
@@ -49,7 +50,8 @@ pub(crate) struct Step {
 }
 
 impl Step {
-    /// Returns the action after which TLC names this step: the innermost one that only disjunctions, `\E` and definitions enclose.
+    /// Returns the action after which TLC names this step: the innermost one that only disjunctions, `\E` and
+    /// definitions enclose.
     pub(crate) fn call(&self) -> Option<&Call> {
         self.calls.iter().rfind(|it| it.is_top_level).or(self.calls.first())
     }
@@ -120,14 +122,16 @@ impl<'a> Evaluator<'a> {
 
     /// Returns the index of the action in which the last evaluation stopped.
     pub(crate) fn failed_action(&self) -> Option<usize> {
-        // `sites` lists all uses of actions in the spec, and `entered` has the indices of those that the evaluation went through.
+        // `sites` lists all uses of actions in the spec, and `entered` has the indices of those that the
+        // evaluation went through.
         actions::innermost(&self.machine.entered, &self.compiler.sites)
     }
 }
 
 impl Stop {
-    /// Converts the reason why an evaluation stopped within the definition `name`. An error that TLC also reports makes the spec invalid,
-    /// and one that TLC may not have is reported as unsupported. An exhausted resource limit is returned as `Err`.
+    /// Converts the reason why an evaluation stopped within the definition `name`. An error that TLC also
+    /// reports makes the spec invalid, and one that TLC may not have is reported as unsupported. An exhausted
+    /// resource limit is returned as `Err`.
     pub(crate) fn into_spec_error(self, name: Option<&str>, at: &Location) -> Result<SpecError, Limit> {
         let within = name.map_or(String::new(), |name| format!("in {name}, "));
         Ok(match self {
@@ -140,7 +144,8 @@ impl Stop {
             Stop::Undefined(why) | Stop::Assertion(why) => {
                 at.unsupported(format!("a formula that it cannot evaluate: {within}{why}"))
             }
-            // This stop is no error: it ends the enumeration as soon as the action of an `ENABLED` has one step.
+            // This stop is no error: it ends the enumeration as soon as the action of an `ENABLED` has one
+            // step.
             Stop::Enabled => unreachable!("`ENABLED` catches it"),
         })
     }

@@ -1,5 +1,5 @@
-//! Explains why an action is not enabled, or does not lead to the observed state. It reports the first false conjunct, the definitions that
-//! enclose it, and the values of its operands.
+//! Explains why an action is not enabled, or does not lead to the observed state. It reports the first false
+//! conjunct, the definitions that enclose it, and the values of its operands.
 use crate::{
     eval::{Evaluator, State},
     expr::{Expr, Quote},
@@ -9,9 +9,9 @@ use crate::{
 /// The text of a conjunct is cut after this many characters.
 const MAX_CONJUNCT: usize = 300;
 
-/// Returns the conjunct of a formula that is false for a step from `state` to `next`; `None` if none is. Without `next`,
-/// conjuncts about primed variables count as true. The formula must come from a translation that keeps its source text in
-/// `Expr::Quoted` nodes.
+/// Returns the conjunct of a formula that is false for a step from `state` to `next`; `None` if none is.
+/// Without `next`, conjuncts about primed variables count as true. The formula must come from a translation
+/// that keeps its source text in `Expr::Quoted` nodes.
 pub(crate) fn failing_conjunct(
     evaluator: &mut Evaluator<'_>,
     formula: &Expr,
@@ -76,7 +76,8 @@ impl<'a> ConjunctSearch<'a, '_> {
                 let Some(View::Set(values @ [_, ..])) = set.as_ref().map(|it| it.view()) else {
                     return self.check_conjunct(expr);
                 };
-                // With several candidates, no single one is to blame. So the quantifier is judged as a whole, if it can be evaluated.
+                // With several candidates, no single one is to blame. So the quantifier is judged as a whole,
+                // if it can be evaluated.
                 if values.len() != 1 && self.evaluate(expr).is_some() {
                     return self.check_conjunct(expr);
                 }
@@ -90,7 +91,8 @@ impl<'a> ConjunctSearch<'a, '_> {
         }
     }
 
-    /// Searches one alternative, and then restores the counter, so that all alternatives are scored from the same start.
+    /// Searches one alternative, and then restores the counter, so that all alternatives are scored from the
+    /// same start.
     fn search_alternative(&mut self, expr: &'a Expr) -> Option<FalseConjunct> {
         let true_conjuncts = self.true_conjuncts;
         let failure = self.first_false(expr);
@@ -103,7 +105,8 @@ impl<'a> ConjunctSearch<'a, '_> {
         self.evaluator.holds(expr).ok()
     }
 
-    /// Evaluates a conjunct as a whole. If that fails, the conjunct refers to a next state that is not given, and counts as true.
+    /// Evaluates a conjunct as a whole. If that fails, the conjunct refers to a next state that is not given,
+    /// and counts as true.
     fn check_conjunct(&mut self, expr: &Expr) -> Option<FalseConjunct> {
         if self.evaluate(expr) != Some(false) {
             self.true_conjuncts += 1;
@@ -114,7 +117,8 @@ impl<'a> ConjunctSearch<'a, '_> {
         let mut value = |side: &Expr| self.evaluator.value(side).ok();
         let values = comparison_parts(quoted)
             .and_then(|(a, sign, b)| Some(format!("{} {sign} {}", value(a)?, value(b)?)));
-        // Long values are omitted. So is the set of sent messages, `msgs`, which is incomplete because validation drops old ones.
+        // Long values are omitted. So is the set of sent messages, `msgs`, which is incomplete because
+        // validation drops old ones.
         let values =
             values.filter(|values| *values != text && values.len() <= 120 && !text.ends_with(" msgs"));
         let values = values.map(|values| format!(", which is {values}")).unwrap_or_default();
@@ -127,13 +131,14 @@ impl<'a> ConjunctSearch<'a, '_> {
     }
 }
 
-/// Returns whether a definition belongs to a trace spec, the wrapper module that maps recorded events to actions. By convention it uses
-/// these names, which say nothing about the algorithm.
+/// Returns whether a definition belongs to a trace spec, the wrapper module that maps recorded events to
+/// actions. By convention it uses these names, which say nothing about the algorithm.
 fn is_of_trace_spec(name: &str) -> bool {
     name.starts_with("Trace") || ["Act", "FullAct"].contains(&name)
 }
 
-/// Picks one of the alternatives if all fail: the one with the most true conjuncts is most likely the one that was meant.
+/// Picks one of the alternatives if all fail: the one with the most true conjuncts is most likely the one
+/// that was meant.
 fn furthest(failures: Vec<Option<FalseConjunct>>) -> Option<FalseConjunct> {
     let failures: Option<Vec<FalseConjunct>> = failures.into_iter().collect();
     failures?

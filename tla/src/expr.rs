@@ -1,7 +1,9 @@
-//! The intermediate representation of the built-in TLA+ checker: `translate` turns a module into an `Expr`, and `eval` compiles that.
+//! The intermediate representation of the built-in TLA+ checker: `translate` turns a module into an `Expr`,
+//! and `eval` compiles that.
 //!
-//! Definitions are inlined, except recursive ones. Each bound name is unique, and a prime applies only to a variable. Most variants are
-//! TLA+ operators. The others cache values, label parts for reports, or make an evaluation fail wherever TLC's would.
+//! Definitions are inlined, except recursive ones. Each bound name is unique, and a prime applies only to a
+//! variable. Most variants are TLA+ operators. The others cache values, label parts for reports, or make an
+//! evaluation fail wherever TLC's would.
 use std::{collections::BTreeSet, sync::Arc};
 
 use crate::translate::{Location, SpecError};
@@ -19,7 +21,8 @@ pub(crate) enum Literal {
     Set(BTreeSet<Literal>),
 }
 
-/// A variant with a name and two expressions binds that name: it has the set or value first, and then the body.
+/// A variant with a name and two expressions binds that name: it has the set or value first, and then the
+/// body.
 #[derive(Clone, PartialEq)]
 pub(crate) enum Expr {
     Lit(Literal),
@@ -29,14 +32,15 @@ pub(crate) enum Expr {
     Not(Box<Expr>),
     And(Box<Expr>, Box<Expr>),
     Or(Box<Expr>, Box<Expr>),
-    /// A disjunction in an action's enabling condition. TLC does not short-circuit it while a variable has no next value, so an error in
-    /// any part counts.
+    /// A disjunction in an action's enabling condition. TLC does not short-circuit it while a variable has no
+    /// next value, so an error in any part counts.
     StrictOr(Vec<Expr>),
     Implies(Box<Expr>, Box<Expr>),
     Equiv(Box<Expr>, Box<Expr>),
     Exists(Name, Box<Expr>, Box<Expr>),
     Forall(Name, Box<Expr>, Box<Expr>),
-    /// An `Exists` or `Forall` that may go on after its result is known, because TLC may visit another element and fail there.
+    /// An `Exists` or `Forall` that may go on after its result is known, because TLC may visit another
+    /// element and fail there.
     StrictQuantifier(Visits, Box<Expr>),
     If(Box<Expr>, Box<Expr>, Box<Expr>),
     /// Guards with their values. The last guard is true.
@@ -56,7 +60,8 @@ pub(crate) enum Expr {
     Exp(Box<Expr>, Box<Expr>),
 
     In(Box<Expr>, Box<Expr>),
-    /// An `x' \in S` that may assign `x'`, with `x'`, `S`, and the test of membership for the case that it does not.
+    /// An `x' \in S` that may assign `x'`, with `x'`, `S`, and the test of membership for the case that it
+    /// does not.
     AssignFromSet(Box<[Expr; 3]>),
     HasShape(Box<Expr>, Shape),
     Subset(Box<Expr>, Box<Expr>),
@@ -67,7 +72,8 @@ pub(crate) enum Expr {
     Intersect(Box<Expr>, Box<Expr>),
     SetMinus(Box<Expr>, Box<Expr>),
     BigUnion(Box<Expr>),
-    /// A set that may be too large to build, such as `SUBSET S`, with its source location for the error in that case.
+    /// A set that may be too large to build, such as `SUBSET S`, with its source location for the error in
+    /// that case.
     Implicit(Location, Box<ImplicitSet>),
     Cardinality(Box<Expr>),
     IsFiniteSet(Box<Expr>),
@@ -96,16 +102,19 @@ pub(crate) enum Expr {
 
     /// A name for a value that is computed at once.
     Let(Name, Box<Expr>, Box<Expr>),
-    /// A use of an argument or a `LET` definition. All its uses have the same number, under which the value is cached.
+    /// A use of an argument or a `LET` definition. All its uses have the same number, under which the value
+    /// is cached.
     Shared(usize, Arc<Expr>),
-    /// Within this body, the [`Expr::Shared`] of these numbers are each computed at most once. Without the scope, they have the same values.
+    /// Within this body, the [`Expr::Shared`] of these numbers are each computed at most once. Without the
+    /// scope, they have the same values.
     Scope(Vec<usize>, Box<Expr>),
     /// The outermost call of a recursive operator, which defines it.
     Recursive(Arc<Operator>, Vec<Expr>),
     /// A call of an enclosing [`Expr::Recursive`].
     Call(Name, Vec<Expr>),
 
-    /// An expression that is only evaluated: within it, `x' = e` compares instead of assigning, and a disjunction does not branch.
+    /// An expression that is only evaluated: within it, `x' = e` compares instead of assigning, and a
+    /// disjunction does not branch.
     ValueOnly(Box<Expr>),
     /// True if all these can be evaluated.
     Defined(Vec<Expr>),
@@ -119,9 +128,11 @@ pub(crate) enum Expr {
     Action(Label, Box<Expr>),
     /// A condition with its source text, which explains a rejected trace.
     Quoted(Arc<Quote>, Box<Expr>),
-    /// An expression with its source, which explains an error in it. Only the diagnosis of an error has these.
+    /// An expression with its source, which explains an error in it. Only the diagnosis of an error has
+    /// these.
     Located(Box<Source>, Box<Expr>),
-    /// A callback, with its number and operands, by which a formula reads the current line of the log that is being validated.
+    /// A callback, with its number and operands, by which a formula reads the current line of the log that is
+    /// being validated.
     HostQuery(usize, Vec<Expr>),
 
     Enabled(Box<Expr>),
@@ -195,7 +206,8 @@ pub(crate) struct Fold {
     pub(crate) is_over_set: bool,
     /// The result for no items. A sort has none.
     pub(crate) start: Option<Expr>,
-    /// In a fold, `body` combines the result so far, `left`, with the item `right`. In a sort, it says whether `left` precedes `right`.
+    /// In a fold, `body` combines the result so far, `left`, with the item `right`. In a sort, it says
+    /// whether `left` precedes `right`.
     pub(crate) left: Name,
     pub(crate) right: Name,
     pub(crate) body: Expr,
@@ -206,7 +218,8 @@ pub(crate) struct Fold {
 pub(crate) enum Primitive {
     /// The elements of a set as a sequence, for a result that does not depend on their order. Numbers ascend.
     InAnyOrder,
-    /// The elements of a set as a sequence. TLA+ leaves their order open, and the name identifies that choice.
+    /// The elements of a set as a sequence. TLA+ leaves their order open, and the name identifies that
+    /// choice.
     InTlcOrder(Name),
     OnlyElement,
     Least,

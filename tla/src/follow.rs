@@ -1,11 +1,13 @@
 //! Trace validation: is a recorded run a behaviour of the spec?
 //!
-//! A trace spec takes one event of the trace in each step. The states that fit the events so far are stepped event by event, and the
-//! trace is accepted if a state is left at its end. No earlier state is kept. TLC comes to the same verdict by negated
-//! reachability: the invariant `TraceNotAccepted` is violated exactly if the trace is accepted.
+//! A trace spec takes one event of the trace in each step. The states that fit the events so far are stepped
+//! event by event, and the trace is accepted if a state is left at its end. No earlier state is kept. TLC
+//! comes to the same verdict by negated reachability: the invariant `TraceNotAccepted` is violated exactly if
+//! the trace is accepted.
 //!
-//! To follow a trace means to validate it. An event is a JSON object with an `action` and a `node`, and optionally the message `m` that
-//! it handles and the node's recorded state `post`. The pseudo-action `Receive` only checks that `m` was sent.
+//! To follow a trace means to validate it. An event is a JSON object with an `action` and a `node`, and
+//! optionally the message `m` that it handles and the node's recorded state `post`. The pseudo-action
+//! `Receive` only checks that `m` was sent.
 use std::{collections::HashMap, sync::mpsc::channel, thread};
 
 use serde_json::{Value as Json, json};
@@ -34,7 +36,8 @@ pub use export::export_for_tlc;
 pub enum Followed {
     /// Some behaviour of the spec matches every event.
     Accepted {
-        /// How many states the engine looked at: the initial one and one per event, if the trace leaves the spec no choice.
+        /// How many states the engine looked at: the initial one and one per event, if the trace leaves the
+        /// spec no choice.
         states: u64,
     },
     /// No behaviour matches one of the events, or a property fails at it.
@@ -54,8 +57,8 @@ pub struct Rejected {
     pub state: Vec<(String, String)>,
 }
 
-/// Validates events against a spec such as `raft/Raft`, using its trace spec, `raft/RaftTrace`. Each event is a JSON object with at least
-/// `action` and `node`; arrays are sequences. Arrays of constants are sets.
+/// Validates events against a spec such as `raft/Raft`, using its trace spec, `raft/RaftTrace`. Each event is
+/// a JSON object with at least `action` and `node`; arrays are sequences. Arrays of constants are sets.
 ///
 /// An event with a string in `breach` reports a violation itself, and is rejected with that message.
 ///
@@ -84,7 +87,8 @@ pub fn follow_telling(
     follow_with_details(specs, spec, constants, events, on_progress).map(|(followed, _)| followed)
 }
 
-/// Works like [`follow_telling`], and also returns the lines that a report prints below the reason of a rejection. They fit on a screen.
+/// Works like [`follow_telling`], and also returns the lines that a report prints below the reason of a
+/// rejection. They fit on a screen.
 ///
 /// # Errors
 /// There is no verdict.
@@ -114,8 +118,8 @@ fn on_evaluator_thread<T: Send>(
     with_a_deep_stack(&spec.tla, || Ok(work())).map_err(to_tla_error)?
 }
 
-/// Returns the verdict, and the detail lines of a rejection. The `Stepper` advances the set of possible states by one event at a time,
-/// and may drop from them the messages that no later event handles.
+/// Returns the verdict, and the detail lines of a rejection. The `Stepper` advances the set of possible
+/// states by one event at a time, and may drop from them the messages that no later event handles.
 fn validate(
     spec: &TraceSpec<'_>,
     events: &[Json],
@@ -154,14 +158,16 @@ const NO_MEMORY_LIMIT: usize = usize::MAX;
 
 const PROGRESS_EVERY: usize = 250;
 
-/// A trace that the spec accepts. Corrupted copies of it are checked quickly, because validation starts where a copy first differs.
-/// Anything that the trace spec derives from the whole trace at the start must therefore be equal in both.
+/// A trace that the spec accepts. Corrupted copies of it are checked quickly, because validation starts where
+/// a copy first differs. Anything that the trace spec derives from the whole trace at the start must
+/// therefore be equal in both.
 pub struct Original<'a> {
     spec: TraceSpec<'a>,
     model: TranslatedModel,
     events: &'a [Json],
     store: Store,
-    /// The possible states before each event, and after the last one. Each is encoded as a row of numbers of values in `store`.
+    /// The possible states before each event, and after the last one. Each is encoded as a row of numbers of
+    /// values in `store`.
     states: Vec<Vec<Vec<u32>>>,
     /// The index of the last event that handles each message, by the number of the message in the store.
     last_handled: HashMap<u32, usize>,
@@ -213,8 +219,8 @@ impl<'a> Original<'a> {
         on_evaluator_thread(&self.spec, || {
             let mut stepper = Stepper::new(&self.spec, &self.model, copy)?;
             let mut codec = Codec::new(&self.store, &stepper.evaluator.compiler.literals, NO_MEMORY_LIMIT);
-            // A saved state may lack each message that the original had handled for the last time. If the copy handles such a message
-            // later, it must resume from before that last use.
+            // A saved state may lack each message that the original had handled for the last time. If the
+            // copy handles such a message later, it must resume from before that last use.
             let needed = stepper.last_handled.iter().filter(|(_, last)| **last >= common_prefix);
             let last_uses =
                 needed.map(|(message, _)| self.last_handled.get(&codec.encode(message).ok()?).copied());
@@ -247,8 +253,9 @@ fn diagnose(
         let conjunct = stepper.failing_in_property(&property, &state);
         (format!("{action} is enabled, but then the property {property} is violated"), conjunct)
     } else {
-        // Two weaker events locate the cause. If the action fits without the recorded state, that state is wrong. If not even `Receive`
-        // fits, the message was never sent. `try_instead` returns the states before and after a step that fits the weaker event.
+        // Two weaker events locate the cause. If the action fits without the recorded state, that state is
+        // wrong. If not even `Receive` fits, the message was never sent. `try_instead` returns the states
+        // before and after a step that fits the weaker event.
         let mut without_post = event.clone();
         if let Some(fields) = without_post.as_object_mut() {
             fields.remove("post");

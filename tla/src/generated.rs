@@ -1,11 +1,14 @@
-//! A differential test of the built-in TLA+ engine against TLC, on small random specs with `INSTANCE`, fairness and `ENABLED`.
+//! A differential test of the built-in TLA+ engine against TLC, on small random specs with `INSTANCE`,
+//! fairness and `ENABLED`.
 //!
-//! `scripts/tlc --generated N` runs both engines on N seeds. The unit test needs no Java, because it uses TLC's recorded verdicts.
+//! `scripts/tlc --generated N` runs both engines on N seeds. The unit test needs no Java, because it uses
+//! TLC's recorded verdicts.
 use std::fs;
 
 use synod_tla::{Engine, Module, TlaError, Verdict};
 
-/// TLC's verdict for each seed from 0 on: `h` holds, `v` violated, `-` none. `scripts/tlc --generated N` prints such a line.
+/// TLC's verdict for each seed from 0 on: `h` holds, `v` violated, `-` none. `scripts/tlc --generated N`
+/// prints such a line.
 const RECORDED: &str = "vhhhhhhhvvhvhvvhhhhhvhvhvvvhhvvvhvhvhhvvhh-hvvvhvvhhvvhhvhhh\
     vhhhh-h-hhh-hvvvv--hhhv-vvhhhvhvvvh-vhvhvvvvvvhhvvhhvhvv-vhh";
 
@@ -34,7 +37,8 @@ impl Rng {
         )
     }
 
-    /// Generates the `WITH` clause of an `INSTANCE`, which replaces the inner module's variables by expressions over the outer one's.
+    /// Generates the `WITH` clause of an `INSTANCE`, which replaces the inner module's variables by
+    /// expressions over the outer one's.
     fn substitution(&mut self, inner: [&str; 2], outer: [&str; 2]) -> String {
         let choices = ["#a", "#a", "#b", "0", "1", "#a % 2", "(#a + #b) % 3", "IF #b = 0 THEN 0 ELSE #a"];
         let (first, second) =
@@ -66,7 +70,8 @@ fn files(seed: u64) -> [(&'static str, String); 4] {
     let inner = [["a", "b"], ["x", "y"], ["y", "x"]][rng.below(3)];
     let fair = rng.pick(&["WF_", "SF_"]);
     let subscript = rng.pick(&["<<#a, #b>>", "<<#a, #b>>", "#a"]);
-    // The placeholder `FAIR` is replaced below by a fairness operator with its subscript, such as `WF_<<a, b>>`.
+    // The placeholder `FAIR` is replaced below by a fairness operator with its subscript, such as
+    // `WF_<<a, b>>`.
     let formula = rng.pick(&[
         "FAIR(One)",
         "FAIR(One)",
@@ -106,7 +111,8 @@ fn files(seed: u64) -> [(&'static str, String); 4] {
         r"WF_vars(Left) /\ WF_vars(Right)",
         r"SF_vars(Left) /\ SF_vars(Right)",
     ]);
-    // Sometimes the instance's fairness formula becomes a conjunct of `Spec`, instead of the property to check.
+    // Sometimes the instance's fairness formula becomes a conjunct of `Spec`, instead of the property to
+    // check.
     let (spec_fairness, property) = match formula.starts_with("FAIR") && rng.below(4) == 0 {
         true => (instance_formula, rng.pick(&["[]<>(x # 0)", "<>(y # 0)", "<>[](x = y)"])),
         false => (root_fairness, instance_formula),
@@ -141,8 +147,8 @@ fn verdict(seed: u64, engine: Engine) -> Result<(char, u64), TlaError> {
     }
 }
 
-/// Runs both engines on each seed below `seeds`, and returns whether all seeds pass. A seed passes if TLC gives its recorded verdict, and
-/// the engines agree or one of them gives no verdict.
+/// Runs both engines on each seed below `seeds`, and returns whether all seeds pass. A seed passes if TLC
+/// gives its recorded verdict, and the engines agree or one of them gives no verdict.
 pub(crate) fn compare(seeds: u64) -> Result<bool, TlaError> {
     let mut verdicts = String::new();
     let mut compared = 0;

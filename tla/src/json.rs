@@ -1,4 +1,5 @@
-//! Values as JSON: in the Informal Trace Format (ITF) of Apalache and Quint, and as the plain JSON that programs write.
+//! Values as JSON: in the Informal Trace Format (ITF) of Apalache and Quint, and as the plain JSON that
+//! programs write.
 use serde_json::Value as Json;
 
 use crate::value::{Value, View};
@@ -10,7 +11,8 @@ pub(crate) mod partial;
 pub(crate) mod read;
 pub(crate) use read::json_matches;
 
-/// Writes a value as serde writes the matching Rust type. Sets and sequences are arrays, and functions are objects.
+/// Writes a value as serde writes the matching Rust type. Sets and sequences are arrays, and functions are
+/// objects.
 pub(crate) fn to_plain(value: &Value) -> Json {
     match value.view() {
         View::Bool(truth) => truth.into(),

@@ -1,7 +1,8 @@
-//! TLA+ specs of Synod's algorithms, and the verdict and the number of states of each of their models, as data.
+//! TLA+ specs of Synod's algorithms, and the verdict and the number of states of each of their models, as
+//! data.
 //!
-//! Two engines check the same files: [`Engine::TlaChecker`] in this process, with nothing but Rust, and [`Engine::Tlc`], the reference,
-//! from a `tla2tools.jar`. `expected.toml` lists the expected results.
+//! Two engines check the same files: [`Engine::TlaChecker`] in this process, with nothing but Rust, and
+//! [`Engine::Tlc`], the reference, from a `tla2tools.jar`. `expected.toml` lists the expected results.
 //!
 //! ```
 //! use synod_tla::{Engine, SpecDir};
@@ -14,17 +15,19 @@
 //! # Ok::<(), synod_tla::TlaError>(())
 //! ```
 //!
-//! [`Module`] checks your own spec, which needs no `expected.toml`. The built-in engine gives TLC's verdict on it, or a [`Refusal`].
+//! [`Module`] checks your own spec, which needs no `expected.toml`. The built-in engine gives TLC's verdict
+//! on it, or a [`Refusal`].
 //!
 //! # What the expected results guarantee
 //!
 //! 1. A model that *holds* was explored to its end: any limit reached, and any warning, is an error.
 //! 2. Its exact number of distinct states is pinned, and the depth of its graph. A spec that is changed by
 //!    accident, in its guards or in its bounds, has another number.
-//! 3. A witness (`wit_*`) must be violated: it says that something interesting never happens. A bug (`bug_*`) must be violated too: it is a
-//!    spec with a known mistake put in. Both name the property that must break, and the length of the shortest counterexample.
-//! 4. Each wrong [`Edit`] of a spec breaks a model that holds, and the models take every action and disjunct of their spec, except those in
-//!    a table ([`Reach`]).
+//! 3. A witness (`wit_*`) must be violated: it says that something interesting never happens. A bug (`bug_*`)
+//!    must be violated too: it is a spec with a known mistake put in. Both name the property that must break,
+//!    and the length of the shortest counterexample.
+//! 4. Each wrong [`Edit`] of a spec breaks a model that holds, and the models take every action and disjunct
+//!    of their spec, except those in a table ([`Reach`]).
 #![warn(missing_docs)]
 // The cells in a `Value` are caches, which take no part in its hash or its order.
 #![allow(clippy::mutable_key_type)]

@@ -32,7 +32,8 @@ pub(crate) struct Graph {
     pub targets: Vec<u32>,
 }
 
-/// A temporal formula whose atoms were evaluated in advance: `tables[i]` has the value of atom `i` in each state, or on each edge.
+/// A temporal formula whose atoms were evaluated in advance: `tables[i]` has the value of atom `i` in each
+/// state, or on each edge.
 ///
 /// `And(vec![])` is TRUE and `Or(vec![])` is FALSE.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -102,7 +103,8 @@ pub(crate) fn counterexample<B: Budget>(
     Ok(best)
 }
 
-/// Finds a fair behaviour that fails in the way of `case`. Without `wants_cycle`, only one that ends in stuttering counts.
+/// Finds a fair behaviour that fails in the way of `case`. Without `wants_cycle`, only one that ends in
+/// stuttering counts.
 fn search<B: Budget>(
     graph: &Graph,
     tables: &[Vec<bool>],
@@ -110,7 +112,8 @@ fn search<B: Budget>(
     wants_cycle: bool,
     meter: &mut Meter<'_, B>,
 ) -> Result<Option<Lasso>, B::Error> {
-    // A case is a temporal formula, and conditions of the form `[]<>p => []<>q`, such as fairness, which need no tableau.
+    // A case is a temporal formula, and conditions of the form `[]<>p => []<>q`, such as fairness, which need
+    // no tableau.
     let tableau = Tableau::new(&case.formula, meter)?;
     let product = Product::new(graph, tables, &tableau, &case.conditions);
     let bfs_tree = product.explore(meter)?;

@@ -1,14 +1,18 @@
-//! Validates any program's log against an ordinary TLA+ spec, so that the user need not write a spec for traces.
+//! Validates any program's log against an ordinary TLA+ spec, so that the user need not write a spec for
+//! traces.
 //!
-//! 1. `input` streams a log as JSON objects. `source` and `members` make a `line` of each, as the `legend` of options says.
-//! 2. `narrow` specialises the next-state relation to the logged action. The result reads the current line through `queries`, and
-//!    `stepper` runs it.
-//! 3. For one log, `ordered` keeps all states that fit the lines so far. For several, `interleaved` makes `attempts` to `search` for one
-//!    behaviour, and the `reduction` skips orders that cannot matter.
-//! 4. If a line fits nowhere, `shape` rules out a mistake in the options, and `blame` finds the reason. `verdict` builds the report.
+//! 1. `input` streams a log as JSON objects. `source` and `members` make a `line` of each, as the `legend` of
+//!    options says.
+//! 2. `narrow` specialises the next-state relation to the logged action. The result reads the current line
+//!    through `queries`, and `stepper` runs it.
+//! 3. For one log, `ordered` keeps all states that fit the lines so far. For several, `interleaved` makes
+//!    `attempts` to `search` for one behaviour, and the `reduction` skips orders that cannot matter.
+//! 4. If a line fits nowhere, `shape` rules out a mistake in the options, and `blame` finds the reason.
+//!    `verdict` builds the report.
 //!
-//! A rejection is inconclusive if it may depend on a `CHOOSE` with several candidates, because the program may have picked another one.
-//! `relax` finds out whether it does, and `folds` recognises the cases in which the pick cannot matter, such as a recursive sum over a set.
+//! A rejection is inconclusive if it may depend on a `CHOOSE` with several candidates, because the program
+//! may have picked another one. `relax` finds out whether it does, and `folds` recognises the cases in which
+//! the pick cannot matter, such as a recursive sum over a set.
 use std::{
     io::{self, Read},
     time::Duration,
@@ -47,10 +51,12 @@ mod shape;
 mod blame;
 mod verdict;
 
-/// Checks that a log in JSON Lines is a behaviour of a spec, and that it satisfies the invariants and action properties of the cfg.
+/// Checks that a log in JSON Lines is a behaviour of a spec, and that it satisfies the invariants and action
+/// properties of the cfg.
 ///
-/// Each line names an `action`, and may have its `args` and some variables of the `state` after it. The line must be a step of the
-/// next-state relation in which that action occurs. The log is read as a stream, up to the first line that does not fit.
+/// Each line names an `action`, and may have its `args` and some variables of the `state` after it. The line
+/// must be a step of the next-state relation in which that action occurs. The log is read as a stream, up to
+/// the first line that does not fit.
 ///
 /// ```no_run
 /// use synod_tla::{LogOptions, Module, Status, validate_log};
@@ -66,8 +72,9 @@ mod verdict;
 /// The spec or a line is invalid, or the log leaves too many states possible.
 ///
 /// # Lines that cannot be judged
-/// A line that does not fit is "not checked" if that may depend on a `CHOOSE` with several candidates, or after an evaluation error in some of the possible
-/// states. A `CHOOSE x \in S : TRUE` that only orders a recursive sum, product, union, intersection, minimum or maximum causes no such doubt.
+/// A line that does not fit is "not checked" if that may depend on a `CHOOSE` with several candidates, or
+/// after an evaluation error in some of the possible states. A `CHOOSE x \in S : TRUE` that only orders a
+/// recursive sum, product, union, intersection, minimum or maximum causes no such doubt.
 pub fn validate_log(
     module: &Module,
     log: impl Read + Send,
@@ -76,7 +83,8 @@ pub fn validate_log(
     validate_logs(module, [("", log)], options)
 }
 
-/// Checks that some interleaving of several logs is a behaviour of a spec. Each log comes with its name, and keeps its own order.
+/// Checks that some interleaving of several logs is a behaviour of a spec. Each log comes with its name, and
+/// keeps its own order.
 ///
 /// ```no_run
 /// use std::fs::File;
@@ -90,8 +98,9 @@ pub fn validate_log(
 /// # Ok::<(), synod_tla::LogError>(())
 /// ```
 ///
-/// The interleaving satisfies the invariants and action properties. But the verdict on a property is `Holds` only if all interleavings
-/// were few enough to check. A search that reaches its limit gives a report with the status `NotChecked`.
+/// The interleaving satisfies the invariants and action properties. But the verdict on a property is `Holds`
+/// only if all interleavings were few enough to check. A search that reaches its limit gives a report with
+/// the status `NotChecked`.
 ///
 /// # Errors
 /// As for [`validate_log`]. An error in a line of one of several logs is a [`LogError::InLog`].
@@ -121,14 +130,15 @@ fn validate(module: &Module, logs: Vec<NamedLog<'_>>, options: &LogOptions) -> R
 pub struct LogOptions {
     /// These actions may happen any number of times before each line, without a line of their own.
     pub unlogged: Vec<String>,
-    /// Validation gives up when more states than this are possible at one line. The default is 10,000. The work that a search
-    /// through several logs may do grows with it.
+    /// Validation gives up when more states than this are possible at one line. The default is 10,000. The
+    /// work that a search through several logs may do grows with it.
     pub max_states: usize,
-    /// Whether a line is a partial observation: its members may be named like parameters and variables, an object may leave out fields,
-    /// and plain text is skipped. `own`, `nodes`, and `members` other than a time imply this.
+    /// Whether a line is a partial observation: its members may be named like parameters and variables, an
+    /// object may leave out fields, and plain text is skipped. `own`, `nodes`, and `members` other than a
+    /// time imply this.
     pub partial: bool,
-    /// The roles of members, each as `[ACTION:]PATH=ROLE`. A role is `action`, `node`, `time`, `args`, `state`, `arg:NAME`, `var:NAME`,
-    /// `json` or `ignore`.
+    /// The roles of members, each as `[ACTION:]PATH=ROLE`. A role is `action`, `node`, `time`, `args`,
+    /// `state`, `arg:NAME`, `var:NAME`, `json` or `ignore`.
     pub members: Vec<String>,
     /// The actions that texts stand for, each as `TEXT=ACTION` or `TEXT=ignore`.
     pub actions: Vec<String>,
@@ -219,9 +229,11 @@ impl LogOptions {
 #[non_exhaustive]
 #[must_use = "a rejected log is a report, and not an error"]
 pub struct LogReport {
-    /// The status is `NotChecked` if the log constrains nothing, or if a misfit may not be the program's fault.
+    /// The status is `NotChecked` if the log constrains nothing, or if a misfit may not be the program's
+    /// fault.
     pub status: Status,
-    /// The line at which validation has stopped. Only `status` says whether the program is certainly at fault.
+    /// The line at which validation has stopped. Only `status` says whether the program is certainly at
+    /// fault.
     pub misfit: Option<RejectedLine>,
     /// How far each log got in the longest interleaving that was found. This is empty for a single log.
     pub logs: Vec<LogProgress>,
@@ -233,7 +245,8 @@ pub struct LogReport {
     pub verdicts: Vec<PropertyVerdict>,
     /// The actions and disjuncts of the spec that none of those steps can have taken.
     pub never_taken: Vec<String>,
-    /// The members of steps that were not compared, as `PATH`, or as `ACTION:PATH` if that is so only for some actions.
+    /// The members of steps that were not compared, as `PATH`, or as `ACTION:PATH` if that is so only for
+    /// some actions.
     pub not_compared: Vec<String>,
     /// Notes on the parts of the cfg that were ignored.
     pub notes: Vec<String>,
@@ -265,9 +278,11 @@ pub struct RejectedLine {
     pub line: u64,
     /// A summary, which `details` backs with values.
     pub why: String,
-    /// The false conjunct with its values, or each variable that differs with both values. A remedy may follow.
+    /// The false conjunct with its values, or each variable that differs with both values. A remedy may
+    /// follow.
     pub details: Vec<String>,
-    /// Each variable and its value in TLA+, in the state that came closest to allowing the line, or in the one that violates a property.
+    /// Each variable and its value in TLA+, in the state that came closest to allowing the line, or in the
+    /// one that violates a property.
     pub state: Vec<(String, String)>,
 }
 
@@ -339,7 +354,8 @@ impl LogError {
     }
 }
 
-/// Reports an unsupported construct as an invalid module, because the usual error recommends TLC, which cannot validate a log.
+/// Reports an unsupported construct as an invalid module, because the usual error recommends TLC, which
+/// cannot validate a log.
 impl From<SpecError> for LogError {
     fn from(spec_error: SpecError) -> Self {
         let what = format!("log validation does not support {}", spec_error.what);

@@ -1,9 +1,9 @@
-//! Runs the checks that the tests leave to TLC. `scripts/tlc` starts this program in the root of the checkout, and explains its options. It
-//! reads the specs from `tla/`, so an edited spec needs no new build.
+//! Runs the checks that the tests leave to TLC. `scripts/tlc` starts this program in the root of the
+//! checkout, and explains its options. It reads the specs from `tla/`, so an edited spec needs no new build.
 //!
-//! A check is a model with its expected result, a planted bug (`Edit`), the coverage of a folder's specs (`Reach`), or a module from a
-//! README or a test fixture. A model's `when` says who checks it: the tests (`Test`), this program by default (`Ci`), or `--longest`
-//! (`Asked`).
+//! A check is a model with its expected result, a planted bug (`Edit`), the coverage of a folder's specs
+//! (`Reach`), or a module from a README or a test fixture. A model's `when` says who checks it: the tests
+//! (`Test`), this program by default (`Ci`), or `--longest` (`Asked`).
 use std::{
     env,
     path::Path,
@@ -84,7 +84,8 @@ fn select<'a>(
         match &*argument {
             "--cfg" => names.push(arguments.next().ok_or("--cfg needs the name of a model")?),
             "--generated" => return Err("--generated takes a number of specs, and no other option".into()),
-            // These options are accepted for compatibility. They have no effect, because every check runs anew.
+            // These options are accepted for compatibility. They have no effect, because every check runs
+            // anew.
             "--anew" | "--force" | "--record" => {}
             "--reach" => reach = true,
             "--small" => small = true,

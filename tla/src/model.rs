@@ -1,14 +1,17 @@
 //! The expected result of each model: the `expected.toml` in the folder of its spec.
 //!
-//! A model with `distinct` holds, and was explored to its end. A model with `breaks` must break that property, with a counterexample of
-//! `depth` states. `when` says who checks it, so that CI has each model checked by one engine:
+//! A model with `distinct` holds, and was explored to its end. A model with `breaks` must break that
+//! property, with a counterexample of `depth` states. `when` says who checks it, so that CI has each model
+//! checked by one engine:
 //!
-//! * `test`: the built-in engine, in a second or so. TLC would find the same numbers, and takes a second to start for each model.
+//! * `test`: the built-in engine, in a second or so. TLC would find the same numbers, and takes a second to
+//!   start for each model.
 //! * `ci`: TLC, by `scripts/tlc`. Each spec has such a model, or is refined by a spec that has one, so
 //!   the reference engine reads every spec.
 //! * `asked`: minutes with either engine. After changing the spec, run the model with `--cfg`.
 //!
-//! Both engines support every model, unless `engines` omits one. Pin a new count only after both engines have found it.
+//! Both engines support every model, unless `engines` omits one. Pin a new count only after both engines have
+//! found it.
 use std::path::Path;
 
 use serde::Deserialize;
@@ -32,12 +35,12 @@ pub struct Model {
     pub cfg: String,
     /// The property that must break. If there is none, all properties must hold.
     pub breaks: Option<String>,
-    /// The number of distinct states. It is not pinned for a model that breaks: each engine visits other states before
-    /// it finds the violation.
+    /// The number of distinct states. It is not pinned for a model that breaks: each engine visits other
+    /// states before it finds the violation.
     pub distinct: Option<u64>,
-    /// The depth of the state graph: the number of states on the longest of the shortest paths to each state. For a
-    /// model that breaks an invariant or a property of steps, the number of states in the counterexample. Both engines
-    /// search breadth first.
+    /// The depth of the state graph: the number of states on the longest of the shortest paths to each state.
+    /// For a model that breaks an invariant or a property of steps, the number of states in the
+    /// counterexample. Both engines search breadth first.
     pub depth: Option<u64>,
     /// Says which suite checks the model, by how long that takes. The default is [`When::Test`].
     #[serde(default)]

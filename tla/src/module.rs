@@ -26,9 +26,11 @@ pub struct Module {
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Options {
-    /// Without an engine, the built-in one checks the model. TLC takes over if that has no verdict, or if the model proves large.
+    /// Without an engine, the built-in one checks the model. TLC takes over if that has no verdict, or if the
+    /// model proves large.
     pub engine: Option<Engine>,
-    /// The built-in engine stops when it estimates that its states take more bytes than this. The default is 1 GiB.
+    /// The built-in engine stops when it estimates that its states take more bytes than this. The default is
+    /// 1 GiB.
     pub memory: usize,
     pub(crate) threads: Option<NonZeroUsize>,
     pub(crate) progress: Option<(Duration, Progress)>,
@@ -55,13 +57,15 @@ impl Options {
         Options { memory: bytes, ..self }
     }
 
-    /// Sets the number of threads of the built-in engine, which changes no result. The default, also for 0, is the number of cores.
+    /// Sets the number of threads of the built-in engine, which changes no result. The default, also for 0,
+    /// is the number of cores.
     #[must_use]
     pub fn threads(self, count: usize) -> Self {
         Options { threads: NonZeroUsize::new(count), ..self }
     }
 
-    /// The built-in engine calls `on_progress` with a progress line after this time, and then at growing intervals of up to a minute.
+    /// The built-in engine calls `on_progress` with a progress line after this time, and then at growing
+    /// intervals of up to a minute.
     #[must_use]
     pub fn progress(self, after: Duration, on_progress: fn(&str)) -> Self {
         Options { progress: Some((after, on_progress)), ..self }
@@ -69,8 +73,9 @@ impl Options {
 }
 
 impl Module {
-    /// Finds the cfg of a module. `cfg` is a file, or the `small` of `Queue.small.cfg`. Without it, the cfg is `Queue.cfg`, or else the
-    /// only one of the form `Queue.….cfg`. A cfg may also be in the subfolder `models`.
+    /// Finds the cfg of a module. `cfg` is a file, or the `small` of `Queue.small.cfg`. Without it, the cfg
+    /// is `Queue.cfg`, or else the only one of the form `Queue.….cfg`. A cfg may also be in the subfolder
+    /// `models`.
     ///
     /// # Errors
     /// The module or the cfg does not exist.
@@ -119,12 +124,14 @@ impl Module {
         })
     }
 
-    /// Checks the assumptions, invariants and properties, and looks for deadlocks unless the cfg has `CHECK_DEADLOCK FALSE`.
+    /// Checks the assumptions, invariants and properties, and looks for deadlocks unless the cfg has
+    /// `CHECK_DEADLOCK FALSE`.
     ///
     /// Without an engine, the built-in one checks the module if it supports it, and TLC otherwise.
     ///
     /// # Errors
-    /// The module has a mistake. Or the built-in engine refuses it or reaches its memory limit, and TLC is missing or not selected.
+    /// The module has a mistake. Or the built-in engine refuses it or reaches its memory limit, and TLC is
+    /// missing or not selected.
     pub fn check(&self, engine: Option<Engine>) -> Result<Report, TlaError> {
         self.check_with(&Options::default().engine(engine))
     }
@@ -137,7 +144,8 @@ impl Module {
         self.check_or_explain(options).map_err(|no_verdict| no_verdict.error)
     }
 
-    /// Works like [`check_with`](Self::check_with), but an error comes with what is known, such as the path to the state in which it arose.
+    /// Works like [`check_with`](Self::check_with), but an error comes with what is known, such as the path
+    /// to the state in which it arose.
     ///
     /// # Errors
     /// This fails in the same cases as [`check`](Self::check).
@@ -172,7 +180,8 @@ impl Module {
         let Ok(model) = translate(&self.tla, &self.cfg, Purpose::Model) else {
             return Partial { verdicts, ..Partial::default() };
         };
-        // Liveness is checked only after all states have proved safe. So if that check ran out of memory, the safety properties hold.
+        // Liveness is checked only after all states have proved safe. So if that check ran out of memory, the
+        // safety properties hold.
         for verdict in verdicts.iter_mut().filter(|_| *limit == Limit::LivenessMemory.name()) {
             verdict.status = match &*verdict.property {
                 name if model.spec.liveness.iter().any(|(it, _)| **it == *name) => {
@@ -267,7 +276,8 @@ pub(crate) fn resolve_cfg_path(path: PathBuf) -> PathBuf {
     }
 }
 
-/// Returns the path and text of a module and of all that it imports, without parsing any. A module without a file has an empty text.
+/// Returns the path and text of a module and of all that it imports, without parsing any. A module without a
+/// file has an empty text.
 pub(crate) fn texts_from(root: &Path) -> Vec<(PathBuf, String)> {
     let mut files = vec![root.to_owned()];
     let mut texts = Vec::new();

@@ -1,7 +1,7 @@
 //! Checks the mutants of a spec with its models. Only a violated property catches a mutant.
 //!
-//! A mutant is the spec with one small edit of a definition, and a model is a module with a cfg. Work is the search's deterministic count
-//! of evaluation steps.
+//! A mutant is the spec with one small edit of a definition, and a model is a module with a cfg. Work is the
+//! search's deterministic count of evaluation steps.
 use std::{
     collections::BTreeMap,
     path::Path,
@@ -19,7 +19,8 @@ use crate::{
     translate::{ParsedModules, SpecError, TranslatedModel, with_a_deep_stack},
 };
 
-/// A mutant may make a model infinite. So each model first gets this multiple of its usual work, before any gets the rest of the time.
+/// A mutant may make a model infinite. So each model first gets this multiple of its usual work, before any
+/// gets the rest of the time.
 const FIRST_ROUND_WORK_FACTOR: u64 = 4;
 const UNLIMITED_WORK: u64 = u64::MAX;
 /// An error can say why the fallback to TLC failed, but mutants have no such fallback.
@@ -57,15 +58,17 @@ pub struct Mutation {
 struct Baseline {
     module: Module,
     checks_deadlock: bool,
-    /// A model `wit_…` shows that a state is reachable by violating an invariant. It catches a mutant under which that invariant holds.
+    /// A model `wit_…` shows that a state is reachable by violating an invariant. It catches a mutant under
+    /// which that invariant holds.
     is_witness: bool,
     translated: TranslatedModel,
     report: Report,
 }
 
 impl Baseline {
-    /// Takes the steps and their fairness from the mutant, and keeps the properties, since an edit of a shared definition must not weaken them.
-    /// A property that uses an action follows the mutant. Otherwise `[][Next]_vars` would catch every new step.
+    /// Takes the steps and their fairness from the mutant, and keeps the properties, since an edit of a
+    /// shared definition must not weaken them. A property that uses an action follows the mutant. Otherwise
+    /// `[][Next]_vars` would catch every new step.
     fn with_steps_of(&self, mut mutant: TranslatedModel) -> TranslatedModel {
         let spec = &mut mutant.spec;
         let original = &self.translated;
@@ -80,7 +83,8 @@ impl Baseline {
         mutant.symmetry.clone_from(&original.symmetry);
         mutant.view.clone_from(&original.view);
         mutant.assumptions.clear();
-        // `CHOOSE` orders strings by their first occurrence (`ranks`). An edit that removes one must not change that order.
+        // `CHOOSE` orders strings by their first occurrence (`ranks`). An edit that removes one must not
+        // change that order.
         mutant.ranks = original.ranks.clone();
         mutant
     }
@@ -110,7 +114,8 @@ impl Mutation {
     /// Checks the models as they are, and finds the mutants. `deadlocks` is the default for `CHECK_DEADLOCK`.
     ///
     /// # Errors
-    /// A model has no property, or does not hold, or the built-in engine has no verdict on it. Or a list of harmless mutants is wrong.
+    /// A model has no property, or does not hold, or the built-in engine has no verdict on it. Or a list of
+    /// harmless mutants is wrong.
     pub fn of(modules: &[Module], deadlocks: bool, options: &Options) -> Result<Mutation, TlaError> {
         let mut parsed = ParsedModules::default();
         let mut models = Vec::new();
@@ -129,7 +134,8 @@ impl Mutation {
                 let translated = parsed.read(module).and_then(|()| parsed.translate(module))?;
                 search(&translated, checks_deadlock, limits).map(|report| (translated, report))
             });
-            // A `SpecError` is a mistake in the spec (`is_invalid`), or else a construct that the built-in engine does not support.
+            // A `SpecError` is a mistake in the spec (`is_invalid`), or else a construct that the built-in
+            // engine does not support.
             let (translated, report) = checked.map_err(|why| match why {
                 Unfinished::SpecError(it, _) if it.is_invalid => it.error(TLC_NOT_TRIED),
                 Unfinished::SpecError(it, _) => {
@@ -182,7 +188,8 @@ impl Mutation {
         Ok(Mutation { mutants, harmless, parsed, models, memory })
     }
 
-    /// Checks a mutant until a property breaks. Returns `None` if no model's actions use the mutated definition.
+    /// Checks a mutant until a property breaks. Returns `None` if no model's actions use the mutated
+    /// definition.
     pub fn check(&self, mutant: &Mutant, time: Duration) -> Option<Fate> {
         let fate = with_a_deep_stack(Path::new(&*mutant.file), || self.fate(mutant, time));
         fate.unwrap_or_else(|spec_error| Some(Fate::Error(spec_error.what)))
@@ -201,8 +208,8 @@ impl Mutation {
         while !queue.is_empty() {
             let (model, work) = queue.remove(0);
             let name = model.module.cfg.file_stem().unwrap_or_default().to_string_lossy();
-            // A model that ran out of work in the first round is queued again without that limit. Those models share the remaining time
-            // equally.
+            // A model that ran out of work in the first round is queued again without that limit. Those
+            // models share the remaining time equally.
             let models_sharing_time = if work == UNLIMITED_WORK { queue.len() as u32 + 1 } else { 1 };
             let time = time.saturating_sub(began.elapsed()) / models_sharing_time;
             let limits = Limits { work, time, ..Limits::of_memory(self.memory) };

@@ -8,8 +8,8 @@ pub struct Outcome {
     pub verdict: Verdict,
     /// The number of distinct states found. If all properties hold, these are all reachable states.
     pub distinct: u64,
-    /// The number of states on the longest of the shortest paths to each state; after a violation, the number of states in the
-    /// counterexample.
+    /// The number of states on the longest of the shortest paths to each state; after a violation, the number
+    /// of states in the counterexample.
     pub depth: u64,
 }
 
@@ -25,9 +25,11 @@ pub enum Verdict {
 /// A violated property and its counterexample.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violation {
-    /// The invariant or property. `None` if an older TLC found a temporal property violated, and the model has several.
+    /// The invariant or property. `None` if an older TLC found a temporal property violated, and the model
+    /// has several.
     pub property: Option<String>,
-    /// The counterexample, from an initial state to the violating one. For a liveness property, its end repeats forever.
+    /// The counterexample, from an initial state to the violating one. For a liveness property, its end
+    /// repeats forever.
     pub story: Vec<TraceState>,
 }
 
@@ -44,7 +46,8 @@ impl Violation {
     /// The name of the property that a deadlock violates.
     pub const DEADLOCK: &str = "deadlock freedom";
 
-    /// Returns whether this can be a violation of `property`. That is assumed if the engine names no property.
+    /// Returns whether this can be a violation of `property`. That is assumed if the engine names no
+    /// property.
     pub(crate) fn may_be(&self, property: &str) -> bool {
         self.property.as_deref().is_none_or(|name| name == property)
     }

@@ -1,7 +1,9 @@
-//! Warns if a PlusCal algorithm has changed, or may have, since its translation to TLA+, which is all that either engine reads.
+//! Warns if a PlusCal algorithm has changed, or may have, since its translation to TLA+, which is all that
+//! either engine reads.
 //!
-//! The translator records two CRC-32 checksums after `BEGIN TRANSLATION`: one of its printed syntax tree, and one of the translation.
-//! The submodules reproduce that tree, except for procedures, added labels and renamed symbols.
+//! The translator records two CRC-32 checksums after `BEGIN TRANSLATION`: one of its printed syntax tree, and
+//! one of the translation. The submodules reproduce that tree, except for procedures, added labels and
+//! renamed symbols.
 mod tokens;
 mod parse;
 mod print;
@@ -10,8 +12,8 @@ use std::path::Path;
 
 use crate::{TlaError, module::texts_from};
 
-/// Returns a warning for each algorithm in a module, or in one that it extends or instantiates. An algorithm gets none if both
-/// checksums prove its translation current.
+/// Returns a warning for each algorithm in a module, or in one that it extends or instantiates. An algorithm
+/// gets none if both checksums prove its translation current.
 pub(crate) fn warnings(root: &Path) -> Result<Vec<String>, TlaError> {
     let mut warnings = Vec::new();
     for (file, text) in texts_from(root) {
@@ -89,7 +91,8 @@ fn compare_algorithm(text: &str, translation: &str, checksum: u32) -> Option<Par
     let tokens = tokens::tokenize(text, start);
     let algorithm = parse::parse(&tokens)?;
 
-    // If the translation's fairness is not the algorithm's, the cause is either an edit or the translator's command line.
+    // If the translation's fairness is not the algorithm's, the cause is either an edit or the translator's
+    // command line.
     let declares_fairness = algorithm.processes.iter().any(|process| process.fairness.is_some());
     let fairness_differs =
         translation.contains("WF_vars(Next)") || declares_fairness != translation.contains("F_vars(");

@@ -1,13 +1,15 @@
-//! Measures the branch coverage of the TLA+ specs in one folder. Its `unreached.toml` must list each uncovered part, with the reason.
+//! Measures the branch coverage of the TLA+ specs in one folder. Its `unreached.toml` must list each
+//! uncovered part, with the reason.
 //!
-//! The parts are the actions, and the disjuncts and `IF` branches within them or within the definitions that they use. In a copy of the
-//! specs, each part gets a probe: a formula that is true, and prints its number when TLC first evaluates it. TLC then explores the models
-//! that must hold, without their properties.
+//! The parts are the actions, and the disjuncts and `IF` branches within them or within the definitions that
+//! they use. In a copy of the specs, each part gets a probe: a formula that is true, and prints its number
+//! when TLC first evaluates it. TLC then explores the models that must hold, without their properties.
 //!
-//! An action counts as taken if all its conjuncts were true once. A disjunct or a branch is taken if it was true once when TLC came to
-//! it, which is after the conjuncts before it.
+//! An action counts as taken if all its conjuncts were true once. A disjunct or a branch is taken if it was
+//! true once when TLC came to it, which is after the conjuncts before it.
 //!
-//! `SpecDir` has a folder for each algorithm. A `Model` names a cfg there with its expected result, and a `Module` is a parsed `.tla` file.
+//! `SpecDir` has a folder for each algorithm. A `Model` names a cfg there with its expected result, and a
+//! `Module` is a parsed `.tla` file.
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Deserialize;
@@ -28,7 +30,8 @@ const MAX_STATES: u64 = 10_000;
 pub struct Reach {
     /// How many parts the specs have.
     pub parts: usize,
-    /// The parts that no model takes, as `Raft!Restart`, or `Raft!IsUpToDate: m.lastTerm > LastTerm(s)`. Parts within them are left out.
+    /// The parts that no model takes, as `Raft!Restart`, or `Raft!IsUpToDate: m.lastTerm > LastTerm(s)`.
+    /// Parts within them are left out.
     pub unreached: BTreeSet<String>,
     /// The parts that `unreached.toml` has. Without that file there are none.
     pub excused: BTreeSet<String>,
@@ -49,9 +52,11 @@ struct Row {
 }
 
 impl Reach {
-    /// Returns the models to explore, the smallest first: those that must hold, that CI checks, and that have at most 10,000 states.
+    /// Returns the models to explore, the smallest first: those that must hold, that CI checks, and that have
+    /// at most 10,000 states.
     pub fn models<'a>(specs: &'a SpecDir, folder: &str) -> Vec<&'a Model> {
-        // `algorithm` is the folder of a model. Only a model that must hold has an expected number of `distinct` states.
+        // `algorithm` is the folder of a model. Only a model that must hold has an expected number of
+        // `distinct` states.
         let is_eligible = |model: &&Model| {
             let runs_only_on_request = model.when == When::Asked;
             model.algorithm() == folder
@@ -106,7 +111,8 @@ impl Reach {
     }
 
     /// # Errors
-    /// The table omits an uncovered part, or lists one that is covered or gone. The error includes the rows to add.
+    /// The table omits an uncovered part, or lists one that is covered or gone. The error includes the rows
+    /// to add.
     pub fn compare(&self) -> Result<(), String> {
         let missing = self.unreached.difference(&self.excused).map(|part| {
             format!("no model takes this; add one that does, or this row:\n[[unreached]]\npart = '''{part}'''\nwhy = \"\"\n")
@@ -129,10 +135,11 @@ fn read_excused_parts(specs: &SpecDir, folder: &str) -> Result<BTreeSet<String>,
     Ok(rows.into_iter().map(|row| row.part).collect())
 }
 
-/// Returns the definitions that get probes, by module, each with whether it is an action. `cfgs` has the module and the cfg of each model.
+/// Returns the definitions that get probes, by module, each with whether it is an action. `cfgs` has the
+/// module and the cfg of each model.
 ///
-/// The specs are the modules that a model extends, except the `MC…` wrappers that set up model checking. A spec that is only the target of
-/// a refinement gets no probes, because it takes no steps of its own.
+/// The specs are the modules that a model extends, except the `MC…` wrappers that set up model checking. A
+/// spec that is only the target of a refinement gets no probes, because it takes no steps of its own.
 fn definitions_to_probe<'a>(
     modules: &'a BTreeMap<String, Module>,
     cfgs: &'a [(&str, String)],
@@ -147,7 +154,8 @@ fn definitions_to_probe<'a>(
             definition.token_texts().filter(|word| scope.contains_key(word))
         };
 
-        // Find the actions as a fixed point: a definition that is not temporal is one if it has primes or uses an action.
+        // Find the actions as a fixed point: a definition that is not temporal is one if it has primes or
+        // uses an action.
         let mut actions = BTreeSet::new();
         loop {
             let is_action = |name: &&str| {

@@ -1,4 +1,5 @@
-//! The `Report` of a model check: a verdict for each property, the counterexample with its JSON form, and any warnings.
+//! The `Report` of a model check: a verdict for each property, the counterexample with its JSON form, and any
+//! warnings.
 use serde_json::{Value as Json, json};
 
 use crate::{
@@ -14,34 +15,42 @@ use crate::{
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Report {
-    /// The overall verdict with its counterexample, and the size of the search, such as the number of `distinct` states.
+    /// The overall verdict with its counterexample, and the size of the search, such as the number of
+    /// `distinct` states.
     pub outcome: Outcome,
     /// The engine that has given the verdict, which is TLC if that took over.
     pub engine: Engine,
     /// Why the built-in engine left the module to TLC.
     pub refusal: Option<Refusal>,
-    /// Whether a state without a successor counts as a violation. The cfg turns that off with `CHECK_DEADLOCK FALSE`.
+    /// Whether a state without a successor counts as a violation. The cfg turns that off with
+    /// `CHECK_DEADLOCK FALSE`.
     pub checks_deadlock: bool,
-    /// If a liveness property is violated, the counterexample repeats for ever from the state with this number. The first has 1.
+    /// If a liveness property is violated, the counterexample repeats for ever from the state with this
+    /// number. The first has 1.
     pub repeats_from: Option<usize>,
-    /// The step from the last state back to that one. `None` if the behaviour ends in stuttering, or the step has no known name.
+    /// The step from the last state back to that one. `None` if the behaviour ends in stuttering, or the step
+    /// has no known name.
     pub closing_step: Option<ActionCall>,
     /// The definitions that this step passed through.
     #[doc(hidden)]
     pub closing_calls: Vec<ActionCall>,
-    /// For each state of the counterexample, the arguments of the action that led to it, in TLA+ syntax. An entry is `None` or missing
-    /// if the engine does not know them.
+    /// For each state of the counterexample, the arguments of the action that led to it, in TLA+ syntax. An
+    /// entry is `None` or missing if the engine does not know them.
     pub arguments: Vec<Option<Vec<String>>>,
-    /// For each state of the counterexample, the definitions that the step to it passed through, the outermost first.
+    /// For each state of the counterexample, the definitions that the step to it passed through, the
+    /// outermost first.
     #[doc(hidden)]
     pub calls: Vec<Vec<ActionCall>>,
     /// Warnings about the model, such as TLC's.
     pub warnings: Vec<String>,
-    /// A verdict for each invariant and property of the cfg and for deadlock freedom, and for an `ASSUME` or `Assert` that failed.
+    /// A verdict for each invariant and property of the cfg and for deadlock freedom, and for an `ASSUME` or
+    /// `Assert` that failed.
     pub verdicts: Vec<PropertyVerdict>,
-    /// The actions that are never enabled in a reachable state. `None` if TLC checked the model, or the search stopped early.
+    /// The actions that are never enabled in a reachable state. `None` if TLC checked the model, or the
+    /// search stopped early.
     pub never_fired: Option<Vec<String>>,
-    /// Notes on what the built-in engine ignored without affecting the verdict, such as an `ALIAS`, or TLC's advice.
+    /// Notes on what the built-in engine ignored without affecting the verdict, such as an `ALIAS`, or TLC's
+    /// advice.
     pub notes: Vec<String>,
     /// The first hundred different values that `Print` and `PrintT` were given in the built-in engine.
     pub printed: Vec<String>,
@@ -199,8 +208,9 @@ pub(crate) fn not_checked<'a>(
 impl Report {
     /// Returns the counterexample as `synod spec --json` prints it, with an object for each state.
     ///
-    /// `action` and `args` describe the step to the state, and `calls` lists all definitions that this step passed through. `state` has the
-    /// variables in TLA+ syntax, and `values` has them as JSON. Whatever the engine does not know is `null`.
+    /// `action` and `args` describe the step to the state, and `calls` lists all definitions that this step
+    /// passed through. `state` has the variables in TLA+ syntax, and `values` has them as JSON. Whatever the
+    /// engine does not know is `null`.
     pub fn counterexample_json(&self) -> Option<Json> {
         let Verdict::Violated(violation) = &self.outcome.verdict else { return None };
         let states = violation.story.clone();
@@ -229,8 +239,9 @@ impl Report {
         }
     }
 
-    /// Assigns a verdict to each property of the cfg, and warns if the check was vacuous. On entry, `verdicts` has only the properties that
-    /// the engine left undecided, or found violated besides the first.
+    /// Assigns a verdict to each property of the cfg, and warns if the check was vacuous. On entry,
+    /// `verdicts` has only the properties that the engine left undecided, or found violated besides the
+    /// first.
     pub(crate) fn assign_verdicts(&mut self, cfg: &str) {
         // `undecided` is the reason why the properties that are not violated have no verdict, if that is so.
         let (violated, undecided) = match (&self.outcome.verdict, &self.all_violated) {

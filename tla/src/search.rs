@@ -1,12 +1,14 @@
 //! Explores the states of a TLA+ model breadth first, on all cores and within a limit of memory.
 //!
-//! States are numbered in the order of their discovery, so their table is also the queue. The search takes a batch from it in three phases:
+//! States are numbered in the order of their discovery, so their table is also the queue. The search takes a
+//! batch from it in three phases:
 //!
 //! 1. All threads generate the successors of the batch, and only read the table.
 //! 2. One thread adds the new states, in the order of their predecessors.
 //! 3. All threads check the invariants of the new states.
 //!
-//! Each state thus has the number and the predecessor that it would have on one thread, and the first violation is the same one.
+//! Each state thus has the number and the predecessor that it would have on one thread, and the first
+//! violation is the same one.
 use std::{
     iter,
     sync::{
@@ -38,7 +40,8 @@ mod temporal;
 mod failure;
 pub(crate) use failure::{Failed, check_assumptions};
 
-/// A batch has a quarter of the states so far, within these bounds. So little work is wasted beyond a violation.
+/// A batch has a quarter of the states so far, within these bounds. So little work is wasted beyond a
+/// violation.
 const MIN_BATCH: usize = 16;
 const MAX_BATCH: usize = 16_384;
 
@@ -106,7 +109,8 @@ struct Search<'s, 'a> {
     pool: Pool<'s, 'a>,
     /// The predecessor of each state on a shortest path. An initial state has its own number.
     parents: Vec<u32>,
-    /// The edges, which only liveness needs. The successors of state `s` are `targets[starts[s]..starts[s + 1]]`.
+    /// The edges, which only liveness needs. The successors of state `s` are
+    /// `targets[starts[s]..starts[s + 1]]`.
     graph: Graph,
     /// The number of transitions so far.
     steps: usize,
@@ -118,7 +122,8 @@ struct Search<'s, 'a> {
     failed_state: Option<usize>,
 }
 
-/// Checks a model. With a `SYMMETRY` or a `VIEW`, liveness gets a second search without them, because they can hide or invent a cycle.
+/// Checks a model. With a `SYMMETRY` or a `VIEW`, liveness gets a second search without them, because they
+/// can hide or invent a cycle.
 pub(crate) fn search(
     model: &TranslatedModel,
     checks_deadlock: bool,
@@ -190,7 +195,8 @@ fn search_once(
 
 impl<C: Into<Cause>> From<C> for Failure {
     fn from(cause: C) -> Self {
-        // This failure has no counterexample, which would end in a stored `state`, or in a `successor` of that state.
+        // This failure has no counterexample, which would end in a stored `state`, or in a `successor` of
+        // that state.
         Failure { cause: cause.into(), state: None, successor: None }
     }
 }
@@ -214,15 +220,17 @@ impl<'a> Search<'_, 'a> {
         })
     }
 
-    /// Visits every reachable state. A `Failure` is a violation, or a `Stop` of the evaluator: an error in the spec, or a reached limit.
-    /// The cause of a stop is `InCheck` within a named invariant, property or constraint, and `Stopped` elsewhere, such as in an action.
+    /// Visits every reachable state. A `Failure` is a violation, or a `Stop` of the evaluator: an error in
+    /// the spec, or a reached limit. The cause of a stop is `InCheck` within a named invariant, property or
+    /// constraint, and `Stopped` elsewhere, such as in an action.
     fn explore(&mut self) -> Result<(), Failure> {
         let SharedSearch { model, budget, .. } = self.shared;
         // The successors of `None` are the initial states.
         let initial = self.pool.local_worker.expand(iter::once(None));
         self.merge_and_check_batch(vec![initial])?;
         self.graph.initial = self.parents.len();
-        // The TLA+ Toolbox evaluates expressions with a model that has neither a state nor a property. With a property, it is a mistake.
+        // The TLA+ Toolbox evaluates expressions with a model that has neither a state nor a property. With a
+        // property, it is a mistake.
         if self.parents.is_empty() && !(model.spec.invariants.is_empty() && model.spec.has_only_invariants())
         {
             let why = self.why_all_excluded().unwrap_or("no state satisfies the initial predicate".into());
@@ -238,14 +246,16 @@ impl<'a> Search<'_, 'a> {
             let batch = first_unexpanded
                 ..states.min(first_unexpanded + (first_unexpanded / 4).clamp(MIN_BATCH, MAX_BATCH));
             first_unexpanded = batch.end;
-            // The threads split the batch into chunks, whose results come in order and end with the first that has failed.
+            // The threads split the batch into chunks, whose results come in order and end with the first
+            // that has failed.
             let chunks = self.pool.map(batch, |worker, chunk| worker.expand(chunk.map(Some)), has_failed);
             self.merge_and_check_batch(chunks)?;
         }
         Ok(())
     }
 
-    /// Adds the new states of a batch, and checks their invariants. Only the last chunk may have failed, and its states precede that failure.
+    /// Adds the new states of a batch, and checks their invariants. Only the last chunk may have failed, and
+    /// its states precede that failure.
     fn merge_and_check_batch(&mut self, mut chunks: Vec<ChunkResult>) -> Result<(), Failure> {
         let first = self.parents.len();
         let failure = chunks.last_mut().and_then(|it| it.failure.take());
@@ -270,10 +280,12 @@ impl<'a> Search<'_, 'a> {
         failure.map_or(Ok(()), Err)
     }
 
-    /// Numbers the new states of a chunk, which is a part of a batch that one worker has expanded, and records its edges.
+    /// Numbers the new states of a chunk, which is a part of a batch that one worker has expanded, and
+    /// records its edges.
     fn merge_chunk(&mut self, chunk: ChunkResult) {
         let mut states = self.shared.states.write().unwrap_or_else(PoisonError::into_inner);
-        // `chunk.new` has the successors that were unknown before this batch, and `origins` the hash and first predecessor of each.
+        // `chunk.new` has the successors that were unknown before this batch, and `origins` the hash and
+        // first predecessor of each.
         let len_if_all_new = states.len() + chunk.new.len();
         let find_or_add = |(index, (hash, parent)): (usize, (u32, Option<u32>))| {
             let row = chunk.new.get(index);
@@ -283,19 +295,22 @@ impl<'a> Search<'_, 'a> {
             })
         };
         let numbers: Vec<_> = chunk.origins.into_iter().enumerate().map(find_or_add).collect();
-        // The worker has counted the memory of all its new states, also of those that an earlier chunk had too.
+        // The worker has counted the memory of all its new states, also of those that an earlier chunk had
+        // too.
         self.shared
             .budget
             .used_bytes
             .fetch_sub((len_if_all_new - states.len()) * self.shared.state_bytes(), Relaxed);
         for targets in chunk.edges {
-            // The three extra words are the stuttering edge and the entry in `starts`. A growing vector may reserve twice its length.
+            // The three extra words are the stuttering edge and the entry in `starts`. A growing vector may
+            // reserve twice its length.
             let edge_bytes = 2 * (targets.len() + 3) * size_of::<u32>();
             self.shared.budget.used_bytes.fetch_add(edge_bytes, Relaxed);
             // Every state may stutter.
             let source = self.graph.starts.len() as u32 - 1;
             self.graph.targets.push(source);
-            // A worker cannot know the final number of a new state, so its edge has an index into `chunk.new`.
+            // A worker cannot know the final number of a new state, so its edge has an index into
+            // `chunk.new`.
             self.graph.targets.extend(targets.into_iter().map(|target| match target {
                 Target::Known(number) => number,
                 Target::New(index) => numbers[index as usize] as u32,
@@ -318,10 +333,12 @@ impl<'a> Search<'_, 'a> {
     /// Checks liveness when all states are known and safe.
     fn check_liveness_and_report(&mut self) -> Result<Report, Cause> {
         let model = self.shared.model;
-        // `liveness` adds each violated property to this list, with its counterexample: a lasso, which is a path that ends in a loop.
+        // `liveness` adds each violated property to this list, with its counterexample: a lasso, which is a
+        // path that ends in a loop.
         let mut violated = Vec::new();
         let undecided_verdicts = match self.liveness(&mut violated) {
-            // A limit was reached after a violation was found. The violation stands, and the remaining properties are undecided.
+            // A limit was reached after a violation was found. The violation stands, and the remaining
+            // properties are undecided.
             Err(Cause::InCheck(ref name, ref stop))
                 if let (Stop::Limit(limit), false) = (&**stop, violated.is_empty()) =>
             {

@@ -1,7 +1,8 @@
 //! The directory of specs, either in a checkout or unpacked from the program itself.
 //!
-//! Each `Model` is an entry of an `expected.toml`: the name of a cfg, such as `raft/MCRaft.small`, with its expected result. To check one,
-//! `SpecDir` turns it into a `Module`, which has the paths of its `.tla` and `.cfg` files. Cfgs may be in the subfolder `MODELS`.
+//! Each `Model` is an entry of an `expected.toml`: the name of a cfg, such as `raft/MCRaft.small`, with its
+//! expected result. To check one, `SpecDir` turns it into a `Module`, which has the paths of its `.tla` and
+//! `.cfg` files. Cfgs may be in the subfolder `MODELS`.
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs, io,
@@ -111,7 +112,8 @@ impl SpecDir {
         Ok(SpecDir { folder, expected, _temporary: Some(temporary) })
     }
 
-    /// Returns the text of a file, such as `raft/Raft.tla`. The name `raft/MCRaft.small.cfg` also finds that file in `raft/models`.
+    /// Returns the text of a file, such as `raft/Raft.tla`. The name `raft/MCRaft.small.cfg` also finds that
+    /// file in `raft/models`.
     ///
     /// # Errors
     /// It cannot be read.
@@ -183,7 +185,8 @@ impl SpecDir {
         Module { tla, cfg: resolve_cfg_path(self.folder.join(format!("{}.cfg", model.cfg))) }
     }
 
-    /// Checks a model as [`Module::check_with`] does, but looks for deadlocks only if its cfg has `CHECK_DEADLOCK TRUE`.
+    /// Checks a model as [`Module::check_with`] does, but looks for deadlocks only if its cfg has
+    /// `CHECK_DEADLOCK TRUE`.
     ///
     /// # Errors
     /// There is no verdict.
@@ -191,7 +194,8 @@ impl SpecDir {
         self.check_or_explain(model, options).map_err(|no_verdict| no_verdict.error)
     }
 
-    /// Works like [`check`](Self::check), but an error comes with what is known, as in [`Module::check_or_explain`].
+    /// Works like [`check`](Self::check), but an error comes with what is known, as in
+    /// [`Module::check_or_explain`].
     ///
     /// # Errors
     /// This fails in the same cases as [`check`](Self::check).
@@ -200,7 +204,8 @@ impl SpecDir {
         model: &Model,
         options: &Options,
     ) -> Result<Report, Box<crate::NoVerdict>> {
-        // The closure runs the built-in engine. The module adds what does not depend on the engine, such as warnings about PlusCal.
+        // The closure runs the built-in engine. The module adds what does not depend on the engine, such as
+        // warnings about PlusCal.
         self.module(model).run_and_complete_report(self.checks_deadlock(model), || {
             checker::check_in_spec_dir(self, model, options)
         })
@@ -216,7 +221,8 @@ impl SpecDir {
         self.module(model).cfg_text().is_ok_and(|text| cfg::checks_deadlock(&text) == Some(true))
     }
 
-    /// Returns whether a cfg such as `raft/MCRaft.small` and all its modules are those that this program was built with.
+    /// Returns whether a cfg such as `raft/MCRaft.small` and all its modules are those that this program was
+    /// built with.
     pub fn is_built_in(&self, cfg: &str) -> bool {
         // Only the cfg's name is needed to find the files, so the other fields are placeholders.
         let model = Model {
@@ -238,8 +244,8 @@ impl SpecDir {
             && self.modules(&model).is_ok_and(are_packed)
     }
 
-    /// Returns the model's module and all that it extends or instantiates, each with its text. Modules of the standard library are left
-    /// out.
+    /// Returns the model's module and all that it extends or instantiates, each with its text. Modules of the
+    /// standard library are left out.
     ///
     /// # Errors
     /// A module cannot be read.

@@ -1,8 +1,9 @@
 //! Model-based testing: takes each transition of a TLA+ model on the user's code, and compares the states.
 //!
-//! This file has the builder `SpecTest`. The module `graph` computes the model's transitions, `cover` chooses paths that cover them, and
-//! `walk` executes each path. The steps go either to the user's `Driver`, which wraps the code under test, or to a `TraceWriter`, which
-//! saves them as files. `shrink` minimises a path on which the code and the model differ.
+//! This file has the builder `SpecTest`. The module `graph` computes the model's transitions, `cover` chooses
+//! paths that cover them, and `walk` executes each path. The steps go either to the user's `Driver`, which
+//! wraps the code under test, or to a `TraceWriter`, which saves them as files. `shrink` minimises a path on
+//! which the code and the model differ.
 use std::{
     path::{Path, PathBuf},
     time::Duration,
@@ -65,14 +66,15 @@ pub use simulation::Simulation;
 ///
 /// # If the spec allows several results
 ///
-/// - The closure of `run` is asked for each initial state, and reads it with `initial.var("x")`. It may also start in any other of them.
+/// - The closure of `run` is asked for each initial state, and reads it with `initial.var("x")`. It may also
+///   start in any other of them.
 /// - A result outside a `CONSTRAINT` is accepted, and ends the path.
-/// - If the driver's `state` does not tell the results apart, the test tracks all that fit, and applies only actions that each of them
-///   enables. A step that fits several transitions counts for none.
+/// - If the driver's `state` does not tell the results apart, the test tracks all that fit, and applies only
+///   actions that each of them enables. A step that fits several transitions counts for none.
 /// - A failure names a `CHOOSE` that had several candidates, because the code may have taken another one.
 ///
-/// `Coverage` prints the share of transitions that were taken. The test counts up to four transitions for each allowed step, and beyond
-/// that gives the share as an upper bound.
+/// `Coverage` prints the share of transitions that were taken. The test counts up to four transitions for
+/// each allowed step, and beyond that gives the share as an upper bound.
 #[derive(Clone, Debug)]
 #[must_use]
 pub struct SpecTest {
@@ -106,9 +108,11 @@ impl SpecTest {
         SpecTest { cfg: Some(cfg.into()), ..self }
     }
 
-    /// Names each step after the innermost of these definitions that it passes through. Other steps keep their names.
+    /// Names each step after the innermost of these definitions that it passes through. Other steps keep
+    /// their names.
     ///
-    /// For example, `MCSend(n) == Bound /\ Send(n)` reaches the driver as `MCSend`, unless `Send` is listed here.
+    /// For example, `MCSend(n) == Bound /\ Send(n)` reaches the driver as `MCSend`, unless `Send` is listed
+    /// here.
     pub fn actions(self, names: impl IntoIterator<Item = impl Into<String>>) -> Self {
         SpecTest { actions: names.into_iter().map(Into::into).collect(), ..self }
     }
@@ -118,8 +122,8 @@ impl SpecTest {
         SpecTest { seed, ..self }
     }
 
-    /// Limits the steps of all paths together, where making an object is a step too. A model that needs more is sampled. The default is
-    /// 200,000.
+    /// Limits the steps of all paths together, where making an object is a step too. A model that needs more
+    /// is sampled. The default is 200,000.
     pub fn max_steps(self, max_steps: usize) -> Self {
         SpecTest { max_steps, ..self }
     }
@@ -139,17 +143,21 @@ impl SpecTest {
         SpecTest { options: self.options.progress(after, on_progress), ..self }
     }
 
-    /// Takes only the counterexample of this report. Then [`run`](Self::run) succeeds if the code follows it to its last state.
+    /// Takes only the counterexample of this report. Then [`run`](Self::run) succeeds if the code follows it
+    /// to its last state.
     pub fn replay(self, report: &Report) -> Self {
         SpecTest { replay: Some(report.clone()), ..self }
     }
 
-    /// Runs the test. `new_driver` makes a fresh object for each path, and may read the initial state with [`Step::var`].
+    /// Runs the test. `new_driver` makes a fresh object for each path, and may read the initial state with
+    /// [`Step::var`].
     ///
-    /// All objects live on one thread that the test starts. They need not be `Send`, and may block on an async runtime.
+    /// All objects live on one thread that the test starts. They need not be `Send`, and may block on an
+    /// async runtime.
     ///
     /// # Errors
-    /// The code does not follow the spec, or the built-in engine cannot evaluate the model, or there is nothing to test.
+    /// The code does not follow the spec, or the built-in engine cannot evaluate the model, or there is
+    /// nothing to test.
     pub fn run<D: Driver>(
         &self,
         new_driver: impl FnMut(&Step) -> Result<D, DriverError> + Send,
@@ -158,21 +166,25 @@ impl SpecTest {
             let mut system = DrivenSystem::new(new_driver, &graph.model.spec.vars);
             let mut walk = Walk::new(graph, &mut system, self);
             match walk.run() {
-                // The result also lists the spec's variables that the driver did not always report, and that were then not compared.
+                // The result also lists the spec's variables that the driver did not always report, and that
+                // were then not compared.
                 Ok(coverage) => Ok(system.with_unobserved_variables(coverage)),
                 Err(Halt::Error(error)) => Err(error),
-                // The code has departed from the model. `mismatch` shrinks the failing path, and describes it.
+                // The code has departed from the model. `mismatch` shrinks the failing path, and describes
+                // it.
                 Err(Halt::Deviation(deviation)) => Err(TestError::Mismatch(walk.mismatch(deviation)?.into())),
             }
         })
     }
 
-    /// Writes the paths of the test into a folder as `CFG-000001.itf.json` and so on, in the Informal Trace Format of Apalache and Quint.
+    /// Writes the paths of the test into a folder as `CFG-000001.itf.json` and so on, in the Informal Trace
+    /// Format of Apalache and Quint.
     ///
     /// The files replace all earlier traces of the same cfg. Other files stay.
     ///
     /// # Errors
-    /// The built-in engine cannot evaluate the model, or the model has no transition, or a file cannot be written.
+    /// The built-in engine cannot evaluate the model, or the model has no transition, or a file cannot be
+    /// written.
     pub fn write_traces(&self, folder: impl AsRef<Path>) -> Result<Coverage, TestError> {
         let folder = folder.as_ref();
         self.with_graph(|graph| {
@@ -185,14 +197,16 @@ impl SpecTest {
         })
     }
 
-    /// Loads the spec, and runs `work` on its state graph, on a thread whose stack is large enough for the recursive evaluator.
+    /// Loads the spec, and runs `work` on its state graph, on a thread whose stack is large enough for the
+    /// recursive evaluator.
     fn with_graph<T: Send>(
         &self,
         work: impl FnOnce(Graph<'_>) -> Result<T, TestError> + Send,
     ) -> Result<T, TestError> {
         let module = Module::find(&self.tla, self.cfg.as_deref())?;
         with_a_deep_stack(&module.tla, || {
-            // The spec is translated as for a model check. The `Store` interns the values of the graph's states.
+            // The spec is translated as for a model check. The `Store` interns the values of the graph's
+            // states.
             let model = translate(&module.tla, &module.cfg, Purpose::Model)?;
             if let Some(at) = &model.draws_at {
                 return Err(at

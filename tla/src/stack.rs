@@ -6,7 +6,8 @@ use crate::translate::{SpecError, first_line_of};
 const MAX_STACK_BYTES: usize = 256 << 20;
 const MIN_STACK_BYTES: usize = 2 << 20;
 
-/// A stack counts in full against `ulimit -v`, although little of it is ever touched. So it takes at most one in this many bytes.
+/// A stack counts in full against `ulimit -v`, although little of it is ever touched. So it takes at most one
+/// in this many bytes.
 const SHARE_OF_ADDRESS_SPACE: usize = 16;
 
 thread_local! {

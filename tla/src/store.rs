@@ -1,7 +1,8 @@
 //! The compact form of values and states, which threads share.
 //!
-//! A step leaves most variables unchanged, and most values recur, also as parts of other values. So each value is stored once, as the
-//! numbers of its parts, and a state is a row of such numbers. Equal states have equal rows: unlike a fingerprint, a row cannot collide.
+//! A step leaves most variables unchanged, and most values recur, also as parts of other values. So each
+//! value is stored once, as the numbers of its parts, and a state is a row of such numbers. Equal states have
+//! equal rows: unlike a fingerprint, a row cannot collide.
 //!
 //! ```text
 //! "a"        gets a number, say 7, for the entry [STR, 'a']
@@ -9,7 +10,8 @@
 //! the state x = "a" /\ y = <<"a">> is the row [7, 9]
 //! ```
 //!
-//! The numbers of values depend on the timing of the threads. No result depends on them, because they are only tested for equality.
+//! The numbers of values depend on the timing of the threads. No result depends on them, because they are
+//! only tested for equality.
 use std::{
     collections::HashSet,
     sync::{Mutex, MutexGuard, PoisonError},
@@ -22,7 +24,8 @@ use crate::{
     value::{Value, View, mix},
 };
 
-/// The numbers from `FIRST_INT_NUMBER` on stand for the integers around zero, and the two below it for the Booleans. These need no entry.
+/// The numbers from `FIRST_INT_NUMBER` on stand for the integers around zero, and the two below it for the
+/// Booleans. These need no entry.
 const FIRST_INT_NUMBER: u32 = 0xf000_0000;
 const NUMBER_OF_ZERO: i64 = 0xf800_0000;
 const NUMBER_OF_FALSE: u32 = FIRST_INT_NUMBER - 2;
@@ -86,7 +89,8 @@ impl Rows {
         self.index.find(widened(hash), is_same_row).map(|(number, _)| *number as usize)
     }
 
-    /// Finds a row by its last words, in a table whose rows have one length and were added with the hash of those words.
+    /// Finds a row by its last words, in a table whose rows have one length and were added with the hash of
+    /// those words.
     pub(crate) fn find_by_key(&self, key: &[u32], hash: u32) -> Option<usize> {
         let has_key =
             |(number, other): &(u32, u32)| *other == hash && ends_with(self.get(*number as usize), key);
@@ -116,8 +120,8 @@ impl Store {
     }
 }
 
-/// Converts the values of one thread to and from their numbers. A value caches its number in the cell `stored_as`, so it must not be
-/// used with a second store.
+/// Converts the values of one thread to and from their numbers. A value caches its number in the cell
+/// `stored_as`, so it must not be used with a second store.
 pub(crate) struct Codec<'a> {
     store: &'a Store,
     /// Recent values. They spare most visits to the store, and make equal values share their allocations.
@@ -247,7 +251,8 @@ impl<'a> Codec<'a> {
     }
 
     fn cache(&mut self, number: u32, value: &Value) {
-        // Only a value on the heap has this cell. `node_bytes` is the size of its allocation, without nested values.
+        // Only a value on the heap has this cell. `node_bytes` is the size of its allocation, without nested
+        // values.
         let Some(stored_as) = value.stored_as() else { return };
         stored_as.set(Some(number));
         self.cached_bytes += value.node_bytes() + 2 * ENTRY_BYTES;

@@ -1,7 +1,9 @@
-//! Runs TLC, the standard model checker of TLA+, as a Java process from a `tla2tools.jar`, and parses its output into a `Report`.
+//! Runs TLC, the standard model checker of TLA+, as a Java process from a `tla2tools.jar`, and parses its
+//! output into a `Report`.
 //!
-//! `run` checks one of Synod's own models, and `check` a module of the user's. Both pass a counterexample through `with_calls`, which
-//! repeats its steps in the built-in engine to find the action and the arguments of each.
+//! `run` checks one of Synod's own models, and `check` a module of the user's. Both pass a counterexample
+//! through `with_calls`, which repeats its steps in the built-in engine to find the action and the arguments
+//! of each.
 use std::{
     env,
     ffi::OsString,
@@ -37,8 +39,8 @@ pub(crate) fn run(specs: &SpecDir, model: &Model) -> Result<Report, TlaError> {
 
 /// Returns the report, and all that TLC printed.
 ///
-/// TLC is retried once if it rejects the spec, because it has failed spuriously to read a module, without naming a location in it. A real
-/// mistake fails the second time, too.
+/// TLC is retried once if it rejects the spec, because it has failed spuriously to read a module, without
+/// naming a location in it. A real mistake fails the second time, too.
 pub(crate) fn run_with_output(specs: &SpecDir, model: &Model) -> Result<(Report, String), TlaError> {
     let attempt =
         || run_once(&specs.module(model), specs.checks_deadlock(model), model.name().starts_with("large"));
@@ -47,8 +49,8 @@ pub(crate) fn run_with_output(specs: &SpecDir, model: &Model) -> Result<(Report,
         Ok(found) => found,
         Err(_) => attempt()?.map_err(to_error)?,
     };
-    // A model may be expected to violate the property `breaks`. One counterexample may violate several temporal properties, and the
-    // expected one need not be the first.
+    // A model may be expected to violate the property `breaks`. One counterexample may violate several
+    // temporal properties, and the expected one need not be the first.
     if let Verdict::Violated(violation) = &mut report.outcome.verdict
         && report.verdicts.iter().any(|it| Some(&it.property) == model.breaks.as_ref())
     {
@@ -85,7 +87,8 @@ pub(crate) fn is_installed() -> bool {
     jar().is_ok() && env::split_paths(&path).any(|folder| folder.join(&java).is_file())
 }
 
-/// Returns the report with all that TLC printed. The inner error is TLC's own message, and the outer one means that TLC could not run.
+/// Returns the report with all that TLC printed. The inner error is TLC's own message, and the outer one
+/// means that TLC could not run.
 fn run_once(
     module: &Module,
     checks_deadlock: bool,
@@ -101,13 +104,13 @@ fn run_once(
         .map_err(|source| TlaError::Files { path: scratch.to_owned(), source })?;
     let output = Command::new("java")
         .args(jvm_options(is_large))
-        // TLC unpacks the standard modules into its temporary folder, and deletes them at its end. In a shared folder,
-        // another TLC may still be reading them.
+        // TLC unpacks the standard modules into its temporary folder, and deletes them at its end. In a
+        // shared folder, another TLC may still be reading them.
         .arg(temp_folder_option(scratch))
         .arg("-cp")
         .arg(class_path)
-        // One worker searches strictly breadth first, so that counterexamples are shortest. With `-tool`, TLC writes no `_TTrace` files
-        // beside the spec.
+        // One worker searches strictly breadth first, so that counterexamples are shortest. With `-tool`, TLC
+        // writes no `_TTrace` files beside the spec.
         .args(["tlc2.TLC", "-tool", "-workers", "1", "-checkpoint", "0"])
         // `-deadlock` turns the deadlock check off.
         .args((!checks_deadlock).then_some("-deadlock"))
@@ -121,7 +124,8 @@ fn run_once(
     let output = output.map_err(|error| TlaError::NoTlc { why: format!("java: {error}") })?;
     let text = String::from_utf8_lossy(&output.stdout)
         .replace(&*cfg_copy.to_string_lossy(), &module.cfg.to_string_lossy());
-    // `read` parses TLC's output. The closure maps TLC's description of a violated property to its name in the cfg.
+    // `read` parses TLC's output. The closure maps TLC's description of a violated property to its name in
+    // the cfg.
     match read(&text, &|reported| property::name_of(reported, &cfg, folder)) {
         Ok(report) => Ok(Ok((report, text))),
         // TLC printed no message at all, so Java could not start it.
@@ -147,8 +151,9 @@ fn temp_folder_option(folder: &Path) -> OsString {
     option
 }
 
-/// Returns the JVM options. Most models spend much of their time in JIT compilation, and the quick compiler saves up to half. Large models
-/// run long enough for the optimising one. Several JVMs may run at once, so each keeps to one core.
+/// Returns the JVM options. Most models spend much of their time in JIT compilation, and the quick compiler
+/// saves up to half. Large models run long enough for the optimising one. Several JVMs may run at once, so
+/// each keeps to one core.
 fn jvm_options(is_large: bool) -> &'static [&'static str] {
     if is_large {
         &["-XX:+UseParallelGC", "-XX:ParallelGCThreads=1"]

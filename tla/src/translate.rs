@@ -1,11 +1,13 @@
-//! The front end of the built-in TLA+ checker: parses a module and its cfg, and translates them into the `Expr` trees that the evaluator
-//! compiles.
+//! The front end of the built-in TLA+ checker: parses a module and its cfg, and translates them into the
+//! `Expr` trees that the evaluator compiles.
 //!
-//! The checker must never disagree with TLC. So an unsupported construct is refused, with its file and line. Where the evaluator would
-//! accept something that TLC rejects, the translation adds a run-time guard that ends the check without a verdict.
+//! The checker must never disagree with TLC. So an unsupported construct is refused, with its file and line.
+//! Where the evaluator would accept something that TLC rejects, the translation adds a run-time guard that
+//! ends the check without a verdict.
 //!
-//! `tokens`, `syntax` and `expressions` parse a module into units, its top-level declarations and definitions, and `config` parses the cfg.
-//! `scope` resolves names, and `lower` turns syntax into `Expr`s. `model` puts the results together as a `TranslatedModel`.
+//! `tokens`, `syntax` and `expressions` parse a module into units, its top-level declarations and
+//! definitions, and `config` parses the cfg. `scope` resolves names, and `lower` turns syntax into `Expr`s.
+//! `model` puts the results together as a `TranslatedModel`.
 use std::{collections::BTreeMap, path::Path, sync::Arc};
 
 use crate::expr::{Expr, Name};
@@ -64,7 +66,8 @@ type Modules = BTreeMap<String, Arc<Module>>;
 pub(crate) enum Purpose<'a> {
     /// Model checking, which must fail wherever TLC fails.
     Model,
-    /// A second look at an error of a model check. Expressions keep their places, which would slow the search down.
+    /// A second look at an error of a model check. Expressions keep their places, which would slow the search
+    /// down.
     Diagnosis,
     /// Trace validation. Numbers have 64 bits, and values of different types are unequal.
     Trace {
@@ -72,11 +75,12 @@ pub(crate) enum Purpose<'a> {
         supplied_constants: &'a [&'a str],
         /// Further definitions to translate, if the module defines them.
         extra_definitions: &'a [&'a str],
-        /// Whether conditions carry their source text. Such a translation only explains a rejection, and decides none.
+        /// Whether conditions carry their source text. Such a translation only explains a rejection, and
+        /// decides none.
         keeps_source_text: bool,
     },
-    /// Validation of a program's log against an ordinary spec. Values behave as for `Trace`. Every definition in the next-state relation
-    /// keeps its name, so that a line of the log can refer to it.
+    /// Validation of a program's log against an ordinary spec. Values behave as for `Trace`. Every definition
+    /// in the next-state relation keeps its name, so that a line of the log can refer to it.
     Log { keeps_source_text: bool },
 }
 
@@ -214,7 +218,8 @@ pub(crate) fn translate(
         let root = read_module(module, &mut modules)?;
         let (file, text) = read(cfg)?;
         let mut config = config::Config::parse(&file, &text)?;
-        // A log is not confined to the model's search, so the cfg's settings for that search are dropped, and noted.
+        // A log is not confined to the model's search, so the cfg's settings for that search are dropped, and
+        // noted.
         let notes = if purpose.is_log() { config.drop_search_settings() } else { Vec::new() };
         let mut model = model::translate(&modules, &modules[&root], &config, purpose)?;
         model.notes.extend(notes);

@@ -1,10 +1,12 @@
 //! The values of TLA+, in a form that is cheap to compare, hash and share.
 //!
-//! A value is two words. A number or a Boolean needs no allocation. Any other value is a shared node with its hash beside the pointer, so
-//! unequal values are told apart without a look at their nodes. Sets are sorted arrays, and a function is an array with a shared set of keys.
+//! A value is two words. A number or a Boolean needs no allocation. Any other value is a shared node with its
+//! hash beside the pointer, so unequal values are told apart without a look at their nodes. Sets are sorted
+//! arrays, and a function is an array with a shared set of keys.
 //!
-//! Each value has one form: a function on `1..n` is always a tuple, and a record is a function on strings. Values stay in their thread, so
-//! cores never contend for a reference count. `store` has the form that threads share.
+//! Each value has one form: a function on `1..n` is always a tuple, and a record is a function on strings.
+//! Values stay in their thread, so cores never contend for a reference count. `store` has the form that
+//! threads share.
 use std::{
     cell::{Cell, OnceCell},
     cmp::Ordering,
@@ -31,7 +33,8 @@ const MAX_SCAN: usize = 64;
 
 struct Node {
     data: Data,
-    /// The number of this value in the table in which a search interns values for all its threads, once that is known.
+    /// The number of this value in the table in which a search interns values for all its threads, once that
+    /// is known.
     stored_as: Cell<Option<u32>>,
     /// The results of [`Value::nested_count`] and [`Value::depth`], or 0 before the first call.
     nested_count: Cell<u32>,
@@ -282,7 +285,8 @@ impl Value {
         Some(&self.node.as_ref()?.stored_as)
     }
 
-    /// Returns the place of a string or model value in TLC's order. Only the first call for a node uses `look_up`.
+    /// Returns the place of a string or model value in TLC's order. Only the first call for a node uses
+    /// `look_up`.
     pub(crate) fn rank(&self, look_up: impl FnOnce(&str) -> Option<u32>) -> Option<u32> {
         let (Data::Str(it) | Data::Model(it)) = &self.node.as_ref()?.data else { return None };
         *it.rank.get_or_init(|| look_up(&it.text))
@@ -313,7 +317,8 @@ impl Value {
         size_of::<Node>() + 32 + self.as_str().map_or(size_of_val(self.items()), str::len)
     }
 
-    /// Returns the bytes that this value shares with no other. For a value that was just computed, these are newly allocated.
+    /// Returns the bytes that this value shares with no other. For a value that was just computed, these are
+    /// newly allocated.
     pub(crate) fn own_bytes(&self) -> usize {
         match &self.node {
             Some(node) if Rc::strong_count(node) == 1 => {
@@ -388,7 +393,8 @@ impl PartialEq for Value {
 
 impl Eq for Value {}
 
-/// This order sorts sets, and is the same in every thread. TLC has another one, which `eval::order` reconstructs.
+/// This order sorts sets, and is the same in every thread. TLC has another one, which `eval::order`
+/// reconstructs.
 impl Ord for Value {
     #[inline]
     fn cmp(&self, other: &Value) -> Ordering {

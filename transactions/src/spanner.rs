@@ -1,7 +1,9 @@
-//! Spanner (Corbett et al., OSDI 2012): strictly serializable transactions across groups, ordered by clocks with a known error.
+//! Spanner (Corbett et al., OSDI 2012): strictly serializable transactions across groups, ordered by clocks
+//! with a known error.
 //!
-//! A read-write transaction takes locks, and commits in two phases with a timestamp. It stays invisible until that timestamp has passed on
-//! every clock. A read-only transaction therefore needs no locks: it reads the versions at the latest time that it can be now.
+//! A read-write transaction takes locks, and commits in two phases with a timestamp. It stays invisible until
+//! that timestamp has passed on every clock. A read-only transaction therefore needs no locks: it reads the
+//! versions at the latest time that it can be now.
 //!
 //! ```text
 //!  driver            coordinator                       participant
@@ -14,10 +16,11 @@
 //!    ●◀──── Outcome(s) ─┼─ Outcome(s) ─────────────────────▶● applies at s, unlocks
 //! ```
 //!
-//! A [`Spanner`] is a node whose group has one server. In a larger group, a replicated log takes the place of the disk, and calls
-//! [`lead`](Spanner::lead), [`follow`](Spanner::follow) and [`learn`](Spanner::learn). The leader's outputs then wait until the log has
-//! committed the records before them, so a change of leader is the same as a crash. `transactions/spanner.md` has the guarantees, the
-//! figures and the deviations from the paper.
+//! A [`Spanner`] is a node whose group has one server. In a larger group, a replicated log takes the place of
+//! the disk, and calls [`lead`](Spanner::lead), [`follow`](Spanner::follow) and [`learn`](Spanner::learn).
+//! The leader's outputs then wait until the log has committed the records before them, so a change of leader
+//! is the same as a crash. `transactions/spanner.md` has the guarantees, the figures and the deviations from
+//! the paper.
 //!
 //! Section numbers in the source refer to the Spanner paper (Corbett et al. 2012).
 //!

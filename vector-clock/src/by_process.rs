@@ -1,7 +1,8 @@
 //! Reads a map whose keys are processes.
 //!
-//! JSON writes each key as a string. `serde_json` turns it back into a number only if it knows the key's type, which it does not inside
-//! an internally tagged, untagged or flattened type. So a key is accepted in both forms here.
+//! JSON writes each key as a string. `serde_json` turns it back into a number only if it knows the key's
+//! type, which it does not inside an internally tagged, untagged or flattened type. So a key is accepted in
+//! both forms here.
 use alloc::collections::BTreeMap;
 use core::fmt;
 

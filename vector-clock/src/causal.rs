@@ -70,8 +70,8 @@ impl<M: Clone + Eq> CausalBuffer<M> {
     /// Creates a message of this process, to send to all others. It counts as delivered locally.
     ///
     /// # Errors
-    /// [`ClockError::UsedTwice`], if a message of that name came from elsewhere: this process lost its state, or is not the only one
-    /// of its number. [`ClockError::Exhausted`]
+    /// [`ClockError::UsedTwice`], if a message of that name came from elsewhere: this process lost its state,
+    /// or is not the only one of its number. [`ClockError::Exhausted`]
     pub fn send(&mut self, own: ProcessId, body: M) -> Result<CausalMessage<M>, ClockError> {
         let dot = self.delivered.next(own)?;
         if self.waiting.contains_key(&dot) {
@@ -84,8 +84,8 @@ impl<M: Clone + Eq> CausalBuffer<M> {
     /// Buffers a message for [`deliver`](CausalBuffer::deliver). A duplicate changes nothing.
     ///
     /// # Errors
-    /// [`ClockError::Uncounted`]; [`ClockError::UsedTwice`], if another message of that name waits; [`ClockError::BufferFull`], but never
-    /// for a message that can be delivered at once.
+    /// [`ClockError::Uncounted`]; [`ClockError::UsedTwice`], if another message of that name waits;
+    /// [`ClockError::BufferFull`], but never for a message that can be delivered at once.
     pub fn receive(&mut self, message: CausalMessage<M>) -> Result<(), ClockError> {
         let dot = message.dot();
         if dot.counter == 0 {
@@ -114,7 +114,8 @@ impl<M: Clone + Eq> CausalBuffer<M> {
         Some(message)
     }
 
-    /// Returns whether all dependencies of this message, including its sender's earlier messages, were delivered.
+    /// Returns whether all dependencies of this message, including its sender's earlier messages, were
+    /// delivered.
     fn is_next(&self, message: &CausalMessage<M>) -> bool {
         message.clock.iter().all(|(process, counter)| {
             let here = self.delivered.get(process);
@@ -133,7 +134,8 @@ impl<M: Clone + Eq> CausalBuffer<M> {
         })
     }
 
-    /// Returns the messages to ask others for: of each process the first one that is missing, if something waits for it.
+    /// Returns the messages to ask others for: of each process the first one that is missing, if something
+    /// waits for it.
     pub fn missing(&self) -> Vec<Dot> {
         let mut needed: VersionVector = VersionVector::default();
         self.waiting.values().for_each(|message| needed.join(&message.clock));

@@ -1,6 +1,7 @@
 //! The causal context: a set of updates, in any order, that is small where few are missing.
 //!
-//! A `Dot` identifies one update: a replica (or process), and the update's number at that replica, counted from 1.
+//! A `Dot` identifies one update: a replica (or process), and the update's number at that replica, counted
+//! from 1.
 use alloc::collections::BTreeSet;
 use core::ops::RangeInclusive;
 
@@ -8,10 +9,11 @@ use serde::{Deserialize, Serialize};
 
 use crate::{ClockError, Dot, ProcessId, VersionVector};
 
-/// A set of dots. Mostly it has all of a replica's up to some number, and then it takes one entry for each replica.
+/// A set of dots. Mostly it has all of a replica's up to some number, and then it takes one entry for each
+/// replica.
 ///
-/// A [`VersionVector`] is for updates that come in order. This is for those that do not, and for those whose effect is gone: the dot stays,
-/// and distinguishes a removed update from one that has not arrived yet.
+/// A [`VersionVector`] is for updates that come in order. This is for those that do not, and for those whose
+/// effect is gone: the dot stays, and distinguishes a removed update from one that has not arrived yet.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct CausalContext {
     up_to: VersionVector,
@@ -36,7 +38,8 @@ impl CausalContext {
         self.up_to.iter().flat_map(first).chain(self.beyond.iter().copied())
     }
 
-    /// Returns the dots as runs of counters, each of one replica. There are few of them, however many dots there are.
+    /// Returns the dots as runs of counters, each of one replica. There are few of them, however many dots
+    /// there are.
     pub fn runs(&self) -> impl Iterator<Item = (ProcessId, RangeInclusive<u64>)> {
         let single = |dot: &Dot| (dot.process, dot.counter..=dot.counter);
         self.up_to.iter().map(|(process, last)| (process, 1..=last)).chain(self.beyond.iter().map(single))
@@ -44,7 +47,8 @@ impl CausalContext {
 
     /// Returns a dot of the other set that is not in this one, or `None` if this one has them all.
     pub fn first_missing(&self, other: &CausalContext) -> Option<Dot> {
-        // What follows a counter without a gap was moved to it, so the dot after a counter that is too low is missing.
+        // What follows a counter without a gap was moved to it, so the dot after a counter that is too low is
+        // missing.
         let behind = other.up_to.iter().find(|(process, counter)| *counter > self.up_to.get(*process));
         match behind {
             Some((process, _)) => self.up_to.next(process).ok(),

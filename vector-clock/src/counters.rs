@@ -8,8 +8,8 @@ use crate::{ClockError, ProcessId};
 
 /// A counter for each process, of which all but a few are 0.
 ///
-/// A process without an entry counts 0, so a clock need not know beforehand who takes part. Counters never fall. Equal counters
-/// are equal values, however they came about.
+/// A process without an entry counts 0, so a clock need not know beforehand who takes part. Counters never
+/// fall. Equal counters are equal values, however they came about.
 pub trait Counters: Clone + Debug + Default + Eq + Hash {
     /// Returns the counter of a process, or 0 if it has none.
     fn get(&self, process: ProcessId) -> u64;
@@ -26,7 +26,8 @@ pub trait Counters: Clone + Debug + Default + Eq + Hash {
     /// Takes the pointwise maximum, which is the least upper bound.
     fn join(&mut self, other: &Self);
 
-    /// Returns `Less` if no counter is above the other's and one is below, and `None` if the clocks are concurrent.
+    /// Returns `Less` if no counter is above the other's and one is below, and `None` if the clocks are
+    /// concurrent.
     fn compare(&self, other: &Self) -> Option<Ordering>;
 
     /// Returns the pointwise minimum, which is the greatest lower bound.
@@ -40,7 +41,8 @@ pub trait Counters: Clone + Debug + Default + Eq + Hash {
     }
 }
 
-/// Stores only the non-zero counters, sorted by process. Use it if processes come and go, or have random numbers.
+/// Stores only the non-zero counters, sorted by process. Use it if processes come and go, or have random
+/// numbers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(try_from = "Vec<(ProcessId, u64)>", into = "Vec<(ProcessId, u64)>")]
 pub struct Sparse(Vec<(ProcessId, u64)>);
@@ -94,7 +96,8 @@ impl Counters for Sparse {
         let (mut ours, mut theirs) = (&self.0[..], &other.0[..]);
         let (mut is_below, mut is_above) = (false, false);
         loop {
-            // Mostly both know the same processes. Then several entries are compared without a branch for each.
+            // Mostly both know the same processes. Then several entries are compared without a branch for
+            // each.
             while let (Some((our_run, our_rest)), Some((their_run, their_rest))) =
                 (ours.split_first_chunk::<RUN>(), theirs.split_first_chunk::<RUN>())
                 && let Some((run_is_below, run_is_above)) = compare_run(our_run, their_run)
@@ -106,7 +109,8 @@ impl Counters for Sparse {
                 }
                 (ours, theirs) = (our_rest, their_rest);
             }
-            // As many steps as a run is long, so that clocks of different processes are not searched for runs at each of them.
+            // As many steps as a run is long, so that clocks of different processes are not searched for runs
+            // at each of them.
             for _ in 0..RUN {
                 let ([(process, counter), our_rest @ ..], [(other, theirs_counts), their_rest @ ..]) =
                     (ours, theirs)
@@ -136,7 +140,8 @@ const RUN: usize = 16;
 
 type Entries = [(ProcessId, u64); RUN];
 
-/// Returns whether some counter of ours is below theirs, and whether one is above. Returns `None` if these are not of the same processes.
+/// Returns whether some counter of ours is below theirs, and whether one is above. Returns `None` if these
+/// are not of the same processes.
 fn compare_run(ours: &Entries, theirs: &Entries) -> Option<(bool, bool)> {
     let (mut is_same, mut is_below, mut is_above) = (true, false, false);
     for ((process, ours), (other, theirs)) in ours.iter().zip(theirs) {
@@ -249,7 +254,8 @@ macro_rules! is_of_counters {
                 self.0.iter()
             }
 
-            /// Returns whether each clock counts an event that the other lacks. Equal clocks are not concurrent.
+            /// Returns whether each clock counts an event that the other lacks. Equal clocks are not
+            /// concurrent.
             pub fn is_concurrent_with(&self, other: &Self) -> bool {
                 self.partial_cmp(other).is_none()
             }

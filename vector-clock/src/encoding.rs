@@ -4,8 +4,9 @@
 //! 'V'  entries  process  counter  process − the one before − 1  counter  …  CRC-16
 //! ```
 //!
-//! Numbers are varints: seven bits per byte, lowest first, and the eighth bit says that more follow. The checksum detects every burst error
-//! of up to sixteen bits, and all but one in 65,536 of the others. Detected damage gives an error, and not a different clock.
+//! Numbers are varints: seven bits per byte, lowest first, and the eighth bit says that more follow. The
+//! checksum detects every burst error of up to sixteen bits, and all but one in 65,536 of the others.
+//! Detected damage gives an error, and not a different clock.
 use alloc::vec::Vec;
 use core::fmt;
 

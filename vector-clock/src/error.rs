@@ -1,7 +1,7 @@
 //! Errors of clocks. An error leaves the clock unchanged.
 //!
-//! *Stamps* and *ids* belong to interval tree clocks, in which each process owns a part of the unit interval. *Timestamps* and the
-//! persisted *bound* belong to the hybrid logical clock.
+//! *Stamps* and *ids* belong to interval tree clocks, in which each process owns a part of the unit interval.
+//! *Timestamps* and the persisted *bound* belong to the hybrid logical clock.
 use core::fmt;
 
 use crate::{Dot, ProcessId, Timestamp};
@@ -51,7 +51,8 @@ pub enum ClockError {
         /// The sender of the message.
         process: ProcessId,
     },
-    /// Two different messages, or writes, have one name: a number is used by two processes, or by one that lost its state.
+    /// Two different messages, or writes, have one name: a number is used by two processes, or by one that
+    /// lost its state.
     UsedTwice {
         /// The id that both claim.
         dot: Dot,

@@ -1,10 +1,12 @@
 //! The hybrid logical clock: timestamps that people can read, and that never contradict cause and effect.
 //!
-//! Kulkarni et al., *Logical Physical Clocks and Consistent Snapshots in Globally Distributed Databases*, 2014.
+//! Kulkarni et al., *Logical Physical Clocks and Consistent Snapshots in Globally Distributed
+//! Databases*, 2014.
 //!
-//! The paper has two numbers, `l` (the highest wall clock seen) and `c` (which counts events within one `l`), and four cases for what
-//! becomes of them. As one number with `l` in the upper bits, all four are one rule: the next timestamp is the one after all that
-//! were seen, or the wall clock with `c = 0`, whichever is higher.
+//! The paper has two numbers, `l` (the highest wall clock seen) and `c` (which counts events within one `l`),
+//! and four cases for what becomes of them. As one number with `l` in the upper bits, all four are one rule:
+//! the next timestamp is the one after all that were seen, or the wall clock with `c = 0`, whichever is
+//! higher.
 use core::fmt;
 
 use serde::{Deserialize, Serialize};
@@ -13,7 +15,8 @@ use crate::ClockError;
 
 const LOGICAL_BITS: u32 = 16;
 
-/// Milliseconds since 1970 in the upper 48 bits (`l`), and a counter within the millisecond in the lower 16 (`c`).
+/// Milliseconds since 1970 in the upper 48 bits (`l`), and a counter within the millisecond in the lower 16
+/// (`c`).
 ///
 /// If a happened before b, then `a < b`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -49,11 +52,13 @@ impl fmt::Display for Timestamp {
     }
 }
 
-/// The hybrid logical clock of one process. The caller supplies the wall clock's time, which this crate never reads.
+/// The hybrid logical clock of one process. The caller supplies the wall clock's time, which this crate never
+/// reads.
 ///
-/// Timestamps rise even if the wall clock stands still or jumps back. They rise across restarts too, if the clock was made by
-/// [`restarted`](HybridClock::restarted): it gives no timestamp above a bound that is on disk, and continues above that bound when it comes
-/// back. So the disk is written once in a while, and not for each timestamp.
+/// Timestamps rise even if the wall clock stands still or jumps back. They rise across restarts too, if the
+/// clock was made by [`restarted`](HybridClock::restarted): it gives no timestamp above a bound that is on
+/// disk, and continues above that bound when it comes back. So the disk is written once in a while, and not
+/// for each timestamp.
 ///
 /// ```
 /// use synod_vector_clock::{ClockError, HybridClock, Timestamp};
@@ -79,7 +84,8 @@ pub struct HybridClock {
 }
 
 impl HybridClock {
-    /// Creates a clock for a process that never restarts. It refuses messages from more than `max_drift_ms` ahead.
+    /// Creates a clock for a process that never restarts. It refuses messages from more than `max_drift_ms`
+    /// ahead.
     pub fn new(max_drift_ms: u64) -> HybridClock {
         HybridClock { latest: Timestamp(0), written: Timestamp(u64::MAX), max_drift_ms }
     }
@@ -100,8 +106,8 @@ impl HybridClock {
     /// Records the receipt of a message with this timestamp.
     ///
     /// # Errors
-    /// Those of [`now`](HybridClock::now), and [`ClockError::AheadOfWallClock`]: one clock that is fifty years ahead would
-    /// otherwise take all others with it, for fifty years.
+    /// Those of [`now`](HybridClock::now), and [`ClockError::AheadOfWallClock`]: one clock that is fifty
+    /// years ahead would otherwise take all others with it, for fifty years.
     pub fn receive(&mut self, message: Timestamp, wall_ms: u64) -> Result<Timestamp, ClockError> {
         let by_ms = message.millis().saturating_sub(wall_ms);
         if by_ms > self.max_drift_ms {
@@ -121,28 +127,31 @@ impl HybridClock {
         Ok(next)
     }
 
-    /// Returns the bound to persist, so that the clock can run for this long, but at most `max_drift_ms`. Persist the next one when
-    /// [`now`](HybridClock::now) returns [`ClockError::BoundNotWritten`].
+    /// Returns the bound to persist, so that the clock can run for this long, but at most `max_drift_ms`.
+    /// Persist the next one when [`now`](HybridClock::now) returns [`ClockError::BoundNotWritten`].
     ///
-    /// After a restart, timestamps begin at the bound. If it were further ahead than others allow, they would refuse every message until
-    /// their wall clocks had come near it.
+    /// After a restart, timestamps begin at the bound. If it were further ahead than others allow, they would
+    /// refuse every message until their wall clocks had come near it.
     ///
     /// # Errors
     /// [`ClockError::NoSuchTime`]
     pub fn next_bound(&self, wall_ms: u64, for_ms: u64) -> Result<Timestamp, ClockError> {
         // The bound is a millisecond after that time.
         let for_ms = for_ms.min(self.max_drift_ms.saturating_sub(1));
-        // Count from the wall clock, and not from the latest timestamp, or each restart in a crash loop would add to the drift.
+        // Count from the wall clock, and not from the latest timestamp, or each restart in a crash loop would
+        // add to the drift.
         let until_ms = wall_ms.saturating_add(for_ms).max(self.latest.millis());
         Timestamp::from_millis(until_ms.saturating_add(1))
     }
 
-    /// Reports that the bound is durable, so that the clock may issue timestamps up to it. A lower bound than before changes nothing.
+    /// Reports that the bound is durable, so that the clock may issue timestamps up to it. A lower bound than
+    /// before changes nothing.
     pub fn bound_is_written(&mut self, bound: Timestamp) {
         self.written = self.written.max(bound);
     }
 
-    /// Returns how far the clock is ahead of the wall clock: more than a moment after the wall clock jumped back.
+    /// Returns how far the clock is ahead of the wall clock: more than a moment after the wall clock jumped
+    /// back.
     pub fn drift_ms(&self, wall_ms: u64) -> u64 {
         self.latest.millis().saturating_sub(wall_ms)
     }

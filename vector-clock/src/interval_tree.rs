@@ -2,8 +2,9 @@
 //!
 //! Almeida, Baquero, Fonte, *Interval Tree Clocks: A Logical Clock for Dynamic Systems*, 2008.
 //!
-//! Each process owns a part of the interval from 0 to 1: that is its id. What it has seen is a function over the whole interval, a counter
-//! for each point. A new process gets half of another's part, and a process that leaves gives its part back.
+//! Each process owns a part of the interval from 0 to 1: that is its id. What it has seen is a function over
+//! the whole interval, a counter for each point. A new process gets half of another's part, and a process
+//! that leaves gives its part back.
 //!
 //! ```text
 //! seed     [■■■■■■■■]
@@ -40,7 +41,8 @@ pub struct IntervalTreeClock {
 }
 
 impl IntervalTreeClock {
-    /// Returns the first process, which owns the whole interval. There is one in a system: all others are forked.
+    /// Returns the first process, which owns the whole interval. There is one in a system: all others are
+    /// forked.
     pub fn seed() -> IntervalTreeClock {
         IntervalTreeClock { id: Id::All, events: Events::Flat(0) }
     }
@@ -83,7 +85,8 @@ impl IntervalTreeClock {
         Ok(())
     }
 
-    /// Merges the other stamp's events and id into this one. Use it to receive a message, or to retire a process.
+    /// Merges the other stamp's events and id into this one. Use it to receive a message, or to retire a
+    /// process.
     ///
     /// # Errors
     /// [`ClockError::OverlappingIds`]
@@ -103,8 +106,8 @@ impl IntervalTreeClock {
         self.events == other.events
     }
 
-    /// Compares the events that they have seen. Returns `None` if they are concurrent. (There is no `PartialOrd`: it would have to call two
-    /// processes equal that have seen the same.)
+    /// Compares the events that they have seen. Returns `None` if they are concurrent. (There is no
+    /// `PartialOrd`: it would have to call two processes equal that have seen the same.)
     pub fn compare(&self, other: &IntervalTreeClock) -> Option<Ordering> {
         match (self.events.is_within(&other.events), other.events.is_within(&self.events)) {
             (true, true) => Some(Ordering::Equal),

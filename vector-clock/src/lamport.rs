@@ -7,8 +7,9 @@ use crate::{ClockError, ProcessId};
 
 /// The Lamport timestamp of an event.
 ///
-/// If a happened before b, then `a < b`. The reverse does not hold: of two stamps in order, neither event need have influenced the
-/// other. The process decides between equal times, so that all events have one order (condition for ⇒ in the paper).
+/// If a happened before b, then `a < b`. The reverse does not hold: of two stamps in order, neither event
+/// need have influenced the other. The process decides between equal times, so that all events have one order
+/// (condition for ⇒ in the paper).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct LamportStamp {
     // The order of the fields is the order of stamps.

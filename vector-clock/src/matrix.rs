@@ -2,16 +2,17 @@
 //!
 //! Wuu & Bernstein, *Efficient Solutions to the Replicated Log and Dictionary Problems*, 1984.
 //!
-//! A `StabilityTracker` stores the rows: `has(member, vector)` merges a vector into a member's row, and `stable()` is the minimum of all
-//! rows.
+//! A `StabilityTracker` stores the rows: `has(member, vector)` merges a vector into a member's row, and
+//! `stable()` is the minimum of all rows.
 use serde::{Deserialize, Serialize};
 
 use crate::{ClockError, ProcessId, StabilityTracker, VersionVector};
 
 /// A vector clock for each member, as far as this process knows it; its own row is exact.
 ///
-/// A member has seen all events that its row counts. So all members know the events below the minimum of the rows, and can drop them from
-/// their logs. Messages carry the whole matrix, whose size is quadratic in the number of members.
+/// A member has seen all events that its row counts. So all members know the events below the minimum of the
+/// rows, and can drop them from their logs. Messages carry the whole matrix, whose size is quadratic in the
+/// number of members.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct MatrixClock {
     pub(crate) own: ProcessId,
@@ -43,7 +44,8 @@ impl MatrixClock {
     /// Records the receipt of a message with this clock.
     ///
     /// # Errors
-    /// [`ClockError::NotAMember`], if the other clock has members that this one lacks. [`ClockError::Exhausted`]
+    /// [`ClockError::NotAMember`], if the other clock has members that this one lacks.
+    /// [`ClockError::Exhausted`]
     pub fn receive(&mut self, message: &MatrixClock) -> Result<(), ClockError> {
         let mut next = self.clone();
         // Merge the sender's row of each member, and its own row into ours.

@@ -1,6 +1,7 @@
 //! The dotted version vector set: the values of a key that clients wrote at the same time.
 //!
-//! Almeida, Baquero, Gonçalves, Preguiça, Fonte, *Scalable and Accurate Causality Tracking for Eventually Consistent Stores*, 2014.
+//! Almeida, Baquero, Gonçalves, Preguiça, Fonte, *Scalable and Accurate Causality Tracking for Eventually
+//! Consistent Stores*, 2014.
 //!
 //! ```text
 //! client A reads nothing, writes x at p1          p1: x
@@ -8,8 +9,8 @@
 //! client A reads x y,     writes z at p1          p1: z        z replaces what A had read
 //! ```
 //!
-//! A plain version vector with an entry per server would take B's write for a later one than A's, and lose x. One with an entry per
-//! client keeps x, and grows with the number of clients.
+//! A plain version vector with an entry per server would take B's write for a later one than A's, and lose x.
+//! One with an entry per client keeps x, and grows with the number of clients.
 //!
 //! A *dot* names one write: its server, and its number at that server.
 use alloc::{collections::BTreeMap, vec::Vec};
@@ -55,12 +56,13 @@ impl<V> Writes<V> {
 impl<V: Clone> DottedVersionVectorSet<V> {
     /// Recreates a key in a store that forgets deleted keys.
     ///
-    /// `last` is the latest write of this server to any key that it has forgotten: the store keeps that one number, and raises it by each
-    /// [`context`](DottedVersionVectorSet::context) before it forgets a key. Dots then continue after it. If they restarted, a client with
-    /// an old context would be refused, and a server that was away would bring back the old value in place of the new one.
+    /// `last` is the latest write of this server to any key that it has forgotten: the store keeps that one
+    /// number, and raises it by each [`context`](DottedVersionVectorSet::context) before it forgets a key.
+    /// Dots then continue after it. If they restarted, a client with an old context would be refused, and a
+    /// server that was away would bring back the old value in place of the new one.
     ///
-    /// What other servers wrote to the deleted key comes back with them, if they have not heard of the deletion. So forget a key when all
-    /// have: a [`StabilityTracker`](crate::StabilityTracker) knows.
+    /// What other servers wrote to the deleted key comes back with them, if they have not heard of the
+    /// deletion. So forget a key when all have: a [`StabilityTracker`](crate::StabilityTracker) knows.
     ///
     /// ```
     /// use synod_vector_clock::{DottedVersionVectorSet, ProcessId, VersionVector};
@@ -104,12 +106,12 @@ impl<V: Clone> DottedVersionVectorSet<V> {
         VersionVector::of(seen).unwrap_or_default()
     }
 
-    /// Writes a value at `server` for a client that read the context `read`. The value replaces those that the client saw, and becomes a
-    /// sibling of the others.
+    /// Writes a value at `server` for a client that read the context `read`. The value replaces those that
+    /// the client saw, and becomes a sibling of the others.
     ///
     /// # Errors
-    /// [`ClockError::UsedTwice`], if the client has seen a write by this server that the server does not know, because it lost its
-    /// state or another one has its number. [`ClockError::Exhausted`]
+    /// [`ClockError::UsedTwice`], if the client has seen a write by this server that the server does not
+    /// know, because it lost its state or another one has its number. [`ClockError::Exhausted`]
     pub fn write(&mut self, server: ProcessId, read: &VersionVector, value: V) -> Result<Dot, ClockError> {
         let known = self.servers.get(&server).map_or(0, |writes| writes.latest);
         let counter = known.checked_add(1).ok_or(ClockError::Exhausted)?;

@@ -1,4 +1,5 @@
-//! Tracks which updates every member has. No member asks for these again, so what was kept for them can be deleted.
+//! Tracks which updates every member has. No member asks for these again, so what was kept for them can be
+//! deleted.
 use alloc::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
@@ -7,9 +8,10 @@ use crate::{ClockError, Dot, ProcessId, VersionVector};
 
 /// Tracks the updates that each member is known to have, and so those that all have.
 ///
-/// An update is *causally stable* when every member has it: whatever is updated from then on comes after it (Baquero, Almeida,
-/// Shoker, *Making Operation-Based CRDTs Operation-Based*, 2014). A member that is silent holds the cut back, and it has to: it may
-/// come back with an update that is concurrent with everything since.
+/// An update is *causally stable* when every member has it: whatever is updated from then on comes after it
+/// (Baquero, Almeida, Shoker, *Making Operation-Based CRDTs Operation-Based*, 2014). A member that is silent
+/// holds the cut back, and it has to: it may come back with an update that is concurrent with everything
+/// since.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct StabilityTracker {
     #[serde(deserialize_with = "crate::by_process::deserialize")]
@@ -24,7 +26,8 @@ impl StabilityTracker {
         }
     }
 
-    /// Records that a member has these updates, by its own report or by what it sent. A stale report changes nothing.
+    /// Records that a member has these updates, by its own report or by what it sent. A stale report changes
+    /// nothing.
     ///
     /// # Errors
     /// [`ClockError::NotAMember`]

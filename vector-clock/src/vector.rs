@@ -1,7 +1,7 @@
 //! The vector clock, which captures the happened-before relation exactly.
 //!
-//! Fidge, *Timestamps in Message-Passing Systems That Preserve the Partial Ordering*, 1988; Mattern, *Virtual Time and Global
-//! States of Distributed Systems*, 1989.
+//! Fidge, *Timestamps in Message-Passing Systems That Preserve the Partial Ordering*, 1988; Mattern, *Virtual
+//! Time and Global States of Distributed Systems*, 1989.
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -14,7 +14,8 @@ use crate::{
 /// a happened before b if and only if `a < b`. If neither happened before the other, see
 /// [`is_concurrent_with`](VectorClock::is_concurrent_with).
 ///
-/// The storage is [`Sparse`] unless another is named: `VectorClock<Dense>` is faster where the members of a cluster are numbered.
+/// The storage is [`Sparse`] unless another is named: `VectorClock<Dense>` is faster where the members of a
+/// cluster are numbered.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct VectorClock<C = Sparse>(pub(crate) C);
@@ -27,7 +28,8 @@ impl VectorClock {
 }
 
 impl<C: Counters> VectorClock<C> {
-    /// Records an event of this process: a local one, or the sending of a message, which carries a copy of the clock.
+    /// Records an event of this process: a local one, or the sending of a message, which carries a copy of
+    /// the clock.
     ///
     /// # Errors
     /// [`ClockError::Exhausted`], [`ClockError::NoPlace`]

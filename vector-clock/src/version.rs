@@ -12,8 +12,9 @@ use crate::{
 
 /// The updates that a replica has: of each process, all from the first up to a number.
 ///
-/// It differs from a vector clock in what it counts. Only updates count; to receive them is no event. So two replicas that
-/// exchanged everything have equal version vectors, and those of two with different updates are concurrent.
+/// It differs from a vector clock in what it counts. Only updates count; to receive them is no event. So two
+/// replicas that exchanged everything have equal version vectors, and those of two with different updates are
+/// concurrent.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct VersionVector<C = Sparse>(pub(crate) C);

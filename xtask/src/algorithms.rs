@@ -42,8 +42,9 @@ impl Algorithms {
         })
     }
 
-    /// Prepares `synod VERB NAME ARGUMENTS`. A single run takes less time than optimising it would; a sweep or a model check does not.
-    /// A run that exports spans uses the whole program, which `cargo test` builds anyway.
+    /// Prepares `synod VERB NAME ARGUMENTS`. A single run takes less time than optimising it would; a sweep
+    /// or a model check does not. A run that exports spans uses the whole program, which `cargo test` builds
+    /// anyway.
     pub fn synod(&self, verb: &str, name: &str, arguments: &[String]) -> Result<Command, Usage> {
         let feature = self.feature(name)?;
         let exports = arguments.iter().any(|word| word == "--otlp" || word.starts_with("--otlp="));

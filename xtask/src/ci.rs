@@ -18,7 +18,8 @@ pub(crate) struct Step {
     pub(crate) run: fn() -> Result<()>,
 }
 
-/// The steps of every run. The README's test command comes first, and those that need more than Rust come last.
+/// The steps of every run. The README's test command comes first, and those that need more than Rust come
+/// last.
 pub(crate) const STEPS: &[Step] = &[
     Step { name: "test", asks: "does plain `cargo test` pass?", run: test },
     Step { name: "fmt", asks: "is everything formatted?", run: fmt },
@@ -178,7 +179,8 @@ fn clippy() -> Result<()> {
     Ok(())
 }
 
-/// Two calls of Cargo cover all targets. `--all-targets` would skip the slow test programs, and check each library again as a benchmark.
+/// Two calls of Cargo cover all targets. `--all-targets` would skip the slow test programs, and check each
+/// library again as a benchmark.
 pub(crate) const ALL_TARGETS: [&str; 2] = ["--lib --bins --tests --examples --bench *", "--test *"];
 
 fn test() -> Result<()> {
@@ -206,8 +208,8 @@ fn alone() -> Result<()> {
     run_checked(&mut cargo("clippy --locked --package synod-cli --no-default-features -- -D warnings"))?;
     let quick = quick_program_with("raft");
     run_checked(&mut cargo(&format!("clippy --locked {quick} -- -D warnings")))?;
-    // The tests run the whole program, so only this sees how a smaller one refuses. `determinism` uses the same build. Exit code 10 means
-    // that something is missing, and 2 is a usage error.
+    // The tests run the whole program, so only this sees how a smaller one refuses. `determinism` uses the
+    // same build. Exit code 10 means that something is missing, and 2 is a usage error.
     for (subcommand, arguments, code) in [("spec", "2pc", 10), ("cluster", "raft --for 1s", 2)] {
         let mut synod =
             cargo(&format!("run --quiet --locked --profile quick {quick} -- {subcommand} {arguments}"));
@@ -229,7 +231,8 @@ fn doc() -> Result<()> {
     facade::check()
 }
 
-/// A sample builds the tests of one small crate. Sweeps are left out, because building `synod` in the copy takes minutes.
+/// A sample builds the tests of one small crate. Sweeps are left out, because building `synod` in the copy
+/// takes minutes.
 fn mutants() -> Result<()> {
     run_checked(Command::new(built_for_tests("synod-mutants")?).args(["--sample", "3"]))
 }
@@ -318,8 +321,8 @@ fn all_tlc() -> Result<()> {
 fn tlc(arguments: &[&str]) -> Result<()> {
     let has_java = Command::new("java").arg("-version").stdout(Stdio::null()).stderr(Stdio::null()).status();
     ensure!(has_java.is_ok(), Missing("java, which runs TLC (any JDK from 11 on); or use --skip tlc"));
-    // `cargo test` builds a program only if its package has integration tests. Without `synod`, Cargo would choose other
-    // settings for the macros' dependencies, and compile the engine again.
+    // `cargo test` builds a program only if its package has integration tests. Without `synod`, Cargo would
+    // choose other settings for the macros' dependencies, and compile the engine again.
     run_checked(&mut cargo("build --locked --quiet --bin synod --bin tlc"))?;
     let program = target()?.join("debug").join("tlc");
     run_checked(script("tlc").args(arguments).env("SYNOD_TLC", program).current_dir(root()))

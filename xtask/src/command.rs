@@ -36,7 +36,8 @@ pub fn cargo(line: &str) -> Command {
     // The very cargo that runs this program is used, so that rustup does not choose a toolchain again.
     let mut command = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     command.args(line.split(' ')).current_dir(root());
-    // Cargo has set these for this program. The build script of `ring` watches them, so all crates above it would compile again.
+    // Cargo has set these for this program. The build script of `ring` watches them, so all crates above it
+    // would compile again.
     for (name, _) in env::vars_os() {
         if ["CARGO_PKG_", "CARGO_MANIFEST_"].iter().any(|prefix| name.to_string_lossy().starts_with(prefix)) {
             command.env_remove(name);
@@ -45,7 +46,8 @@ pub fn cargo(line: &str) -> Command {
     command
 }
 
-/// Prepares `cargo run OPTIONS --` in the user's folder, so that relative paths among the arguments keep their meaning.
+/// Prepares `cargo run OPTIONS --` in the user's folder, so that relative paths among the arguments keep
+/// their meaning.
 pub fn cargo_run(options: &str) -> Command {
     let mut command = cargo(&format!("run {options} --manifest-path"));
     command.arg(root().join("Cargo.toml")).arg("--").current_dir(".");
@@ -109,7 +111,8 @@ pub fn run_checked(command: &mut Command) -> Result<()> {
 pub use run_checked as must_hold;
 
 pub fn root() -> &'static Path {
-    // Cargo does not build again after a checkout is moved or copied, so the folder that it names now comes first.
+    // Cargo does not build again after a checkout is moved or copied, so the folder that it names now comes
+    // first.
     static HERE: LazyLock<PathBuf> = LazyLock::new(|| {
         let is_ours = env::var_os("CARGO_PKG_NAME").is_some_and(|name| name == env!("CARGO_PKG_NAME"));
         env::var_os("CARGO_MANIFEST_DIR")
@@ -127,8 +130,8 @@ pub fn target() -> Result<PathBuf> {
     Ok(target.to_owned())
 }
 
-/// Returns a program that plain `cargo test` builds: `synod`, `tlc`, `synod-mutants`. With `--package` or `--features`, Cargo would
-/// choose other features for the libraries, and compile most of them again.
+/// Returns a program that plain `cargo test` builds: `synod`, `tlc`, `synod-mutants`. With `--package` or
+/// `--features`, Cargo would choose other features for the libraries, and compile most of them again.
 pub fn built_for_tests(program: &str) -> Result<PathBuf> {
     run_checked(&mut cargo("test --locked --quiet --no-run"))?;
     Ok(target()?.join("debug").join(program))

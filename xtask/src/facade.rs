@@ -1,4 +1,5 @@
-//! Checks that the documentation of `synod` is small, and that every type in its signatures has a path in that crate.
+//! Checks that the documentation of `synod` is small, and that every type in its signatures has a path in
+//! that crate.
 //!
 //! It reads rustdoc's HTML, because only that has the items that `synod` re-exports from other crates.
 use std::{collections::BTreeSet, fs, path::Path};

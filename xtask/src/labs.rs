@@ -5,11 +5,12 @@ use anyhow::Result;
 
 use crate::command::{built_for_tests, cargo, root, run_checked, target};
 
-/// The step `labs` checks these labs: the course's project, one that is cut from Raft, one that is cut from Paxos, and the one whose
-/// judge uses the TLA+ engine. The slow tests cut all labs.
+/// The step `labs` checks these labs: the course's project, one that is cut from Raft, one that is cut from
+/// Paxos, and the one whose judge uses the TLA+ engine. The slow tests cut all labs.
 const FIXED_SET: &[&str] = &["raft-project", "raft-log", "paxos", "lease-lock"];
 
-/// The slow tests with these names compile a lab, and with it Synod's libraries. CI runs them in the step `labs`, which has that build.
+/// The slow tests with these names compile a lab, and with it Synod's libraries. CI runs them in the step
+/// `labs`, which has that build.
 pub(crate) const TESTS_THAT_BUILD_A_LAB: [&str; 3] =
     ["grading::", "a_moved_project_gives_the_same_hints", "the_first_lab_says_what_to_write"];
 

@@ -1,7 +1,8 @@
-//! `cargo x mutants` plants each bug of `*/mutants/*.toml` in a copy of the source, and asks the bug's detectors to catch it.
+//! `cargo x mutants` plants each bug of `*/mutants/*.toml` in a copy of the source, and asks the bug's
+//! detectors to catch it.
 //!
-//! A detector is a sweep of simulated seeds, a model check, or a named test. A mutant's detectors are tried in order until one catches
-//! it. `Bench` owns the copy, and builds and runs them.
+//! A detector is a sweep of simulated seeds, a model check, or a named test. A mutant's detectors are tried
+//! in order until one catches it. `Bench` owns the copy, and builds and runs them.
 use std::{io::Write, path::Path};
 
 use anyhow::{Result, ensure};
@@ -19,7 +20,8 @@ use options::{HELP, Options};
 /// Shrinking has become worse if the median counterexample of all sweeps is longer than this.
 const MAX_MEDIAN_ACTIONS: u64 = 25;
 
-/// Runs the command on the repository at `root`, and builds in `target/mutants`. Results go to `out`, and progress goes to stderr.
+/// Runs the command on the repository at `root`, and builds in `target/mutants`. Results go to `out`, and
+/// progress goes to stderr.
 pub fn run(root: &Path, target: &Path, arguments: &[String], out: &mut dyn Write) -> Result<()> {
     let options = Options::parse(arguments)?;
     if options.help {

@@ -1,4 +1,5 @@
-//! Checks that `cargo run` and `cargo test` share one build: after either, the other compiles no library again.
+//! Checks that `cargo run` and `cargo test` share one build: after either, the other compiles no library
+//! again.
 use std::{collections::BTreeSet, process::Stdio};
 
 use anyhow::{Context, Result, ensure};

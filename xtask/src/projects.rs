@@ -1,5 +1,5 @@
-//! Checks that the projects of `synod new` compile after a move. Their copy of Synod is cut from the sources, so only a compiler can
-//! tell that nothing is missing.
+//! Checks that the projects of `synod new` compile after a move. Their copy of Synod is cut from the sources,
+//! so only a compiler can tell that nothing is missing.
 use std::{fs, process::Command};
 
 use anyhow::{Context, Result};

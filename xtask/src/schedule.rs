@@ -13,7 +13,8 @@ use crate::{
     command::{Missing, built_for_tests, target},
 };
 
-/// These steps compile nothing and use about one core. They run beside the slow tests, which often wait for real nodes.
+/// These steps compile nothing and use about one core. They run beside the slow tests, which often wait for
+/// real nodes.
 const BESIDE_SLOW: [&str; 6] = ["scripts", "conform", "torture", "any-language", "tlc", "deny"];
 
 /// The name and the wall-clock time of each step that has passed.
@@ -73,10 +74,12 @@ fn run_side_by_side(step: &Step, background: &[&Step], times: &mut Times) -> Res
     result.and(background_result)
 }
 
-/// Runs each step in a process of its own, so that its output goes to a file. The error of a step has that output.
+/// Runs each step in a process of its own, so that its output goes to a file. The error of a step has that
+/// output.
 fn run_with_logs(steps: &[&Step], times: &mut Times) -> Result<()> {
     for Step { name, asks, .. } in steps {
-        // `cargo test` has replaced the file that this process was started from, so `current_exe` would name a deleted one.
+        // `cargo test` has replaced the file that this process was started from, so `current_exe` would name
+        // a deleted one.
         let mut xtask = Command::new(built_for_tests("synod-xtask")?);
         let path = target()?.join(format!("{name}.log"));
         let log = File::create(&path).with_context(|| format!("cannot write {}", path.display()))?;

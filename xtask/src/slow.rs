@@ -3,7 +3,8 @@ use anyhow::Result;
 
 use crate::command::{cargo, run_checked};
 
-/// Runs the ignored tests, and the test programs that are built only by name. One call of Cargo cannot select both.
+/// Runs the ignored tests, and the test programs that are built only by name. One call of Cargo cannot select
+/// both.
 ///
 /// The arguments go to each test program.
 pub(crate) fn run(arguments: &[String]) -> Result<()> {

@@ -1,7 +1,8 @@
-//! Turns a log of release `80bb256` into ledgers. Such a log has the records of one `Manager` for each resource.
+//! Turns a log of release `80bb256` into ledgers. Such a log has the records of one `Manager` for each
+//! resource.
 //!
-//! All those logs gave out the same names. So a ledger gets only the transactions that its resource may still have prepared: the name of
-//! a finished one, if a resource lists it, is more likely another log's.
+//! All those logs gave out the same names. So a ledger gets only the transactions that its resource may still
+//! have prepared: the name of a finished one, if a resource lists it, is more likely another log's.
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Deserialize;
@@ -52,7 +53,8 @@ impl<O: Data, F: Data> Managers<O, F> {
         }
     }
 
-    /// Notes that the coordinator has stopped. It may have begun its next transaction anywhere, and has not committed it.
+    /// Notes that the coordinator has stopped. It may have begun its next transaction anywhere, and has not
+    /// committed it.
     pub(crate) fn note_stop(&mut self, next_number: u64) {
         let Some(home) = self.states.get(&HOME) else { return };
         let txn = TxnId { client: CLIENT, number: next_number, run: Run::in_life(home.protocol().life) };

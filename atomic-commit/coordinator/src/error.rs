@@ -19,8 +19,8 @@ pub enum Error<E> {
     /// The caller has named the wrong resources. Nothing was done.
     #[error("{0}")]
     Names(String),
-    /// The log cannot be read or written. A transaction under way may have committed: drop the coordinator, open it again, and ask
-    /// [`latest`](crate::Coordinator::latest).
+    /// The log cannot be read or written. A transaction under way may have committed: drop the coordinator,
+    /// open it again, and ask [`latest`](crate::Coordinator::latest).
     #[error("{}: {why}", path.display())]
     #[non_exhaustive]
     Log {
@@ -32,7 +32,8 @@ pub enum Error<E> {
     /// An earlier call ended with a panic or with an error of the log.
     #[error("the coordinator stopped in the middle of a transaction; drop it, and open it again")]
     Stopped,
-    /// A resource has prepared transactions whose outcome the log cannot prove. It gets no new ones until these have ended.
+    /// A resource has prepared transactions whose outcome the log cannot prove. It gets no new ones until
+    /// these have ended.
     #[error(
         "the resource {name:?} keeps {} prepared, because this log cannot prove the outcome; check the resource's address, and open \
          the newest copy of the log that began the transaction. If that does not help, end it by hand: commit it if another \
@@ -46,8 +47,8 @@ pub enum Error<E> {
         /// The transactions that stay prepared, with their locks.
         txns: Vec<TxnId>,
     },
-    /// A resource denies a commit, in [`has_committed`](crate::Resource::has_committed). It gets no new transactions until it has the
-    /// commit, or until [`accept_loss`](crate::Coordinator::accept_loss).
+    /// A resource denies a commit, in [`has_committed`](crate::Resource::has_committed). It gets no new
+    /// transactions until it has the commit, or until [`accept_loss`](crate::Coordinator::accept_loss).
     #[error(
         "the resource {name:?} lacks the committed transaction {}, and perhaps earlier ones; check the resource's address. If a \
          failover, a restore or a rollback by hand has lost the work, repair the data, and then call `accept_loss`",

@@ -1,25 +1,32 @@
 //! A [`Ledger`] holds what the log proves about the transactions of one resource.
 //!
-//! Presumed abort forgets a commit when no resource lists it any more, and aborts whatever it does not know. That is wrong if the list
-//! came from another database, or if the log is an old copy. So a ledger presumes nothing:
+//! Presumed abort forgets a commit when no resource lists it any more, and aborts whatever it does not know.
+//! That is wrong if the list came from another database, or if the log is an old copy. So a ledger presumes
+//! nothing:
 //!
-//! 1. A transaction is in the ledger before the resource prepares it. A copy of the log therefore knows none that began after the copy.
-//! 2. A decision is in the ledger before the resource hears it, and never changes. An entry without one was never committed.
-//! 3. Nothing that a resource says removes an entry. Only newer entries do, and a resource gets none while it is down.
-//! 4. A transaction without an entry stays prepared. Forgetting may therefore cost an operator's time, but never atomicity.
+//! 1. A transaction is in the ledger before the resource prepares it. A copy of the log therefore knows none
+//!    that began after the copy.
+//! 2. A decision is in the ledger before the resource hears it, and never changes. An entry without one was
+//!    never committed.
+//! 3. Nothing that a resource says removes an entry. Only newer entries do, and a resource gets none while it
+//!    is down.
+//! 4. A transaction without an entry stays prepared. Forgetting may therefore cost an operator's time, but
+//!    never atomicity.
 use std::collections::VecDeque;
 
 use serde::{Deserialize, Serialize};
 use synod_atomic_commit::{Decision, TxnId};
 
-/// A ledger keeps this many transactions. Only a wrong address or a lagging standby needs more than the latest.
+/// A ledger keeps this many transactions. Only a wrong address or a lagging standby needs more than the
+/// latest.
 const CAPACITY: usize = 1000;
 
 #[derive(Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Ledger {
     /// The oldest entry is the first.
     entries: VecDeque<Entry>,
-    /// The resource must have this commit. A database loses its latest commits first, so this one stands for all.
+    /// The resource must have this commit. A database loses its latest commits first, so this one stands for
+    /// all.
     pub(crate) last_commit: Option<TxnId>,
 }
 

@@ -1,7 +1,8 @@
 //! Two-phase commit across your own databases or services, from one process.
 //!
-//! Implement [`Resource`] for each kind of store, and give them to a [`Coordinator`]. After a crash, opening the same folder commits or
-//! aborts whatever was left prepared. A transaction whose outcome the log cannot prove stays prepared, and is reported.
+//! Implement [`Resource`] for each kind of store, and give them to a [`Coordinator`]. After a crash, opening
+//! the same folder commits or aborts whatever was left prepared. A transaction whose outcome the log cannot
+//! prove stays prepared, and is reported.
 //!
 //! ```
 //! use synod_atomic_commit::{Key, MicroOp, resource::Lists};
@@ -45,28 +46,32 @@ use store::{Change, Store};
 
 mod compat;
 
-/// Runs one transaction at a time across named resources. A coordinator blocks in each call, and starts no thread.
+/// Runs one transaction at a time across named resources. A coordinator blocks in each call, and starts no
+/// thread.
 ///
-/// In each [`TxnId`], the client identifies the log, the number is [`next_number`](Self::next_number), and the run identifies the call of
-/// [`open`](Self::open).
+/// In each [`TxnId`], the client identifies the log, the number is [`next_number`](Self::next_number), and
+/// the run identifies the call of [`open`](Self::open).
 pub struct Coordinator<R: Resource> {
     members: Vec<Member<R>>,
     store: Store<R::Output, R::Refusal>,
     /// The incarnation number is random, because two copies of a folder would count alike.
     run: Run,
-    /// This flag stays set after a panic or a failed write, when the state of the resources or of the log is unknown.
+    /// This flag stays set after a panic or a failed write, when the state of the resources or of the log is
+    /// unknown.
     is_busy: bool,
 }
 
 impl<R: Resource> Coordinator<R> {
-    /// Opens or creates the log in `folder`, locks it, and finishes the transactions that a crash has left prepared.
+    /// Opens or creates the log in `folder`, locks it, and finishes the transactions that a crash has left
+    /// prepared.
     ///
-    /// The log knows resources by name. Later calls may add resources, and must keep all earlier ones. A known resource that is down, or
-    /// that disagrees with the log, does not prevent opening: [`recover`](Self::recover) reports it.
+    /// The log knows resources by name. Later calls may add resources, and must keep all earlier ones. A
+    /// known resource that is down, or that disagrees with the log, does not prevent opening:
+    /// [`recover`](Self::recover) reports it.
     ///
     /// # Errors
-    /// The log cannot be opened, or a name is missing or repeated. Or a resource that is new to the log is down, or has a prepared
-    /// transaction, whose outcome only another log can know.
+    /// The log cannot be opened, or a name is missing or repeated. Or a resource that is new to the log is
+    /// down, or has a prepared transaction, whose outcome only another log can know.
     pub fn open(
         folder: impl AsRef<Path>,
         resources: impl IntoIterator<Item = (impl AsRef<str>, R)>,
@@ -82,14 +87,15 @@ impl<R: Resource> Coordinator<R> {
         Ok(coordinator)
     }
 
-    /// Runs a transaction, which takes effect at all the named resources or at none. Returns their outputs, or the first refusal.
+    /// Runs a transaction, which takes effect at all the named resources or at none. Returns their outputs,
+    /// or the first refusal.
     ///
-    /// A resource that fails after the decision does not change the outcome. That resource keeps the transaction prepared, with its locks, until
-    /// [`recover`](Self::recover) or its next transaction.
+    /// A resource that fails after the decision does not change the outcome. That resource keeps the
+    /// transaction prepared, with its locks, until [`recover`](Self::recover) or its next transaction.
     ///
     /// # Errors
-    /// A name is unknown or repeated, or the transaction has aborted because a resource failed or cannot be recovered. Only after
-    /// [`Error::Log`] may the transaction have committed.
+    /// A name is unknown or repeated, or the transaction has aborted because a resource failed or cannot be
+    /// recovered. Only after [`Error::Log`] may the transaction have committed.
     pub fn execute(
         &mut self,
         work: impl IntoIterator<Item = (impl AsRef<str>, R::Work)>,
@@ -101,11 +107,12 @@ impl<R: Resource> Coordinator<R> {
         self.guarded(|coordinator| coordinator.run_both_phases(&parts))
     }
 
-    /// Tries each failed resource again, and commits or aborts what it has prepared. After `Ok`, no transaction of this log is prepared at
-    /// any resource. The call does no I/O if nothing has failed.
+    /// Tries each failed resource again, and commits or aborts what it has prepared. After `Ok`, no
+    /// transaction of this log is prepared at any resource. The call does no I/O if nothing has failed.
     ///
     /// # Errors
-    /// A resource is still down, so call this again later. Or it needs an operator: see [`Error::InDoubt`] and [`Error::LostCommit`].
+    /// A resource is still down, so call this again later. Or it needs an operator: see [`Error::InDoubt`]
+    /// and [`Error::LostCommit`].
     pub fn recover(&mut self) -> Result<(), Error<R::Error>> {
         self.guarded(|coordinator| {
             let mut errors = Vec::new();
@@ -117,11 +124,12 @@ impl<R: Resource> Coordinator<R> {
         })
     }
 
-    /// Lets a resource take part again after [`Error::LostCommit`]. Repair its data first, because the log does not have the lost work.
-    /// If the resource has lost nothing, the call only recovers it.
+    /// Lets a resource take part again after [`Error::LostCommit`]. Repair its data first, because the log
+    /// does not have the lost work. If the resource has lost nothing, the call only recovers it.
     ///
     /// # Errors
-    /// The name is unknown, the resource cannot be recovered for another reason, or the log cannot be written.
+    /// The name is unknown, the resource cannot be recovered for another reason, or the log cannot be
+    /// written.
     pub fn accept_loss(&mut self, name: &str) -> Result<(), Error<R::Error>> {
         let index = self.index(name)?;
         self.guarded(|coordinator| match coordinator.settle(index) {
@@ -137,14 +145,16 @@ impl<R: Resource> Coordinator<R> {
 
     /// Returns the number and the outcome of the latest decided transaction, also from before a crash.
     ///
-    /// To run a job exactly once, store [`next_number`](Self::next_number) with it before you execute it. After a crash, the job has
-    /// taken effect if and only if this returns that number and a commit. Ask before you execute anything else, because the next
-    /// transaction replaces the outcome, and may get the number of one that the crash left undecided.
+    /// To run a job exactly once, store [`next_number`](Self::next_number) with it before you execute it.
+    /// After a crash, the job has taken effect if and only if this returns that number and a commit. Ask
+    /// before you execute anything else, because the next transaction replaces the outcome, and may get the
+    /// number of one that the crash left undecided.
     pub fn latest(&self) -> Option<(u64, &OutcomeOf<R, String>)> {
         self.store.state.latest.as_ref().map(|(number, outcome)| (*number, outcome))
     }
 
-    /// Returns a resource, for work outside of transactions. Only the coordinator may prepare, commit and abort.
+    /// Returns a resource, for work outside of transactions. Only the coordinator may prepare, commit and
+    /// abort.
     pub fn resource_mut(&mut self, name: &str) -> Option<&mut R> {
         self.index(name).ok().map(|index| &mut self.members[index].resource)
     }
@@ -169,7 +179,8 @@ impl<R: Resource> Coordinator<R> {
         let decision = if prepared.len() == parts.len() { Decision::Commit } else { Decision::Abort };
         self.store.write(vec![Change::Decision(txn, decision), Change::Latest(txn.number, outcome)])?;
 
-        // A failure cannot change the outcome any more. It unsettles the resource, whose recovery repeats the decision.
+        // A failure cannot change the outcome any more. It unsettles the resource, whose recovery repeats the
+        // decision.
         for index in prepared {
             _ = self.members[index].finish(txn, decision);
         }

@@ -8,7 +8,8 @@ use crate::{Error, Resource, TxnId};
 pub(crate) struct Member<R> {
     pub(crate) name: String,
     pub(crate) resource: R,
-    /// Whether the resource has passed recovery, and has not failed since. Only then does it get new transactions.
+    /// Whether the resource has passed recovery, and has not failed since. Only then does it get new
+    /// transactions.
     pub(crate) is_settled: bool,
 }
 
@@ -71,7 +72,8 @@ pub(crate) fn in_order_of_log<R: Resource<Error = E>, E>(
         ordered.push(Member::new(name.clone(), resource));
     }
 
-    // A mistyped or lost folder would otherwise leave the transactions of the right one prepared, without a word.
+    // A mistyped or lost folder would otherwise leave the transactions of the right one prepared, without a
+    // word.
     for (name, resource) in resources {
         let mut member = Member::new(name.clone(), resource);
         if let Some(txn) = member.call(R::in_doubt)?.first() {

@@ -13,7 +13,8 @@ use synod_atomic_commit::Decision;
 use crate::{Coordinator, Error, Resource, TxnId};
 
 impl<R: Resource> Coordinator<R> {
-    /// Finishes what a resource has prepared, and checks that it has lost no commit. A settled resource is not called.
+    /// Finishes what a resource has prepared, and checks that it has lost no commit. A settled resource is
+    /// not called.
     pub(crate) fn settle(&mut self, index: usize) -> Result<(), Error<R::Error>> {
         if self.members[index].is_settled {
             return Ok(());
@@ -50,16 +51,19 @@ impl<R: Resource> Coordinator<R> {
         entry.decision
     }
 
-    /// Detects a log that was copied between the beginning of `txn` and its decision, which looks just like a log after a crash.
+    /// Detects a log that was copied between the beginning of `txn` and its decision, which looks just like a
+    /// log after a crash.
     ///
-    /// A participant that is down is passed over, because the others would otherwise keep their locks after every such crash.
+    /// A participant that is down is passed over, because the others would otherwise keep their locks after
+    /// every such crash.
     fn is_committed_elsewhere(&mut self, index: usize, txn: TxnId) -> bool {
         for (other, member) in self.members.iter_mut().enumerate() {
             if other == index || self.store.state.entry(&member.name, txn).is_none() {
                 continue;
             }
 
-            // `in_doubt` may reconnect. At a settled resource, that would hide a failover from the check for lost commits.
+            // `in_doubt` may reconnect. At a settled resource, that would hide a failover from the check for
+            // lost commits.
             if !member.is_settled && member.call(R::in_doubt).is_err() {
                 continue;
             }

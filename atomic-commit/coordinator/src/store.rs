@@ -30,7 +30,8 @@ pub(crate) struct State<O, F> {
     /// Whether the log has also given out the names that `compat` describes.
     #[serde(default)]
     is_upgraded: bool,
-    /// Only an old log has managers. An old program needs this key, and so refuses a checkpoint that it would misread.
+    /// Only an old log has managers. An old program needs this key, and so refuses a checkpoint that it would
+    /// misread.
     #[serde(default = "compat::Managers::default", skip_serializing)]
     managers: compat::Managers<O, F>,
 }
@@ -108,7 +109,8 @@ pub(crate) struct Store<O, F> {
     path: PathBuf,
     log: Log,
     pub(crate) state: State<O, F>,
-    /// The log's id in the names of its transactions. It comes from the folder's random id, so every copy has the same.
+    /// The log's id in the names of its transactions. It comes from the folder's random id, so every copy has
+    /// the same.
     pub(crate) client: ClientId,
 }
 

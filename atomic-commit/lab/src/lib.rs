@@ -1,7 +1,8 @@
-//! Two-phase commit, three-phase commit and Paxos Commit in the lab. This crate lets the harnesses simulate, model-check, validate and draw
-//! them.
+//! Two-phase commit, three-phase commit and Paxos Commit in the lab. This crate lets the harnesses simulate,
+//! model-check, validate and draw them.
 //!
-//! In a registry entry, `held_to_spec` enables trace validation against the TLA+ spec, and `explored` enables model checking.
+//! In a registry entry, `held_to_spec` enables trace validation against the TLA+ spec, and `explored` enables
+//! model checking.
 use synod_atomic_commit::{paxos_commit::PaxosCommit, three_phase::ThreePhase, two_phase::TwoPhase};
 // This lets the modules below refer to the lab's core as `crate::…`.
 use synod_lab_core::*;

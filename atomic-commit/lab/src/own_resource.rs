@@ -1,13 +1,15 @@
 //! Fault injection and model checks for your own [`Resource`].
 //!
-//! Implement [`Workload`] for a resource that is plain data, such as your store over a disk in memory. Then a test is one line:
+//! Implement [`Workload`] for a resource that is plain data, such as your store over a disk in memory. Then a
+//! test is one line:
 //!
 //! ```text
 //! Sweep::new::<TwoPhaseOver<Account>>().check(0..100);
 //! model_check::<TwoPhase, Account>([transfer(70), transfer(60)]).check();
 //! ```
 //!
-//! Messages are lost, repeated and reordered, nodes crash, and resources crash between calls or in the middle of one.
+//! Messages are lost, repeated and reordered, nodes crash, and resources crash between calls or in the middle
+//! of one.
 //!
 //! | property | what must hold |
 //! |---|---|
@@ -49,11 +51,13 @@ use server::{Server, ServerEvent};
 
 /// Says how to create a resource and what to ask of it. The resource must be deterministic.
 pub trait Workload: Resource<Error: Debug> + Data {
-    /// The number of resources, which belong to the nodes from n1 on. Any further nodes of a cluster only coordinate.
+    /// The number of resources, which belong to the nodes from n1 on. Any further nodes of a cluster only
+    /// coordinate.
     const RESOURCES: u32 = 2;
 
-    /// Set this to `false` if aborted or concurrent transactions may change outputs, as with a sequence that has gaps, or if the resource
-    /// may refuse or fail for reasons of its own. Serializability is then not checked.
+    /// Set this to `false` if aborted or concurrent transactions may change outputs, as with a sequence that
+    /// has gaps, or if the resource may refuse or fail for reasons of its own. Serializability is then not
+    /// checked.
     const IS_SERIALIZABLE: bool = true;
 
     /// Returns a node's resource before the first transaction.
@@ -62,11 +66,12 @@ pub trait Workload: Resource<Error: Debug> + Data {
     /// Draws a transaction, with the work of each participant. Use few keys, so that transactions conflict.
     fn draw(draws: &mut Draws) -> BTreeMap<NodeId, Self::Work>;
 
-    /// Returns the committed data, without locks, caches or ids of transactions. Whenever nothing is prepared, this must be the same as
-    /// after a serial run of the committed work.
+    /// Returns the committed data, without locks, caches or ids of transactions. Whenever nothing is
+    /// prepared, this must be the same as after a serial run of the committed work.
     fn data(&self) -> impl Eq + Debug;
 
-    /// Drops what a crash would lose, such as a lock table. The next call is [`in_doubt`](Resource::in_doubt). By default, all survives.
+    /// Drops what a crash would lose, such as a lock table. The next call is
+    /// [`in_doubt`](Resource::in_doubt). By default, all survives.
     fn crash(&mut self) {}
 
     /// Checks all resources together, in the order of their nodes, while none has a prepared transaction.
@@ -109,9 +114,11 @@ pub type TwoPhaseOver<R> = CommitOver<TwoPhase, R>;
 /// Paxos Commit over the resource `R`.
 pub type PaxosCommitOver<R> = CommitOver<PaxosCommit, R>;
 
-/// Prepares a model check of concurrent transactions, in which one resource may crash. Two transactions are enough for most bugs.
+/// Prepares a model check of concurrent transactions, in which one resource may crash. Two transactions are
+/// enough for most bugs.
 ///
-/// [`ModelCheck::new`] takes other bounds, such as crashes of nodes and timeouts. A resource's crash counts among the timers.
+/// [`ModelCheck::new`] takes other bounds, such as crashes of nodes and timeouts. A resource's crash counts
+/// among the timers.
 ///
 /// # Panics
 /// A transaction names a node without a resource.
@@ -120,7 +127,8 @@ pub fn model_check<P: CommitProtocol + ResourceProtocol, R: Workload>(
 ) -> ModelCheck<CommitOver<P, R>> {
     let scripts = Vec::from_iter(transactions.into_iter().map(|work| vec![validated::<R>(work)]));
     let config = Commit::<P>::config(R::RESOURCES);
-    // A call only sends messages, which may be late, so no order of the resources' calls is lost if all begin at once.
+    // A call only sends messages, which may be late, so no order of the resources' calls is lost if all begin
+    // at once.
     let call = |index: u8| Opening::Call(index, config.home(ClientId(u32::from(index) + 1)));
     let opening = (0..u8::MAX).take(scripts.len()).map(call).collect();
     let about = "concurrent transactions, while a resource crashes";
@@ -220,7 +228,8 @@ fn check_each<P: ResourceProtocol, R: Workload>(
     })
 }
 
-/// A resource that never commits is trivially serializable, so this observer says when it had nothing to check.
+/// A resource that never commits is trivially serializable, so this observer says when it had nothing to
+/// check.
 #[derive(Clone)]
 struct Serializability {
     has_seen_commit: bool,
@@ -256,7 +265,8 @@ fn check_together<P: ResourceProtocol, R: Workload>(nodes: Nodes<'_, Server<P, R
     idle.collect::<Option<Vec<&R>>>().map_or(Ok(()), |resources| R::check(&resources))
 }
 
-/// A workload may rightly be refused for ever, as when stock runs out. So a commit is a coverage goal, and not a part of liveness.
+/// A workload may rightly be refused for ever, as when stock runs out. So a commit is a coverage goal, and
+/// not a part of liveness.
 struct Goals;
 
 const COMMITTED: &str = "prepared_work_was_committed";

@@ -1,12 +1,13 @@
-//! The acceptor promises ballots and accepts votes. Together, the acceptors are a memory that survives any single crash.
+//! The acceptor promises ballots and accepts votes. Together, the acceptors are a memory that survives any
+//! single crash.
 //!
-//! An acceptor that forgot a transaction looks the same as one that never heard of it. To remember which transactions
-//! it never heard of would take memory that grows with all that the network loses. So an acceptor asks the leader
-//! before it takes part in an old transaction (`PaxosCommit::on_phase_1a`).
+//! An acceptor that forgot a transaction looks the same as one that never heard of it. To remember which
+//! transactions it never heard of would take memory that grows with all that the network loses. So an
+//! acceptor asks the leader before it takes part in an old transaction (`PaxosCommit::on_phase_1a`).
 //!
-//! A transaction is *over* when every participant has its decision on disk. It is *outdated* here if this acceptor has no state for it,
-//! and has dropped a call of the same client with the same or a higher number. The durable counter `taken_up` counts the outdated
-//! transactions that the acceptor has joined nevertheless.
+//! A transaction is *over* when every participant has its decision on disk. It is *outdated* here if this
+//! acceptor has no state for it, and has dropped a call of the same client with the same or a higher number.
+//! The durable counter `taken_up` counts the outdated transactions that the acceptor has joined nevertheless.
 use alloc::collections::BTreeMap;
 
 use synod_protocol::{Effects, NodeId};
@@ -17,8 +18,8 @@ use crate::{
 };
 
 impl PaxosCommit {
-    /// Returns what this acceptor has promised and accepted for a transaction, which may be nothing yet. Returns `None` if the acceptor may
-    /// have forgotten the transaction.
+    /// Returns what this acceptor has promised and accepted for a transaction, which may be nothing yet.
+    /// Returns `None` if the acceptor may have forgotten the transaction.
     pub(crate) fn ballots(&self, txn: TxnId) -> Option<Ballots> {
         match self.persistent.ballots.get(&txn) {
             Some(ballots) => Some(ballots.clone()),
@@ -36,22 +37,26 @@ impl PaxosCommit {
         self.persistent.ballots.get(&txn).into_iter().flat_map(|ballots| ballots.accepted.keys().copied())
     }
 
-    /// Promises to accept nothing in an earlier ballot, and reports its accepted votes. The promise is made durable first. Otherwise an
-    /// earlier ballot could still choose a vote that the later one has not seen.
+    /// Promises to accept nothing in an earlier ballot, and reports its accepted votes. The promise is made
+    /// durable first. Otherwise an earlier ballot could still choose a vote that the later one has not seen.
     ///
-    /// This acceptor has no state for an outdated transaction, but may once have had some. If it replied as if the transaction were new, a
-    /// later ballot could abort a committed transaction. But if it never had state and does not reply, a majority may be up and unable to
-    /// finish the transaction. A prepared participant can tell the two cases apart. With `not_over` this acceptor starts from an empty
-    /// state, which is correct:
+    /// This acceptor has no state for an outdated transaction, but may once have had some. If it replied as
+    /// if the transaction were new, a later ballot could abort a committed transaction. But if it never had
+    /// state and does not reply, a majority may be up and unable to finish the transaction. A prepared
+    /// participant can tell the two cases apart. With `not_over` this acceptor starts from an empty state,
+    /// which is correct:
     ///
-    /// 1. An acceptor drops only transactions that are over: a leader had acknowledgements from all participants, and each of them had
-    ///    durably closed its branch, or could no longer prepare. So while one of them is prepared, no acceptor has dropped anything.
-    /// 2. The leader was prepared when it received `Outdated`. This acceptor had no state when it sent that, so it had never had any until
-    ///    then.
-    /// 3. Since then it can have gained state, and dropped it, only by taking the transaction up as it does here. That increments
-    ///    `taken_up`. So if `taken_up` is unchanged, this acceptor has still never had any state.
+    /// 1. An acceptor drops only transactions that are over: a leader had acknowledgements from all
+    ///    participants, and each of them had durably closed its branch, or could no longer prepare. So while
+    ///    one of them is prepared, no acceptor has dropped anything.
+    /// 2. The leader was prepared when it received `Outdated`. This acceptor had no state when it sent that,
+    ///    so it had never had any until then.
+    /// 3. Since then it can have gained state, and dropped it, only by taking the transaction up as it does
+    ///    here. That increments `taken_up`. So if `taken_up` is unchanged, this acceptor has still never had
+    ///    any state.
     ///
-    /// It is not enough that the leader was prepared. Its message may be late, and arrive after the transaction is over and dropped.
+    /// It is not enough that the leader was prepared. Its message may be late, and arrive after the
+    /// transaction is over and dropped.
     ///
     /// Spec: PaxosCommit!Promise, PaxosCommitForgets!SayOutdated, PaxosCommitForgets!TakeUp · §3
     pub(crate) fn on_phase_1a(
@@ -82,8 +87,8 @@ impl PaxosCommit {
         self.send(from, txn, Body::Phase1b { ballot, accepted: ballots.accepted }, out);
     }
 
-    /// Accepts votes, unless a later ballot was promised. In ballot 0 each participant is the only proposer of its instance, and always
-    /// proposes the same vote.
+    /// Accepts votes, unless a later ballot was promised. In ballot 0 each participant is the only proposer
+    /// of its instance, and always proposes the same vote.
     ///
     /// Spec: PaxosCommit!Accept · §3
     pub(crate) fn on_phase_2a(
@@ -95,7 +100,8 @@ impl PaxosCommit {
         leader: NodeId,
         out: &mut Effects<Self>,
     ) {
-        // Ballot 0 has no leader, and a participant may propose only its own vote in it. In a later ballot, only the leader proposes.
+        // Ballot 0 has no leader, and a participant may propose only its own vote in it. In a later ballot,
+        // only the leader proposes.
         let may_propose = match ballot.leader {
             None => ballot.round == 0 && votes.keys().all(|of| *of == from),
             Some(leads) => ballot.round > 0 && leads == from,

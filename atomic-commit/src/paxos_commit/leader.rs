@@ -1,9 +1,10 @@
-//! The leader of a transaction. Any node can lead, and several can at once. A leader collects the accepted votes. It needs no records of
-//! its own, because its state as an acceptor shows which ballots it has begun.
+//! The leader of a transaction. Any node can lead, and several can at once. A leader collects the accepted
+//! votes. It needs no records of its own, because its state as an acceptor shows which ballots it has begun.
 //!
-//! Each participant's vote is one instance of Paxos (Gray & Lamport 2006). In ballot 0 the participants propose their own votes, and a
-//! later ballot first runs phase 1. A transaction is *over* when all participants have the decision, and *outdated* at an acceptor that
-//! may have dropped its state. A *rival* is a different transaction under the same client and call number.
+//! Each participant's vote is one instance of Paxos (Gray & Lamport 2006). In ballot 0 the participants
+//! propose their own votes, and a later ballot first runs phase 1. A transaction is *over* when all
+//! participants have the decision, and *outdated* at an acceptor that may have dropped its state. A *rival*
+//! is a different transaction under the same client and call number.
 use alloc::{
     collections::{BTreeMap, BTreeSet, btree_map::Entry},
     sync::Arc,
@@ -37,9 +38,11 @@ pub(crate) struct Leading {
 enum Phase {
     /// The leader waits for promises. Maps each acceptor that promised to its accepted votes.
     One(BTreeMap<NodeId, BTreeMap<NodeId, (Ballot, Vote)>>),
-    /// The leader waits until votes are chosen. Maps each participant to its vote in this ballot and the acceptors of that vote.
+    /// The leader waits until votes are chosen. Maps each participant to its vote in this ballot and the
+    /// acceptors of that vote.
     Two(BTreeMap<NodeId, (Vote, BTreeSet<NodeId>)>),
-    /// The leader waits for acknowledgements. `votes` has the chosen votes of a commit, and is empty for an abort.
+    /// The leader waits for acknowledgements. `votes` has the chosen votes of a commit, and is empty for an
+    /// abort.
     Decided { votes: Votes, unacknowledged: BTreeSet<NodeId> },
 }
 
@@ -59,9 +62,9 @@ impl Leading {
 
 /// Ballot 0.
 impl PaxosCommit {
-    /// Leads a client's transaction. A retried call, here or at another node, is led again to the same outcome. Different operations under
-    /// the same number are another transaction, which a node that knows the first does not begin. Nor does it begin an earlier call, for
-    /// which acceptors no longer answer.
+    /// Leads a client's transaction. A retried call, here or at another node, is led again to the same
+    /// outcome. Different operations under the same number are another transaction, which a node that knows
+    /// the first does not begin. Nor does it begin an earlier call, for which acceptors no longer answer.
     ///
     /// Spec: PaxosCommit!Begin · §4
     pub(crate) fn on_transaction(
@@ -87,14 +90,16 @@ impl PaxosCommit {
         if is_another || self.persistent.is_outdated(txn) {
             return out.note(CommitEvent::SawCallAgain { txn });
         }
-        // The participants are checked only now, so that a known call number gets no new response, whatever its operations are.
+        // The participants are checked only now, so that a known call number gets no new response, whatever
+        // its operations are.
         let Some(participants) = participants else {
             return out.reply(from, Response::Aborted { why: Why::UnknownKey });
         };
         if participants.is_empty() {
             return out.reply(from, Response::Committed { reads: Vec::new() });
         }
-        // This node has accepted a vote from a node outside these participants, so the id belongs to different operations.
+        // This node has accepted a vote from a node outside these participants, so the id belongs to
+        // different operations.
         if !self.participants_with_accepted_votes(txn).all(|voter| participants.contains(&voter)) {
             return out.note(CommitEvent::SawCallAgain { txn });
         }
@@ -197,8 +202,9 @@ impl PaxosCommit {
         }
     }
 
-    /// Resends the decision to each participant for which it is the earliest unacknowledged one. For the other participants, `held_back`
-    /// queues it, so that a node that is down is not sent all its decisions again and again.
+    /// Resends the decision to each participant for which it is the earliest unacknowledged one. For the
+    /// other participants, `held_back` queues it, so that a node that is down is not sent all its decisions
+    /// again and again.
     pub(crate) fn send_again(&mut self, txn: TxnId, out: &mut Effects<Self>) {
         let PaxosCommit { leading, held_back, .. } = self;
         let Some(waiting) = leading.get(&txn).and_then(Leading::unacknowledged) else { return };
@@ -268,16 +274,18 @@ impl PaxosCommit {
 
     /// Begins a ballot that is higher than all that this node has seen, and promises it first.
     ///
-    /// **A ballot is begun only once, even across restarts of its leader.** The second time, the leader could propose something else:
-    /// duplicated promises from the first time would count, and acceptors, which see no difference, would accept both proposals.
+    /// **A ballot is begun only once, even across restarts of its leader.** The second time, the leader could
+    /// propose something else: duplicated promises from the first time would count, and acceptors, which see
+    /// no difference, would accept both proposals.
     ///
-    /// 1. The leader's own promise is durable before it asks other acceptors. So it has promised every ballot that it has begun, and it
-    ///    begins only ballots above its promise. That also holds after a crash, and when a client retries a decided call.
-    /// 2. As an acceptor it drops that promise only when the transaction is over. Then the transaction stays outdated here, and no
-    ///    participant is or will be prepared.
-    /// 3. For a transaction that is outdated here, this node begins a ballot only if it is prepared. Then the transaction is not over, so
-    ///    no acceptor has dropped anything ([`on_phase_1a`](Self::on_phase_1a), 1): this node has never had state for it, and so has never
-    ///    begun a ballot.
+    /// 1. The leader's own promise is durable before it asks other acceptors. So it has promised every ballot
+    ///    that it has begun, and it begins only ballots above its promise. That also holds after a crash, and
+    ///    when a client retries a decided call.
+    /// 2. As an acceptor it drops that promise only when the transaction is over. Then the transaction stays
+    ///    outdated here, and no participant is or will be prepared.
+    /// 3. For a transaction that is outdated here, this node begins a ballot only if it is prepared. Then the
+    ///    transaction is not over, so no acceptor has dropped anything ([`on_phase_1a`](Self::on_phase_1a),
+    ///    1): this node has never had state for it, and so has never begun a ballot.
     ///
     /// Spec: PaxosCommit!StartBallot, PaxosCommitForgets!TakeUpAndLead · §3
     pub(crate) fn start_ballot(&mut self, txn: TxnId, out: &mut Effects<Self>) {
@@ -303,8 +311,8 @@ impl PaxosCommit {
         self.propose(txn, out);
     }
 
-    /// Stops leading a transaction: its client has made later calls and no longer waits, and prepared participants lead
-    /// it themselves.
+    /// Stops leading a transaction: its client has made later calls and no longer waits, and prepared
+    /// participants lead it themselves.
     fn stop_leading(&mut self, txn: TxnId, out: &mut Effects<Self>) {
         self.leading.remove(&txn);
         out.cancel_timer(Timer::Lead(txn));
@@ -332,9 +340,10 @@ impl PaxosCommit {
         self.propose(txn, out);
     }
 
-    /// Proposes votes when a majority has promised. A vote that may have been chosen earlier was accepted by one of them, so each
-    /// participant's vote of the latest ballot is proposed again. If none of them has a vote of a participant, none was chosen, and none
-    /// will be in an earlier ballot, since a majority has promised to accept none: then `Aborted` is proposed.
+    /// Proposes votes when a majority has promised. A vote that may have been chosen earlier was accepted by
+    /// one of them, so each participant's vote of the latest ballot is proposed again. If none of them has a
+    /// vote of a participant, none was chosen, and none will be in an earlier ballot, since a majority has
+    /// promised to accept none: then `Aborted` is proposed.
     ///
     /// Spec: PaxosCommit!Propose · §3
     fn propose(&mut self, txn: TxnId, out: &mut Effects<Self>) {
@@ -354,8 +363,8 @@ impl PaxosCommit {
         self.to_acceptors(txn, &Body::Phase2a { ballot, votes, leader: self.id }, out);
     }
 
-    /// An acceptor has promised a later ballot, so the next ballot of this leader must be later still. It begins only
-    /// when the timer fires, since the leader of the other ballot may be about to decide.
+    /// An acceptor has promised a later ballot, so the next ballot of this leader must be later still. It
+    /// begins only when the timer fires, since the leader of the other ballot may be about to decide.
     pub(crate) fn on_promised(&mut self, from: NodeId, txn: TxnId, ballot: Ballot, out: &mut Effects<Self>) {
         if !ballot.leader.is_some_and(|leader| self.config.members.contains(&leader)) {
             return out.note(CommitEvent::IgnoredNonsense { from });
@@ -366,10 +375,10 @@ impl PaxosCommit {
         }
     }
 
-    /// An acceptor cannot tell whether it has forgotten the transaction or never heard of it. If this node is prepared,
-    /// it knows that the transaction is not over, and says so, since this acceptor may be needed for a majority. If it
-    /// is not prepared, it has no reason to go on. The answer repeats the acceptor's counter `taken_up`, by which the acceptor
-    /// recognises an answer that comes too late.
+    /// An acceptor cannot tell whether it has forgotten the transaction or never heard of it. If this node is
+    /// prepared, it knows that the transaction is not over, and says so, since this acceptor may be needed
+    /// for a majority. If it is not prepared, it has no reason to go on. The answer repeats the acceptor's
+    /// counter `taken_up`, by which the acceptor recognises an answer that comes too late.
     ///
     /// Spec: PaxosCommitForgets!Vouch
     pub(crate) fn on_outdated(&mut self, from: NodeId, txn: TxnId, taken_up: u64, out: &mut Effects<Self>) {

@@ -38,25 +38,26 @@ pub type Votes = BTreeMap<NodeId, Vote>;
 pub enum Body {
     /// A leader asks: can you commit this?
     Prepare(Arc<Branch>),
-    /// The leader of a later ballot asks acceptors to promise it and to report their accepted votes, for all instances of the transaction
-    /// at once.
+    /// The leader of a later ballot asks acceptors to promise it and to report their accepted votes, for all
+    /// instances of the transaction at once.
     Phase1a {
         /// The ballot that the sender leads.
         ballot: Ballot,
-        /// The answer to [`Outdated`](Body::Outdated), with its `taken_up`: the transaction is not over. The leader is
-        /// prepared, and was when it heard `Outdated`.
+        /// The answer to [`Outdated`](Body::Outdated), with its `taken_up`: the transaction is not over. The
+        /// leader is prepared, and was when it heard `Outdated`.
         not_over: Option<u64>,
     },
-    /// An acceptor's promise. Transaction and ballot tie it to its `Phase1a`. No crash makes a leader begin a ballot twice,
-    /// because its own promise is durable before it asks. A lost disk would, and the protocol does not survive one.
+    /// An acceptor's promise. Transaction and ballot tie it to its `Phase1a`. No crash makes a leader begin a
+    /// ballot twice, because its own promise is durable before it asks. A lost disk would, and the protocol
+    /// does not survive one.
     Phase1b {
         /// Echoes the ballot of the request.
         ballot: Ballot,
         /// For each participant, the latest vote that the acceptor accepted, with its ballot.
         accepted: BTreeMap<NodeId, (Ballot, Vote)>,
     },
-    /// Asks acceptors to accept these votes, and to tell `leader`: a participant's own vote in ballot 0, the votes of all participants in a
-    /// later one.
+    /// Asks acceptors to accept these votes, and to tell `leader`: a participant's own vote in ballot 0, the
+    /// votes of all participants in a later one.
     Phase2a {
         /// The ballot in which the votes were proposed.
         ballot: Ballot,
@@ -65,8 +66,9 @@ pub enum Body {
         /// The node that counts the `Phase2b` replies.
         leader: NodeId,
     },
-    /// An acceptor has these votes on disk. An instance has one vote in a ballot, so this is true however late it comes. Any
-    /// number of leaders may count it in ballot 0, where the participant's own record keeps its vote the same.
+    /// An acceptor has these votes on disk. An instance has one vote in a ballot, so this is true however
+    /// late it comes. Any number of leaders may count it in ballot 0, where the participant's own record
+    /// keeps its vote the same.
     Phase2b {
         /// The ballot in which the votes were proposed.
         ballot: Ballot,
@@ -78,10 +80,12 @@ pub enum Body {
         /// The later ballot.
         ballot: Ballot,
     },
-    /// An acceptor has forgotten calls of this client with this number or a higher one. It has nothing of this
-    /// transaction, and cannot tell whether it ever had: it takes part only if it hears that the transaction is not over.
+    /// An acceptor has forgotten calls of this client with this number or a higher one. It has nothing of
+    /// this transaction, and cannot tell whether it ever had: it takes part only if it hears that the
+    /// transaction is not over.
     ///
-    /// `taken_up` ties the leader's answer to this message. It is durable, and grows whenever a late answer could do harm.
+    /// `taken_up` ties the leader's answer to this message. It is durable, and grows whenever a late answer
+    /// could do harm.
     Outdated {
         /// How often the acceptor has taken part in an outdated transaction until now.
         taken_up: u64,
@@ -90,10 +94,11 @@ pub enum Body {
     Commit,
     /// The decision: discard the branch, and release its locks.
     Abort,
-    /// A participant has the decision on disk. A transaction has one decision, so this counts for any leader at any time.
+    /// A participant has the decision on disk. A transaction has one decision, so this counts for any leader
+    /// at any time.
     Ack,
-    /// All participants have the decision on disk, so acceptors may forget the transaction when its client has made a
-    /// later call. The transaction's name ties it to the acknowledgements, and it stays true however late it comes. An acceptor that
-    /// has nothing of the transaction ignores it.
+    /// All participants have the decision on disk, so acceptors may forget the transaction when its client
+    /// has made a later call. The transaction's name ties it to the acknowledgements, and it stays true
+    /// however late it comes. An acceptor that has nothing of the transaction ignores it.
     Forget,
 }

@@ -1,7 +1,8 @@
-//! The participant proposes its own vote to the acceptors, and takes over transactions whose leader is silent.
+//! The participant proposes its own vote to the acceptors, and takes over transactions whose leader is
+//! silent.
 //!
-//! `Past` says whether a transaction that is not prepared has ended here (`Closed`), was superseded by a later one of its client
-//! (`Forgotten`), or was not voted on (`Never`).
+//! `Past` says whether a transaction that is not prepared has ended here (`Closed`), was superseded by a
+//! later one of its client (`Forgotten`), or was not voted on (`Never`).
 use alloc::{collections::BTreeMap, sync::Arc};
 
 use synod_protocol::{Effects, NodeId};
@@ -14,9 +15,11 @@ use crate::{
 };
 
 impl PaxosCommit {
-    /// Votes, or repeats its vote. The participant is the only proposer of its instance in ballot 0, so it must never propose two different
-    /// votes there. A yes and a no are therefore both durable before they are sent.
-    /// `prepare_resource` returns the vote of the node's [`Resource`](crate::resource::Resource), or `true` if it has none.
+    /// Votes, or repeats its vote. The participant is the only proposer of its instance in ballot 0, so it
+    /// must never propose two different votes there. A yes and a no are therefore both durable before they
+    /// are sent.
+    /// `prepare_resource` returns the vote of the node's [`Resource`](crate::resource::Resource), or `true`
+    /// if it has none.
     ///
     /// Spec: PaxosCommit!Prepare, PaxosCommit!Refuse · §4
     pub(crate) fn on_prepare(
@@ -29,7 +32,8 @@ impl PaxosCommit {
     ) {
         let branches = &self.persistent.branches;
         if let Some(ours) = branches.branch(txn) {
-            // A repeated `Prepare` must carry the branch that was prepared. Otherwise the client has reused its call number.
+            // A repeated `Prepare` must carry the branch that was prepared. Otherwise the client has reused
+            // its call number.
             if ours != branch {
                 return out.note(CommitEvent::IgnoredNonsense { from });
             }
@@ -51,8 +55,8 @@ impl PaxosCommit {
             Past::Never => {}
         }
         let holder = self.locks.conflict(&branch.ops);
-        // Vote no if another transaction holds a lock, if this node knows a different transaction (a rival) under the same call
-        // number, or if the resource refuses.
+        // Vote no if another transaction holds a lock, if this node knows a different transaction (a rival)
+        // under the same call number, or if the resource refuses.
         if holder.is_some() || self.knows_rival(txn) || !prepare_resource() {
             out.note(CommitEvent::Refused { txn, holder });
             self.persistent.write(Record::Branch(BranchRecord::Refused { txn }), out);
@@ -73,8 +77,9 @@ impl PaxosCommit {
         self.to_acceptors(txn, &Body::Phase2a { ballot: Ballot::ZERO, votes, leader }, out);
     }
 
-    /// Commits and aborts are both acknowledged: acceptors remember the transaction until all participants have the decision. A participant
-    /// that has not voted yet refuses forever, so that a late request cannot prepare a branch that no leader would end.
+    /// Commits and aborts are both acknowledged: acceptors remember the transaction until all participants
+    /// have the decision. A participant that has not voted yet refuses forever, so that a late request cannot
+    /// prepare a branch that no leader would end.
     ///
     /// Spec: PaxosCommit!Learn, PaxosCommit!Refuse
     pub(crate) fn on_decision(

@@ -2,9 +2,12 @@
 //!
 //! An acceptor gets rid of a transaction in three stages:
 //!
-//! 1. It is *over* when every participant has the decision. [`Record::Forgotten`] only notes that, because the client may still ask.
-//! 2. It is *forgotten* when the acceptor also knows a later call of that client. Only the call's number remains.
-//! 3. Every call up to that number without state is then *outdated*: the acceptor cannot tell whether it has ever heard of it.
+//! 1. It is *over* when every participant has the decision. [`Record::Forgotten`] only notes that, because
+//!    the client may still ask.
+//! 2. It is *forgotten* when the acceptor also knows a later call of that client. Only the call's number
+//!    remains.
+//! 3. Every call up to that number without state is then *outdated*: the acceptor cannot tell whether it has
+//!    ever heard of it.
 use alloc::{collections::BTreeMap, vec::Vec};
 
 use serde::{Deserialize, Serialize};
@@ -16,19 +19,20 @@ use crate::{
     store::BranchRecord,
 };
 
-/// A node's durable state, as a participant and as an acceptor. Leaders need no other: as acceptors they have promised
-/// every ballot that they began.
+/// A node's durable state, as a participant and as an acceptor. Leaders need no other: as acceptors they have
+/// promised every ballot that they began.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Persistent {
     /// As a participant: its data, and the transactions that it has voted on.
     pub branches: Branches,
     /// As an acceptor: what it has promised and accepted for each transaction.
     pub ballots: BTreeMap<TxnId, Ballots>,
-    /// As an acceptor: the highest number of a forgotten call of each client. A transaction that is not in `ballots`
-    /// and has no higher number was forgotten, or was never heard of here: it is [outdated](Self::is_outdated).
+    /// As an acceptor: the highest number of a forgotten call of each client. A transaction that is not in
+    /// `ballots` and has no higher number was forgotten, or was never heard of here: it is
+    /// [outdated](Self::is_outdated).
     pub forgotten: BTreeMap<ClientId, u64>,
-    /// As an acceptor: how often it took part in an outdated transaction after all, because a prepared participant
-    /// said that it is not over.
+    /// As an acceptor: how often it took part in an outdated transaction after all, because a prepared
+    /// participant said that it is not over.
     pub taken_up: u64,
 }
 
@@ -39,7 +43,8 @@ pub struct Ballots {
     pub promised: Ballot,
     /// The latest vote that was accepted for each participant, with its ballot.
     pub accepted: BTreeMap<NodeId, (Ballot, Vote)>,
-    /// Every participant has the decision on disk. The transaction is kept for as long as its client may ask again.
+    /// Every participant has the decision on disk. The transaction is kept for as long as its client may ask
+    /// again.
     pub is_over: bool,
 }
 
@@ -65,7 +70,8 @@ pub enum Record {
         /// The value of each participant's instance of Paxos.
         votes: Votes,
     },
-    /// Marks a transaction as over. Its promise and votes are dropped once the acceptor knows a later call of the client.
+    /// Marks a transaction as over. Its promise and votes are dropped once the acceptor knows a later call of
+    /// the client.
     Forgotten {
         /// The transaction concerned.
         txn: TxnId,
@@ -99,15 +105,15 @@ impl Durable for Persistent {
 }
 
 impl Persistent {
-    /// Returns whether the client has made later calls, and this acceptor has nothing of this one: it has forgotten the transaction, or
-    /// never heard of it.
+    /// Returns whether the client has made later calls, and this acceptor has nothing of this one: it has
+    /// forgotten the transaction, or never heard of it.
     pub fn is_outdated(&self, txn: TxnId) -> bool {
         !self.ballots.contains_key(&txn)
             && self.forgotten.get(&txn.client).is_some_and(|up_to| txn.number <= *up_to)
     }
 
-    /// Returns the acceptor's state for a transaction, and creates it if needed. That counts in `taken_up` if the transaction was
-    /// outdated.
+    /// Returns the acceptor's state for a transaction, and creates it if needed. That counts in `taken_up` if
+    /// the transaction was outdated.
     fn take_part(&mut self, txn: TxnId) -> &mut Ballots {
         self.taken_up += u64::from(self.is_outdated(txn));
         self.ballots.entry(txn).or_default()
@@ -117,8 +123,9 @@ impl Persistent {
         self.ballots.range(txn.of_client())
     }
 
-    /// Forgets the client's earlier calls that are over, since it will not ask for them again. Other transactions under the same number are
-    /// kept: if one were forgotten, a node that is asked for it again would begin it again.
+    /// Forgets the client's earlier calls that are over, since it will not ask for them again. Other
+    /// transactions under the same number are kept: if one were forgotten, a node that is asked for it again
+    /// would begin it again.
     ///
     /// Spec: PaxosCommitForgets!GoOn
     fn forget_earlier(&mut self, txn: TxnId) {

@@ -1,7 +1,7 @@
 //! Counts the accepted votes, so that a checker knows which are chosen even if no leader does.
 //!
-//! In Paxos Commit (Gray & Lamport 2006), each participant's vote is decided by its own instance of Paxos. The tally maps each
-//! transaction and proposal to the acceptors that have accepted it.
+//! In Paxos Commit (Gray & Lamport 2006), each participant's vote is decided by its own instance of Paxos.
+//! The tally maps each transaction and proposal to the acceptors that have accepted it.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     format,
@@ -18,8 +18,8 @@ use crate::{
 
 /// All accepted votes that no crash has undone. It stays empty in a protocol without acceptors.
 ///
-/// A participant's vote is chosen when a majority has accepted it in one ballot (§3). The acceptors' states do not show that, because each
-/// keeps only its latest vote.
+/// A participant's vote is chosen when a majority has accepted it in one ballot (§3). The acceptors' states
+/// do not show that, because each keeps only its latest vote.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Tally(BTreeMap<TxnId, BTreeMap<Proposal, BTreeSet<NodeId>>>);
 
@@ -34,14 +34,15 @@ pub(crate) struct Proposal {
 impl Tally {
     /// Counts what this acceptor holds, and checks that no instance has chosen both yes and no.
     ///
-    /// This is for a checker that calls it after each step and boot of a node, and sees no crashes. A node that is down may have lost what
-    /// it accepted last, so that counts again only when it is back.
+    /// This is for a checker that calls it after each step and boot of a node, and sees no crashes. A node
+    /// that is down may have lost what it accepted last, so that counts again only when it is back.
     ///
     /// # Errors
     /// The violation, if an instance has.
     pub fn follow<N: Protocol>(&mut self, id: NodeId, node: &N, is_up: impl Fn(NodeId) -> bool) -> Checked {
         let Some(acceptor) = node.acceptor() else { return Ok(()) };
-        // Retract the acceptances that this node has lost in a crash. Outdated transactions were dropped on purpose, and still count.
+        // Retract the acceptances that this node has lost in a crash. Outdated transactions were dropped on
+        // purpose, and still count.
         for (txn, proposals) in self.0.iter_mut().filter(|(txn, _)| !acceptor.is_outdated(**txn)) {
             let latest = |of| Some(acceptor.ballots.get(txn)?.accepted.get(&of)?.0);
             proposals.retain(|proposal, by| {
@@ -58,7 +59,8 @@ impl Tally {
         self.0.keys().try_for_each(|txn| self.chosen_once(node, *txn, &is_up))
     }
 
-    /// Checks a leader's decision: it commits only if every instance has chosen yes, and aborts only if one has chosen no (§4).
+    /// Checks a leader's decision: it commits only if every instance has chosen yes, and aborts only if one
+    /// has chosen no (§4).
     ///
     /// # Errors
     /// The violation, if the decision does not follow from the chosen votes.
@@ -125,7 +127,8 @@ impl Tally {
         Err(Violation::new(name::AGREEMENT, message))
     }
 
-    /// Returns the proposals that a majority has accepted. Only acceptors for which `counts` holds are counted.
+    /// Returns the proposals that a majority has accepted. Only acceptors for which `counts` holds are
+    /// counted.
     fn chosen<N: Protocol>(
         &self,
         node: &N,

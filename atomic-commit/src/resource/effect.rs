@@ -12,13 +12,15 @@ use crate::{CommitEvent, TxnId};
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum Effect<P: ResourceProtocol, R: Resource> {
-    /// Appends a record to this node's log. **Every later message and reply must wait until the record is durable.**
+    /// Appends a record to this node's log. **Every later message and reply must wait until the record is
+    /// durable.**
     Persist(RecordOf<P, R>),
     /// Sends a message, possibly to this node itself. The network may lose, delay and duplicate it.
     Send(NodeId, MessageOf<P, R>),
     /// Answers a client, or names the node that it must ask.
     Reply(Caller, Answer<OutcomeOf<R>>),
-    /// Arms a timer with any delay in the range, or with its start if the range is empty. An armed timer gets the new deadline.
+    /// Arms a timer with any delay in the range, or with its start if the range is empty. An armed timer gets
+    /// the new deadline.
     SetTimer(Timer<P::Timer>, Range<Duration>),
     /// Disarms a timer.
     CancelTimer(Timer<P::Timer>),
@@ -38,7 +40,8 @@ pub enum Timer<T> {
     Recover,
 }
 
-/// A message of the commit protocol, with the resources' data that belongs to it. Name the type as [`MessageOf`].
+/// A message of the commit protocol, with the resources' data that belongs to it. Name the type as
+/// [`MessageOf`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Message<M, W, V> {
     pub(super) protocol: M,

@@ -7,10 +7,11 @@ use serde::{Deserialize, Serialize};
 use super::{Resource, Vote, VoteOf};
 use crate::{Branch, BranchRecord, Branches, Decision, Key, List, Locks, MicroOp, TxnId};
 
-/// Lists of integers in memory, under strict two-phase locking. A refusal names the transaction that holds a lock.
+/// Lists of integers in memory, under strict two-phase locking. A refusal names the transaction that holds a
+/// lock.
 ///
-/// A node without a [`Manager`](super::Manager) has the same store, and keeps it in its own log. One record then serves both the
-/// protocol and the store.
+/// A node without a [`Manager`](super::Manager) has the same store, and keeps it in its own log. One record
+/// then serves both the protocol and the store.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Lists(Branches);
 

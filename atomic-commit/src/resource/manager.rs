@@ -1,6 +1,7 @@
 //! Keeps a resource in step with a node of a commit protocol.
 //!
-//! The resource and the node's log are two disks, and a crash can come between their writes. The resource is always written first:
+//! The resource and the node's log are two disks, and a crash can come between their writes. The resource is
+//! always written first:
 //!
 //! | prepared in the resource | in the log | what happened | recovery |
 //! |---|---|---|---|
@@ -10,7 +11,8 @@
 //! | yes | anything else | The yes never left, or the decision was abort. | The manager aborts. |
 //! | no | prepared | The resource has applied the decision. | The protocol finds the decision, and the resource is not called. |
 //!
-//! The abort is a presumption, which holds only if the resource is always the same database and loses nothing.
+//! The abort is a presumption, which holds only if the resource is always the same database and loses
+//! nothing.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     vec::Vec,
@@ -24,9 +26,11 @@ use super::{
 };
 use crate::{Close, CommitEvent, Config, Decision, Fact, Past, Response, TxnId, Why};
 
-/// A node of the protocol `P` that takes part with the resource `R`. X/Open XA calls this a transaction manager.
+/// A node of the protocol `P` that takes part with the resource `R`. X/Open XA calls this a transaction
+/// manager.
 ///
-/// A manager calls its resource, and does no other I/O. Each handler appends [`Effect`]s for your network, timers and log.
+/// A manager calls its resource, and does no other I/O. Each handler appends [`Effect`]s for your network,
+/// timers and log.
 ///
 /// ```
 /// use std::collections::{BTreeMap, VecDeque};
@@ -71,9 +75,11 @@ pub struct Manager<P, R: Resource> {
 }
 
 impl<P: ResourceProtocol, R: Resource> Manager<P, R> {
-    /// Starts the node, at first and after each crash, and recovers the resource. `Config::keys` has no meaning here.
+    /// Starts the node, at first and after each crash, and recovers the resource. `Config::keys` has no
+    /// meaning here.
     ///
-    /// `durable` must have every record that was durable. With a lost log, the node would abort what others have committed.
+    /// `durable` must have every record that was durable. With a lost log, the node would abort what others
+    /// have committed.
     ///
     /// # Panics
     /// The configuration fails [`Config::validate`], or does not list `id`.
@@ -95,9 +101,10 @@ impl<P: ResourceProtocol, R: Resource> Manager<P, R> {
 
     /// Begins a transaction, with the work of each participant.
     ///
-    /// A client numbers its calls in rising order, and has one open at a time. Without an answer, it repeats the same work under the same
-    /// number, which takes effect once. Two-phase commit takes a client's calls at [`Config::home`]. Paxos Commit takes them at any node,
-    /// and recognises a retry by the `Hash` of its work, which must be the same on all nodes.
+    /// A client numbers its calls in rising order, and has one open at a time. Without an answer, it repeats
+    /// the same work under the same number, which takes effect once. Two-phase commit takes a client's calls
+    /// at [`Config::home`]. Paxos Commit takes them at any node, and recognises a retry by the `Hash` of its
+    /// work, which must be the same on all nodes.
     pub fn on_request(
         &mut self,
         from: Caller,
@@ -175,7 +182,8 @@ impl<P: ResourceProtocol, R: Resource> Manager<P, R> {
         &self.resource
     }
 
-    /// Returns the resource, for work outside of transactions. Only the manager may prepare, commit and abort.
+    /// Returns the resource, for work outside of transactions. Only the manager may prepare, commit and
+    /// abort.
     pub fn resource_mut(&mut self) -> &mut R {
         &mut self.resource
     }
@@ -202,7 +210,8 @@ impl<P: ResourceProtocol, R: Resource> Manager<P, R> {
             NodeEffect::Persist(record) => {
                 let change = match P::stores_votes(&record).map(|txn| self.votes.on(txn)) {
                     Some((txn, votes)) => {
-                        // A transaction that timed out has no votes, and still needs an entry for its response.
+                        // A transaction that timed out has no votes, and still needs an entry for its
+                        // response.
                         self.votes.add(txn, []);
                         Change::WithVotes { record, txn, votes }
                     }

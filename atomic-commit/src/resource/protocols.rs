@@ -1,4 +1,5 @@
-//! Connects a manager to the handlers of two-phase commit and Paxos Commit. Their lists stay empty, because the work goes to the resource.
+//! Connects a manager to the handlers of two-phase commit and Paxos Commit. Their lists stay empty, because
+//! the work goes to the resource.
 use alloc::{sync::Arc, vec::Vec};
 use core::{fmt::Display, hash::Hash};
 
@@ -42,7 +43,8 @@ pub trait Handlers: Protocol {
     /// Returns whether a message tells how participants have voted.
     fn reports_votes(message: &Self::Message) -> bool;
 
-    /// Returns the transaction whose votes or response the node may send after a restart, because of this record.
+    /// Returns the transaction whose votes or response the node may send after a restart, because of this
+    /// record.
     fn stores_votes(record: &Self::Record) -> Option<TxnId>;
 }
 

@@ -7,8 +7,8 @@ use synod_protocol::{Data, Durable, Node, NodeId};
 use super::{VoteOf, votes::Votes};
 use crate::TxnId;
 
-/// A manager's durable state. Start from `default()`, and [`apply`](Durable::apply) each record of the log. The result can also replace
-/// those records, as a checkpoint. Name the type as [`PersistentOf`].
+/// A manager's durable state. Start from `default()`, and [`apply`](Durable::apply) each record of the log.
+/// The result can also replace those records, as a checkpoint. Name the type as [`PersistentOf`].
 ///
 /// A checkpoint needs a format such as postcard. JSON cannot write its maps, whose keys are [`TxnId`]s.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]

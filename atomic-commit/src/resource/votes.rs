@@ -1,7 +1,8 @@
 //! The outputs and reasons of the votes that a node has heard, from which it answers clients.
 //!
-//! The protocols see only yes and no. The rest of a vote goes with each message and record that has the vote, so a node that can decide
-//! also has every output. A participant's vote is durable before it leaves, so all copies are equal.
+//! The protocols see only yes and no. The rest of a vote goes with each message and record that has the vote,
+//! so a node that can decide also has every output. A participant's vote is durable before it leaves, so all
+//! copies are equal.
 use alloc::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
@@ -31,8 +32,8 @@ impl<V: Clone> Votes<V> {
 
     /// Returns the votes that go with a message or a record about `txn`.
     ///
-    /// If a later transaction has replaced them, the result names that one. The receiver then drops its votes on `txn` too, and so never
-    /// builds a response from a part of them.
+    /// If a later transaction has replaced them, the result names that one. The receiver then drops its votes
+    /// on `txn` too, and so never builds a response from a part of them.
     pub(super) fn on(&self, txn: TxnId) -> (TxnId, BTreeMap<NodeId, V>) {
         match self.later_than(txn) {
             Some(later) => (later, BTreeMap::new()),
@@ -46,7 +47,8 @@ impl<V: Clone> Votes<V> {
 }
 
 impl<O: Clone, F: Clone> Votes<Vote<O, F>> {
-    /// Builds the response to a decided transaction. Returns `None` if its client has gone on to a later call.
+    /// Builds the response to a decided transaction. Returns `None` if its client has gone on to a later
+    /// call.
     pub(super) fn outcome(&self, txn: TxnId, decision: Decision) -> Option<Outcome<O, F>> {
         // A restarted coordinator of two-phase commit answers a retry with the outcome of an earlier run.
         let (_, votes) = self.0.range(txn.of_call()).find(|(run, _)| **run == txn || txn.outdates(**run))?;

@@ -1,7 +1,7 @@
 //! The coordinator collects the votes, announces that all were yes, and only then commits.
 //!
-//! A client's calls are all coordinated by one node, its `home`. `patience` is the timeout for votes and for the acknowledgements of a
-//! pre-commit. A vote's `reads` are `None` for a no.
+//! A client's calls are all coordinated by one node, its `home`. `patience` is the timeout for votes and for
+//! the acknowledgements of a pre-commit. A vote's `reads` are `None` for a no.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
@@ -29,12 +29,13 @@ pub(crate) struct Leading {
 }
 
 impl ThreePhase {
-    /// Begins a transaction, and logs that. Participants can commit without their coordinator, so a call that comes again after a crash
-    /// must not be begun again, however little this node has heard of it since.
+    /// Begins a transaction, and logs that. Participants can commit without their coordinator, so a call that
+    /// comes again after a crash must not be begun again, however little this node has heard of it since.
     ///
-    /// No other call of the client is begun before this one is decided. Participants keep only the latest outcome of each client: after a
-    /// later call, they could no longer report the state of this one. But if all prepared participants were down, they need that answer
-    /// from every node. Once it is decided, the decision is on disk here, and is sent until all have it.
+    /// No other call of the client is begun before this one is decided. Participants keep only the latest
+    /// outcome of each client: after a later call, they could no longer report the state of this one. But if
+    /// all prepared participants were down, they need that answer from every node. Once it is decided, the
+    /// decision is on disk here, and is sent until all have it.
     ///
     /// Spec: ThreePhase!Begin
     pub(crate) fn on_transaction(
@@ -64,7 +65,8 @@ impl ThreePhase {
         if let Some(open) = self.persistent.undecided(txn) {
             return out.note(CommitEvent::PutOff { txn, open });
         }
-        // The transaction is checked only now, so that a decided call number gets its outcome, whatever its operations are.
+        // The transaction is checked only now, so that a decided call number gets its outcome, whatever its
+        // operations are.
         let Some(participants) = self.config.participants(transaction) else {
             return out.reply(from, Response::Aborted { why: Why::UnknownKey });
         };
@@ -109,8 +111,8 @@ impl ThreePhase {
         }
     }
 
-    /// Announces that all voted yes, which every participant must know before any commits. The client's response is written first, because
-    /// after the first `PreCommit` others may commit without this node.
+    /// Announces that all voted yes, which every participant must know before any commits. The client's
+    /// response is written first, because after the first `PreCommit` others may commit without this node.
     ///
     /// Spec: ThreePhase!StartPreCommit
     fn start_pre_commit(&mut self, txn: TxnId, out: &mut Effects<Self>) {
@@ -144,9 +146,9 @@ impl ThreePhase {
         }
     }
 
-    /// Aborts if a vote is missing: that participant has failed, or will be told. Commits if only an acknowledgement
-    /// of the pre-commit is missing: that participant has *failed*, by the assumption that the network is synchronous,
-    /// and the others commit without it.
+    /// Aborts if a vote is missing: that participant has failed, or will be told. Commits if only an
+    /// acknowledgement of the pre-commit is missing: that participant has *failed*, by the assumption that
+    /// the network is synchronous, and the others commit without it.
     pub(crate) fn on_vote_or_ack_timeout(&mut self, txn: TxnId, out: &mut Effects<Self>) {
         match self.leading.get(&txn) {
             Some(Leading { pre_committed: None, .. }) => self.decide(txn, Decision::Abort, out),
@@ -185,8 +187,9 @@ impl ThreePhase {
         }
     }
 
-    /// Resends the decision to each participant for which it is the earliest unacknowledged one. For the other participants, `held_back`
-    /// queues it, so that a node that is down is not sent all its decisions again and again.
+    /// Resends the decision to each participant for which it is the earliest unacknowledged one. For the
+    /// other participants, `held_back` queues it, so that a node that is down is not sent all its decisions
+    /// again and again.
     pub(crate) fn send_again(&mut self, txn: TxnId, out: &mut Effects<Self>) {
         let ThreePhase { unacknowledged, held_back, .. } = self;
         let Some(waiting) = unacknowledged.get(&txn) else { return };

@@ -36,17 +36,20 @@ pub enum Body {
     Prepare(Arc<Branch>),
     /// A yes vote, with the results of the branch's reads.
     ///
-    /// The transaction's name ties a vote to its `Prepare`. A call is begun once, because its beginning is durable before the
-    /// `Prepare` leaves. Only a lost disk repeats a name, and the protocol does not survive one.
+    /// The transaction's name ties a vote to its `Prepare`. A call is begun once, because its beginning is
+    /// durable before the `Prepare` leaves. Only a lost disk repeats a name, and the protocol does not
+    /// survive one.
     VoteYes {
         /// The list that each read saw, in the order of the operations.
         reads: Vec<List>,
     },
-    /// No. It is tied to its transaction as a yes is. The refusal is durable before it leaves, so the sender never votes yes.
+    /// No. It is tied to its transaction as a yes is. The refusal is durable before it leaves, so the sender
+    /// never votes yes.
     VoteNo,
     /// All voted yes.
     PreCommit,
-    /// A participant has the pre-commit on disk. It is tied to its transaction as a vote is, and stays true however late it comes.
+    /// A participant has the pre-commit on disk. It is tied to its transaction as a vote is, and stays true
+    /// however late it comes.
     PreAck,
     /// The decision: apply the branch, and release its locks.
     Commit,
@@ -61,8 +64,9 @@ pub enum Body {
     },
     /// The answer to `AskState`: the sender's state, and whether it was down since it took part.
     ///
-    /// Only time ties it to its request: an answer to an earlier question about the transaction would count as well. The protocol assumes a
-    /// synchronous network, in which each answer arrives before its receiver concludes or asks again.
+    /// Only time ties it to its request: an answer to an earlier question about the transaction would count
+    /// as well. The protocol assumes a synchronous network, in which each answer arrives before its receiver
+    /// concludes or asks again.
     State {
         /// How far the transaction has come at the sender.
         standing: Standing,

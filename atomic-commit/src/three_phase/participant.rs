@@ -1,8 +1,8 @@
 //! The participant prepares, learns that all others did, and applies the decision.
 //!
-//! `Past::Never` means that this node has not voted on the transaction, and still may. The coordinator is the client's `home` node, and
-//! may be a participant too. `recovered` holds the transactions that were undecided when this node restarted, and `asking` those for
-//! which it is collecting the others' states.
+//! `Past::Never` means that this node has not voted on the transaction, and still may. The coordinator is the
+//! client's `home` node, and may be a participant too. `recovered` holds the transactions that were undecided
+//! when this node restarted, and `asking` those for which it is collecting the others' states.
 use alloc::sync::Arc;
 use core::{ops::Range, time::Duration};
 
@@ -34,7 +34,8 @@ impl ThreePhase {
             return out.note(CommitEvent::IgnoredStale { txn });
         }
         let holder = self.locks.conflict(&branch.ops);
-        // If this node began the transaction in an earlier life, it counts as failed, and promises nothing more.
+        // If this node began the transaction in an earlier life, it counts as failed, and promises nothing
+        // more.
         if holder.is_some() || self.recovered.contains(&txn) {
             self.refuse(txn, holder, out);
             return self.send(from, txn, Body::VoteNo, out);
@@ -54,8 +55,9 @@ impl ThreePhase {
         self.persistent.write(Record::Branch(BranchRecord::Refused { txn }), out);
     }
 
-    /// Returns whether this node takes part. The coordinator looks at its record of the transaction. If it has none, all participants have
-    /// the decision already, and the answer is no. Any other node takes part in every transaction that it is asked about.
+    /// Returns whether this node takes part. The coordinator looks at its record of the transaction. If it
+    /// has none, all participants have the decision already, and the answer is no. Any other node takes part
+    /// in every transaction that it is asked about.
     pub(crate) fn takes_part(&self, txn: TxnId) -> bool {
         let begun = self.persistent.begun.get(&txn);
         begun.map_or(!self.coordinates(txn), |begun| begun.participants.contains(&self.id))
@@ -79,14 +81,16 @@ impl ThreePhase {
             self.persistent.write(Record::PreCommitted { txn }, out);
         }
         self.send(from, txn, Body::PreAck, out);
-        // The sender is still driving the transaction, so postpone this node's takeover, unless it has already begun.
+        // The sender is still driving the transaction, so postpone this node's takeover, unless it has
+        // already begun.
         if !self.asking.contains_key(&txn) {
             out.set_timer(Timer::Doubt(txn), self.doubt(&branch));
         }
     }
 
-    /// Applies a commit, unless no correct node can have sent it. If this node takes part, no node commits before it has voted. If it
-    /// coordinates, no node commits before it has logged that all voted yes, which it does before any node can pre-commit.
+    /// Applies a commit, unless no correct node can have sent it. If this node takes part, no node commits
+    /// before it has voted. If it coordinates, no node commits before it has logged that all voted yes, which
+    /// it does before any node can pre-commit.
     pub(crate) fn on_commit(&mut self, from: NodeId, txn: TxnId, out: &mut Effects<Self>) {
         let begun = self.persistent.begun.get(&txn);
         let is_too_soon = begun.is_some_and(|begun| begun.response.is_none());
@@ -98,8 +102,8 @@ impl ThreePhase {
         self.on_decision(txn, Decision::Commit, out);
     }
 
-    /// Applies a decision of the coordinator, or of a node that took its place. In the second case this node may be the coordinator, which
-    /// was down, and adopts the decision.
+    /// Applies a decision of the coordinator, or of a node that took its place. In the second case this node
+    /// may be the coordinator, which was down, and adopts the decision.
     ///
     /// Spec: ThreePhase!Learn, ThreePhase!Refuse
     pub(crate) fn on_decision(&mut self, txn: TxnId, decision: Decision, out: &mut Effects<Self>) {
@@ -112,7 +116,8 @@ impl ThreePhase {
         out.cancel_timer(Timer::Conclude(txn));
     }
 
-    /// Applies the decision as a participant, and acknowledges it. An abort that overtakes its `Prepare` is recorded as a refusal.
+    /// Applies the decision as a participant, and acknowledges it. An abort that overtakes its `Prepare` is
+    /// recorded as a refusal.
     ///
     /// Spec: ThreePhase!Learn, ThreePhase!Refuse
     pub(crate) fn learn(&mut self, txn: TxnId, decision: Decision, out: &mut Effects<Self>) {
@@ -126,7 +131,8 @@ impl ThreePhase {
             if !self.takes_part(txn) && !self.persistent.begun.contains_key(&txn) {
                 return out.note(CommitEvent::IgnoredStale { txn });
             }
-            // A coordinator that is no participant has nothing to acknowledge, and a node that never voted has no branch to commit.
+            // A coordinator that is no participant has nothing to acknowledge, and a node that never voted
+            // has no branch to commit.
             if !self.takes_part(txn) || decision == Decision::Commit {
                 return;
             }

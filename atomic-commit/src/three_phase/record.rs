@@ -13,8 +13,9 @@ use crate::{Branches, Decision, Response, Sessions, TxnId, Why, store::BranchRec
 /// A node's durable state, of both its roles.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Persistent {
-    /// As a coordinator: transactions that it began, until all participants are known to have the decision. Unlike in two-phase commit with
-    /// presumed abort, a missing entry implies nothing: the participants can commit without their coordinator.
+    /// As a coordinator: transactions that it began, until all participants are known to have the decision.
+    /// Unlike in two-phase commit with presumed abort, a missing entry implies nothing: the participants can
+    /// commit without their coordinator.
     pub begun: BTreeMap<TxnId, Begun>,
     /// As a coordinator: the client sessions.
     pub sessions: Sessions,

@@ -1,7 +1,8 @@
 //! Termination without the coordinator, and recovery (Bernstein, Hadzilacos & Goodman 1987, §7.5).
 //!
-//! A `Standing` is a transaction's state at one node: uncertain, pre-committed or decided, in ascending order. A node "was down" if it
-//! restarted while the transaction was undecided. `patience` is the timeout for replies.
+//! A `Standing` is a transaction's state at one node: uncertain, pre-committed or decided, in ascending
+//! order. A node "was down" if it restarted while the transaction was undecided. `patience` is the timeout
+//! for replies.
 use alloc::{collections::BTreeMap, sync::Arc, vec::Vec};
 
 use synod_protocol::{Effects, NodeId};
@@ -24,16 +25,17 @@ pub(crate) struct Asking {
 }
 
 impl ThreePhase {
-    /// Asks all others for their states, after a participant has timed out and considers the coordinator failed. A restarted node asks too,
-    /// but may conclude less from the replies.
+    /// Asks all others for their states, after a participant has timed out and considers the coordinator
+    /// failed. A restarted node asks too, but may conclude less from the replies.
     ///
-    /// A coordinator may take part itself, and crash when only one of its two roles knows the decision: it refused its
-    /// own request, or was told the decision and wrote one record of two. Then it need not ask, but it must carry out
-    /// the decision in both roles, or its client would never be answered.
+    /// A coordinator may take part itself, and crash when only one of its two roles knows the decision: it
+    /// refused its own request, or was told the decision and wrote one record of two. Then it need not ask,
+    /// but it must carry out the decision in both roles, or its client would never be answered.
     ///
     /// Spec: ThreePhase!TakeOver, ThreePhase!Ask, ThreePhase!Learn
     pub(crate) fn take_over(&mut self, txn: TxnId, out: &mut Effects<Self>) {
-        // A prepared participant finds the list of participants in its branch, and the coordinator in its record of the transaction.
+        // A prepared participant finds the list of participants in its branch, and the coordinator in its
+        // record of the transaction.
         let branch = self.persistent.branches.branch(txn).map(|branch| Arc::clone(&branch.participants));
         let begun = self.persistent.begun.get(&txn).map(|begun| Arc::clone(&begun.participants));
         let Some(participants) = branch.or(begun) else { return };
@@ -62,7 +64,8 @@ impl ThreePhase {
         participants.iter().copied().chain(coordinator).filter(|node| *node != self.id).collect()
     }
 
-    /// Returns a transaction's state at this node, in either role; `None` if the node never heard of it, or has forgotten it.
+    /// Returns a transaction's state at this node, in either role; `None` if the node never heard of it, or
+    /// has forgotten it.
     pub(crate) fn standing(&self, txn: TxnId) -> Option<Standing> {
         let begun = self.persistent.begun.get(&txn);
         let as_coordinator = begun.map(|begun| match (begun.decision, &begun.response) {
@@ -82,7 +85,8 @@ impl ThreePhase {
         as_coordinator.max(as_participant)
     }
 
-    /// Reports the transaction's state. A participant that has not voted refuses now. That decides it: no node has committed, or ever will.
+    /// Reports the transaction's state. A participant that has not voted refuses now. That decides it: no
+    /// node has committed, or ever will.
     ///
     /// Spec: ThreePhase!TellState, ThreePhase!Refuse
     pub(crate) fn on_ask_state(
@@ -101,8 +105,9 @@ impl ThreePhase {
         out.note(CommitEvent::ToldState { txn, to: from });
         let was_down = self.recovered.contains(&txn);
         self.send(from, txn, Body::State { standing, was_down }, out);
-        // The node that asks has taken over, so this one waits once more before it takes over itself. It does not wait for a node that was
-        // down, which ends nothing and asks again and again: it would wait forever.
+        // The node that asks has taken over, so this one waits once more before it takes over itself. It does
+        // not wait for a node that was down, which ends nothing and asks again and again: it would wait
+        // forever.
         if let Some(branch) = self.persistent.branches.branch(txn)
             && !was_down
             && !asker_was_down
@@ -155,8 +160,8 @@ impl ThreePhase {
             .chain([(self.id, standing, was_down)])
             .collect();
         if was_down {
-            // Unless all nodes were down and are back, this one must wait: a node that was up all the time will tell
-            // the decision, or one that is still down may know it.
+            // Unless all nodes were down and are back, this one must wait: a node that was up all the time
+            // will tell the decision, or one that is still down may know it.
             let is_total_failure = all.len() == self.others(txn, &asking.participants).len() + 1
                 && all.iter().all(|(_, _, was_down)| *was_down);
             if !is_total_failure {

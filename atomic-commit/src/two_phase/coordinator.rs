@@ -1,7 +1,8 @@
-//! The coordinator collects votes, decides, and remembers a commit for as long as a participant may ask for it.
+//! The coordinator collects votes, decides, and remembers a commit for as long as a participant may ask for
+//! it.
 //!
-//! A client's calls are all coordinated by one node, its `home`. `life` is this node's incarnation number, which is part of each
-//! transaction's id. `patience` is the timeout for votes.
+//! A client's calls are all coordinated by one node, its `home`. `life` is this node's incarnation number,
+//! which is part of each transaction's id. `patience` is the timeout for votes.
 use alloc::{collections::BTreeMap, sync::Arc, vec::Vec};
 
 use synod_protocol::{Caller, Effects, NodeId};
@@ -26,10 +27,11 @@ pub(crate) struct Voting {
 impl TwoPhase {
     /// Nothing is written at the beginning: a coordinator that crashes before its commit record has aborted.
     ///
-    /// A call that comes twice runs once. While it runs, it is in `voting`. Once it is decided, it is in the sessions, which are written in
-    /// the very record that commits, or before the client is told of an abort. If neither knows it, then no commit and no response was ever
-    /// sent. It runs, under a name with the present life, so that no message about an earlier run can be taken for one about this. (With
-    /// the same name, a late "abort" of the first run could reach a participant that is prepared in the second.)
+    /// A call that comes twice runs once. While it runs, it is in `voting`. Once it is decided, it is in the
+    /// sessions, which are written in the very record that commits, or before the client is told of an abort.
+    /// If neither knows it, then no commit and no response was ever sent. It runs, under a name with the
+    /// present life, so that no message about an earlier run can be taken for one about this. (With the same
+    /// name, a late "abort" of the first run could reach a participant that is prepared in the second.)
     ///
     /// Spec: PresumedAbort!Begin
     pub(crate) fn on_transaction(
@@ -55,7 +57,8 @@ impl TwoPhase {
             }
             Seen::Never => {}
         }
-        // The transaction is checked only now, so that a decided call number gets its outcome, whatever its operations are.
+        // The transaction is checked only now, so that a decided call number gets its outcome, whatever its
+        // operations are.
         let Some(participants) = participants else {
             return out.reply(from, Response::Aborted { why: Why::UnknownKey });
         };
@@ -84,8 +87,8 @@ impl TwoPhase {
         out: &mut Effects<Self>,
     ) {
         let Some(voting) = self.voting.get_mut(&txn) else {
-            // The vote is too late. A participant that voted yes holds its locks, so it is told the decision before it
-            // has to ask.
+            // The vote is too late. A participant that voted yes holds its locks, so it is told the decision
+            // before it has to ask.
             return match reads {
                 Some(_) if self.coordinates(txn) => self.on_inquire_coordinator(from, txn, out),
                 _ => out.note(CommitEvent::IgnoredStale { txn }),
@@ -102,7 +105,8 @@ impl TwoPhase {
         }
     }
 
-    /// Commits, since all voted yes. The record is written first, so that any node that hears of the commit can rely on it.
+    /// Commits, since all voted yes. The record is written first, so that any node that hears of the commit
+    /// can rely on it.
     ///
     /// Spec: PresumedAbort!Decide
     fn commit(&mut self, txn: TxnId, out: &mut Effects<Self>) {
@@ -124,8 +128,8 @@ impl TwoPhase {
         self.unacknowledged.insert(txn, participants.iter().copied().collect());
     }
 
-    /// Aborts, since a participant voted no or was not heard. The participants are told, and one that misses the
-    /// message will ask. An abort is not acknowledged, so nothing is kept for them.
+    /// Aborts, since a participant voted no or was not heard. The participants are told, and one that misses
+    /// the message will ask. An abort is not acknowledged, so nothing is kept for them.
     ///
     /// Spec: PresumedAbort!Decide
     fn abort(&mut self, txn: TxnId, out: &mut Effects<Self>) {
@@ -143,8 +147,8 @@ impl TwoPhase {
         self.abort(txn, out);
     }
 
-    /// A decision is forgotten only when every participant has it on disk: until then any of them may ask, and
-    /// would be told the opposite.
+    /// A decision is forgotten only when every participant has it on disk: until then any of them may ask,
+    /// and would be told the opposite.
     ///
     /// Spec: PresumedAbort!HandleAck, PresumedAbort!Forget
     pub(crate) fn on_ack(&mut self, from: NodeId, txn: TxnId, out: &mut Effects<Self>) {
@@ -173,8 +177,8 @@ impl TwoPhase {
         out.set_timer(Timer::Resend(txn), self.config.resend..self.config.resend * 2);
     }
 
-    /// Sends the decision to a participant that asks, unless there is none yet. **No information means abort**, because a commit that a
-    /// participant may still ask about is on disk.
+    /// Sends the decision to a participant that asks, unless there is none yet. **No information means
+    /// abort**, because a commit that a participant may still ask about is on disk.
     ///
     /// Spec: PresumedAbort!Tell, PresumedAbort!PresumeAbort
     pub(crate) fn on_inquire_coordinator(&mut self, from: NodeId, txn: TxnId, out: &mut Effects<Self>) {

@@ -1,6 +1,7 @@
 //! The participant votes, waits for the decision, asks for it if necessary, and applies it.
 //!
-//! The coordinator is the client's `home` node. `Past` is what this node knows of a transaction that is not prepared here.
+//! The coordinator is the client's `home` node. `Past` is what this node knows of a transaction that is not
+//! prepared here.
 use alloc::sync::Arc;
 
 use synod_protocol::{Effects, NodeId};
@@ -15,7 +16,8 @@ use crate::{
 impl TwoPhase {
     /// Votes. A yes is a promise, and is on disk before it leaves; so is a no, or a repeated request could
     /// turn it into a yes.
-    /// `prepare_resource` returns the vote of the node's [`Resource`](crate::resource::Resource), or `true` if it has none.
+    /// `prepare_resource` returns the vote of the node's [`Resource`](crate::resource::Resource), or `true`
+    /// if it has none.
     ///
     /// Spec: PresumedAbort!Prepare, PresumedAbort!Refuse
     pub(crate) fn on_prepare(
@@ -55,8 +57,8 @@ impl TwoPhase {
         self.send(to, txn, Body::VoteNo, out);
     }
 
-    /// Applies the decision, which comes from the coordinator or from another participant. A commit is acknowledged each time it comes,
-    /// because the coordinator waits for the acknowledgement.
+    /// Applies the decision, which comes from the coordinator or from another participant. A commit is
+    /// acknowledged each time it comes, because the coordinator waits for the acknowledgement.
     ///
     /// Spec: PresumedAbort!Learn
     pub(crate) fn on_decision(
@@ -87,7 +89,8 @@ impl TwoPhase {
         }
     }
 
-    /// A participant in doubt asks every node that may know the decision, and goes on waiting. It never decides alone.
+    /// A participant in doubt asks every node that may know the decision, and goes on waiting. It never
+    /// decides alone.
     ///
     /// Spec: PresumedAbort!Ask
     pub(crate) fn ask(&mut self, txn: TxnId, out: &mut Effects<Self>) {
@@ -102,8 +105,9 @@ impl TwoPhase {
         out.set_timer(Timer::Doubt(txn), self.config.doubt.clone());
     }
 
-    /// Answers another participant that is in doubt. If this node knows the decision, it sends it. If it has not voted, it refuses now, and
-    /// then no node has committed, or ever will. If it is prepared, or has forgotten the transaction, it cannot help.
+    /// Answers another participant that is in doubt. If this node knows the decision, it sends it. If it has
+    /// not voted, it refuses now, and then no node has committed, or ever will. If it is prepared, or has
+    /// forgotten the transaction, it cannot help.
     ///
     /// Spec: PresumedAbort!Tell, PresumedAbort!Refuse
     pub(crate) fn on_inquire_participant(&mut self, from: NodeId, txn: TxnId, out: &mut Effects<Self>) {

@@ -1,7 +1,8 @@
 //! A client that retries is eventually answered, whenever its coordinator crashes and restarts.
 //!
-//! The coordinator takes part in the transaction itself, so a crash may leave its two parts with different knowledge: it may fall between
-//! two records of one step. The network is synchronous: a timeout fires only when no message is in flight.
+//! The coordinator takes part in the transaction itself, so a crash may leave its two parts with different
+//! knowledge: it may fall between two records of one step. The network is synchronous: a timeout fires only
+//! when no message is in flight.
 use std::collections::BTreeMap;
 
 use synod_atomic_commit::{
@@ -10,8 +11,8 @@ use synod_atomic_commit::{
 
 use crate::cluster::{Cluster, append};
 
-/// When a node crashes: the number of messages and timers before it, and the number of records that survive of the
-/// step in which it happens.
+/// When a node crashes: the number of messages and timers before it, and the number of records that survive
+/// of the step in which it happens.
 type CrashPoint = (usize, usize);
 
 /// More steps than any protocol needs to terminate.
@@ -38,8 +39,8 @@ fn begun<P: Protocol>(is_locked: bool) -> Cluster<P> {
 /// How often each timer of each node has fired.
 type Fired = BTreeMap<(&'static str, u32), u32>;
 
-/// Delivers one message. If there is none, fires the shortest armed timer that has fired least often. Returns `None` if nothing is left to
-/// do.
+/// Delivers one message. If there is none, fires the shortest armed timer that has fired least often. Returns
+/// `None` if nothing is left to do.
 fn advance<P: Protocol>(cluster: &mut Cluster<P>, fired: &mut Fired) -> Option<()> {
     if cluster.deliver_oldest() {
         return Some(());
@@ -55,8 +56,8 @@ fn advance<P: Protocol>(cluster: &mut Cluster<P>, fired: &mut Fired) -> Option<(
     Some(())
 }
 
-/// Crashes and restarts n1 at each of these points, lets client 2 retry, and returns whether it gets a response. Returns `None` if no
-/// message arrives at n1 at one of the points.
+/// Crashes and restarts n1 at each of these points, lets client 2 retry, and returns whether it gets a
+/// response. Returns `None` if no message arrives at n1 at one of the points.
 fn is_answered<P: Protocol>(is_locked: bool, crashes: &[CrashPoint]) -> Option<bool> {
     let mut cluster = begun::<P>(is_locked);
     let mut fired = Fired::new();

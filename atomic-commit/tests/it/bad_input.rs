@@ -1,5 +1,6 @@
-//! Inputs that no correct node, client or operator produces, for each protocol. Each is refused, or ignored with an event, and changes
-//! nothing. A node refuses to boot only if it could not keep an invariant at all, and then names that invariant.
+//! Inputs that no correct node, client or operator produces, for each protocol. Each is refused, or ignored
+//! with an event, and changes nothing. A node refuses to boot only if it could not keep an invariant at all,
+//! and then names that invariant.
 //!
 //! Client 3 makes the calls, n1 coordinates them, and n9 is no member. Valid keys are 0 to 11.
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
@@ -146,7 +147,8 @@ fn assert_only_emits<P: Protocol>(
     assert_eq!(*cluster.node(to), before, "{message:?}");
 }
 
-/// Starts a call of n1's client that appends to keys 0 and 1, at n1 and n2. All its messages are still in flight.
+/// Starts a call of n1's client that appends to keys 0 and 1, at n1 and n2. All its messages are still in
+/// flight.
 fn with_open_call<P: Tested>(number: u64) -> Cluster<P> {
     let mut cluster = Cluster::new(3);
     cluster.call(1, 3, number, &CALL);
@@ -238,8 +240,9 @@ fn assert_first_outcome_only<P: Tested>(cluster: &Cluster<P>) {
     }));
 }
 
-/// The first request has ended. At any node, the second gets the same response or none, and has no effect. The same holds for a request
-/// that could be answered locally, because its key has no owner or it has no operation.
+/// The first request has ended. At any node, the second gets the same response or none, and has no effect.
+/// The same holds for a request that could be answered locally, because its key has no owner or it has no
+/// operation.
 fn another_command_under_the_same_number<P: Tested>() {
     for others in [
         &[append(0, 9), append(1, 9)][..],

@@ -1,5 +1,5 @@
-//! Messages that no correct member would send at that point: votes and states of other nodes, ballots without a leader, and the highest
-//! possible ballots.
+//! Messages that no correct member would send at that point: votes and states of other nodes, ballots without
+//! a leader, and the highest possible ballots.
 use std::{collections::BTreeMap, sync::Arc};
 
 use synod_atomic_commit::{
@@ -22,8 +22,8 @@ fn begin<P: Protocol>(txn: TxnId) -> (Cluster<P>, TxnId) {
     (cluster, txn)
 }
 
-/// Asserts that node `to` only emits `IgnoredNonsense` for this message, and keeps its state. The step runs on a copy, without the
-/// invariant monitor, because the message may contradict the decision.
+/// Asserts that node `to` only emits `IgnoredNonsense` for this message, and keeps its state. The step runs
+/// on a copy, without the invariant monitor, because the message may contradict the decision.
 fn assert_ignored<P: Protocol>(cluster: &Cluster<P>, from: u32, to: u32, message: P::Message) {
     let mut after = cluster.node(to).clone();
     let mut out = Effects::default();
@@ -125,7 +125,8 @@ fn in_paxos_commit() {
     for ballot in [Ballot::ZERO, ballot(u64::MAX, None), ballot(u64::MAX, Some(9))] {
         assert_ignored(&cluster, 2, 4, with_body(Promised { ballot }));
     }
-    // These votes of ballot 0 belong to another node, no node or a non-member, or are to be reported to a non-member.
+    // These votes of ballot 0 belong to another node, no node or a non-member, or are to be reported to a
+    // non-member.
     assert_ignored(&cluster, 2, 3, with_body(propose(Ballot::ZERO, &[1], 4)));
     assert_ignored(&cluster, 2, 3, with_body(propose(Ballot::ZERO, &[], 4)));
     assert_ignored(&cluster, 2, 3, with_body(propose(Ballot::ZERO, &[2], 9)));
@@ -147,7 +148,8 @@ fn in_paxos_commit() {
     assert!(cluster.has_committed(3, 1) || cluster.has_aborted(3, 1));
 }
 
-/// Acceptors treat the highest ballot like any other. No later ballot exists, and any node that tries to lead one reports that.
+/// Acceptors treat the highest ballot like any other. No later ballot exists, and any node that tries to lead
+/// one reports that.
 #[test]
 fn the_last_ballot() {
     use paxos_commit::Body::*;
@@ -176,7 +178,8 @@ fn the_last_ballot() {
     }
 }
 
-/// Three acceptors tolerate one failure. With two failures they wait, and they continue when one acceptor is back.
+/// Three acceptors tolerate one failure. With two failures they wait, and they continue when one acceptor is
+/// back.
 #[test]
 fn more_faults_than_acceptors_for() {
     let mut cluster = Cluster::<PaxosCommit>::new(3);
@@ -197,8 +200,8 @@ fn more_faults_than_acceptors_for() {
     assert!(cluster.has_committed(1, 1) && cluster.list(0) == [7]);
 }
 
-/// The leader and the acceptors that took a vote know the participants, so a request with other participants is a different transaction.
-/// The original call is answered.
+/// The leader and the acceptors that took a vote know the participants, so a request with other participants
+/// is a different transaction. The original call is answered.
 #[test]
 fn another_command_is_not_led() {
     let (mut cluster, txn) = begin::<PaxosCommit>(asked(3, 1, &CALL));
@@ -223,8 +226,9 @@ fn another_command_is_not_led() {
     assert!(cluster.has_committed(3, 1) && cluster.list(0) == [7] && cluster.list(1) == [8]);
 }
 
-/// A node that had no part in a transaction cannot restart it once an acceptor has finished it: its client is reusing the number of an
-/// earlier call. An acceptor that has promised for one request does not promise for another.
+/// A node that had no part in a transaction cannot restart it once an acceptor has finished it: its client is
+/// reusing the number of an earlier call. An acceptor that has promised for one request does not promise for
+/// another.
 #[test]
 fn another_command_does_not_prepare() {
     let (mut cluster, txn) = begin::<PaxosCommit>(asked(3, 1, &CALL));

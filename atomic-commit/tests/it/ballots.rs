@@ -1,5 +1,5 @@
-//! Paxos Commit: a ballot is begun only once, even across restarts of its leader. Its promises may arrive twice or late, and must not count
-//! for a second ballot with the same number and another proposal.
+//! Paxos Commit: a ballot is begun only once, even across restarts of its leader. Its promises may arrive
+//! twice or late, and must not count for a second ballot with the same number and another proposal.
 use synod_atomic_commit::{
     Ballot, CommitEvent, TxnId,
     paxos_commit::{Body, PaxosCommit, PaxosCommitMessage},
@@ -49,7 +49,8 @@ fn a_ballot_is_not_begun_again_after_a_crash() {
     cluster.drop_if(|it| it.to == n(2));
     cluster.deliver_kind("Phase1a");
     let of_n1 = promises(&cluster).into_iter().filter(|it| it.from == n(1)).collect();
-    // Neither n1 nor n3 has accepted a vote, so the ballot aborts. The client hears that, but the participants do not.
+    // Neither n1 nor n3 has accepted a vote, so the ballot aborts. The client hears that, but the
+    // participants do not.
     cluster.deliver_if(|it| it.to != n(2) && it.message.body != Body::Abort);
     assert!(cluster.has_aborted(3, 1));
     cluster.drop_if(|_| true);
@@ -81,7 +82,8 @@ fn a_ballot_is_not_begun_again_when_a_client_asks_again() {
     cluster.drop_if(|_| true);
     cluster.fire(3, "Lead", txn_id);
     cluster.deliver_kind("Phase1a");
-    // Three of five promises report no vote. They would lead to an abort, but the promise of n2, with the yes, arrives first.
+    // Three of five promises report no vote. They would lead to an abort, but the promise of n2, with the
+    // yes, arrives first.
     let empty: Vec<_> =
         promises(&cluster).into_iter().filter(|it| [1, 4, 5].map(n).contains(&it.from)).collect();
     assert_eq!(empty.len(), 3);

@@ -1,8 +1,8 @@
 //! A scripted cluster: nothing happens unless the test says so, and AC1 to AC4 are checked after each step.
 //!
-//! It wraps the generic `by_hand::Cluster`, which holds the nodes, their disks and the messages in flight. AC1 to AC4 are agreement,
-//! unanimity, no arbitrary abort and stability. A client's "home" is the node that coordinates its calls, and a "run" is one execution of
-//! a call, with its own `TxnId`.
+//! It wraps the generic `by_hand::Cluster`, which holds the nodes, their disks and the messages in flight.
+//! AC1 to AC4 are agreement, unanimity, no arbitrary abort and stability. A client's "home" is the node that
+//! coordinates its calls, and a "run" is one execution of a call, with its own `TxnId`.
 use std::{
     collections::BTreeSet,
     mem,
@@ -70,7 +70,8 @@ pub(crate) fn n(id: u32) -> NodeId {
     NodeId(id)
 }
 
-/// Returns the id of a client's call in this incarnation of its coordinator. Three-phase commit always uses incarnation 0.
+/// Returns the id of a client's call in this incarnation of its coordinator. Three-phase commit always uses
+/// incarnation 0.
 pub(crate) fn txn(client: u32, number: u64, incarnation: u32) -> TxnId {
     TxnId { client: ClientId(client), number, run: Run::in_life(incarnation) }
 }
@@ -98,7 +99,8 @@ impl<P: Protocol> Cluster<P> {
         Cluster { by_hand: by_hand::Cluster::with(config.clone(), nodes, |_| Ok(())), config }
     }
 
-    /// Returns three nodes, of which n2 and n3 have prepared [`BOTH`] for client 3 at n1. Their votes are in flight.
+    /// Returns three nodes, of which n2 and n3 have prepared [`BOTH`] for client 3 at n1. Their votes are in
+    /// flight.
     pub(crate) fn prepared() -> Self {
         let mut cluster = Cluster::new(3);
         cluster.call(1, 3, 1, &BOTH);
@@ -164,8 +166,8 @@ impl<P: Protocol> Cluster<P> {
 
 /// Actions of a test.
 impl<P: Protocol> Cluster<P> {
-    /// Fires a timer by its name. At `Doubt` a participant stops waiting for the decision, at `Lead` a leader begins a new ballot, and
-    /// `Patience` is the coordinator's timeout in three-phase commit.
+    /// Fires a timer by its name. At `Doubt` a participant stops waiting for the decision, at `Lead` a leader
+    /// begins a new ballot, and `Patience` is the coordinator's timeout in three-phase commit.
     pub(crate) fn fire(&mut self, id: u32, name: &str, txn: TxnId) {
         let timer = self.timer(id, name, txn);
         let timer = timer.unwrap_or_else(|| panic!("{name} of n{id} for {txn} is not armed"));
@@ -194,7 +196,8 @@ impl<P: Protocol> Cluster<P> {
         self.deliver_if(|envelope| envelope.message.kind() == kind && envelope.to == n(to))
     }
 
-    /// Delivers the oldest message, or drops it if its receiver is down. Returns `false` if none is in flight.
+    /// Delivers the oldest message, or drops it if its receiver is down. Returns `false` if none is in
+    /// flight.
     pub(crate) fn deliver_oldest(&mut self) -> bool {
         let is_any = !self.network.is_empty();
         if is_any {
@@ -207,7 +210,8 @@ impl<P: Protocol> Cluster<P> {
         self.drop_if(|envelope| envelope.message.kind() == kind && envelope.to == n(to));
     }
 
-    /// Restarts the node. Recovery takes actions of its own, so its effects are checked like those of any other step.
+    /// Restarts the node. Recovery takes actions of its own, so its effects are checked like those of any
+    /// other step.
     pub(crate) fn restart(&mut self, id: u32) {
         let mut out = Effects::default();
         let _: P = out.boot(Time::ZERO, n(id), &self.config, self.disk(id).clone());

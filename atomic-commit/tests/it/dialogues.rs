@@ -1,5 +1,6 @@
-//! Golden dialogues: transcripts of runs for a lecture (see `synod_protocol::by_hand::dialogue`). `UPDATE_DIALOGUES=1 cargo test -p
-//! synod-atomic-commit` regenerates the files: read the diff before you commit it.
+//! Golden dialogues: transcripts of runs for a lecture (see `synod_protocol::by_hand::dialogue`).
+//! `UPDATE_DIALOGUES=1 cargo test -p synod-atomic-commit` regenerates the files: read the diff before you
+//! commit it.
 use synod_atomic_commit::{paxos_commit::PaxosCommit, three_phase::ThreePhase, two_phase::TwoPhase};
 use synod_protocol::dialogues;
 

@@ -1,9 +1,9 @@
-//! Extends [`non_blocking`](super::non_blocking) from one order of messages to all orders. A small cluster is explored exhaustively, with
-//! one node that crashes at any moment and never restarts.
+//! Extends [`non_blocking`](super::non_blocking) from one order of messages to all orders. A small cluster is
+//! explored exhaustively, with one node that crashes at any moment and never restarts.
 //!
-//! The network is synchronous: a timer fires only when no message is in flight to a node that is up. Each of the victim's last messages may
-//! or may not have been sent. Non-blocking then means: **from every state, the surviving nodes can terminate with no lock held**, while the
-//! victim stays down.
+//! The network is synchronous: a timer fires only when no message is in flight to a node that is up. Each of
+//! the victim's last messages may or may not have been sent. Non-blocking then means: **from every state, the
+//! surviving nodes can terminate with no lock held**, while the victim stays down.
 use std::{
     collections::{BTreeSet, HashMap},
     hash::{DefaultHasher, Hash, Hasher},
@@ -51,12 +51,14 @@ struct World<P: Protocol> {
 }
 
 impl<P: Protocol> World<P> {
-    /// Visits all reachable states, and then searches backwards from the terminated ones. The states that this search misses are blocked.
+    /// Visits all reachable states, and then searches backwards from the terminated ones. The states that
+    /// this search misses are blocked.
     fn explore(&self) -> Explored {
         let first = self.first();
         let mut numbers = HashMap::from([(fingerprint(&first), 0)]);
         let mut states = vec![first];
-        // For each state, the states that lead to it by a step other than a crash: no node may need a crash to terminate.
+        // For each state, the states that lead to it by a step other than a crash: no node may need a crash
+        // to terminate.
         let mut predecessors: Vec<Vec<usize>> = vec![vec![]];
         let mut explored = Explored::default();
         let mut ended = Vec::new();
@@ -193,8 +195,9 @@ fn fingerprint<P: Protocol>(state: &State<P>) -> u128 {
     u128::from(nodes) << 64 | u128::from(network.fold(0, u64::wrapping_add))
 }
 
-/// Explores one transaction with this many nodes and participants. The client calls n1. `incarnation` is the coordinator's, as it appears
-/// in the transaction's id, or `None` for Paxos Commit, whose ids contain a digest of the operations.
+/// Explores one transaction with this many nodes and participants. The client calls n1. `incarnation` is the
+/// coordinator's, as it appears in the transaction's id, or `None` for Paxos Commit, whose ids contain a
+/// digest of the operations.
 fn explored<P: Protocol>(nodes: u32, participants: u64, incarnation: Option<u32>, rank: Rank<P>) -> Explored {
     // The client's id is `nodes`, which makes n1 its coordinator. Node k + 1 holds key k.
     let ops = (0..participants).map(|key| append(key, 7)).collect::<Vec<_>>();

@@ -1,8 +1,9 @@
-//! Laws: a node survives any sequence of inputs, each action writes at most one record before its outputs, and the node's memory equals the
-//! fold of its records.
+//! Laws: a node survives any sequence of inputs, each action writes at most one record before its outputs,
+//! and the node's memory equals the fold of its records.
 //!
-//! The node under test is n1 of three. It holds key 0, and coordinates client 0. A transaction id's `Run` is the coordinator's
-//! incarnation (`life`) in two-phase commit, `ONLY` in three-phase commit, and a digest of the operations in Paxos Commit.
+//! The node under test is n1 of three. It holds key 0, and coordinates client 0. A transaction id's `Run` is
+//! the coordinator's incarnation (`life`) in two-phase commit, `ONLY` in three-phase commit, and a digest of
+//! the operations in Paxos Commit.
 use std::{collections::BTreeMap, sync::Arc};
 
 use proptest::{collection::vec, option, prelude::*};
@@ -169,7 +170,8 @@ fn paxos_commit_message() -> impl Strategy<Value = paxos_commit::PaxosCommitMess
     (txn(), body).prop_map(|(txn, body)| paxos_commit::PaxosCommitMessage { txn, body })
 }
 
-/// A step of a test: deliver an input or a message that the node sent itself, fire an armed timer, or crash the node.
+/// A step of a test: deliver an input or a message that the node sent itself, fire an armed timer, or crash
+/// the node.
 #[derive(Clone, Debug)]
 enum Action<M> {
     Message(NodeId, M),
@@ -194,7 +196,8 @@ fn actions<M: Clone + std::fmt::Debug + 'static>(
     vec(action, 0..100)
 }
 
-/// Applies the actions to one node, and checks the laws after each. `is_cut_clean` is the law about records and outputs.
+/// Applies the actions to one node, and checks the laws after each. `is_cut_clean` is the law about records
+/// and outputs.
 fn check_laws<P: Protocol>(actions: Vec<Action<P::Message>>) -> Result<(), TestCaseError> {
     let config = Config { keys: 6, ..Config::new((1..=3).map(NodeId)) };
     let id = NodeId(1);
@@ -270,10 +273,12 @@ proptest! {
         check_laws::<paxos_commit::PaxosCommit>(actions)?;
     }
 
-    /// Transaction ids are ordered by call number, and then by life. Other runs under one number have no order.
+    /// Transaction ids are ordered by call number, and then by life. Other runs under one number have no
+    /// order.
     #[test]
     fn transactions_are_ordered_as_called(a in any_txn(), b in any_txn()) {
-        // `b.outdates(a)` means that `b` supersedes `a`. Rivals are different transactions under one client and call number.
+        // `b.outdates(a)` means that `b` supersedes `a`. Rivals are different transactions under one client
+        // and call number.
         if a.client == b.client && a.number != b.number {
             prop_assert_eq!((a < b, b.outdates(a), a.is_rival_of(b)), (a.number < b.number, a < b, false));
         } else if a.client == b.client {

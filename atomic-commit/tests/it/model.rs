@@ -1,13 +1,15 @@
-//! The published state counts of two-phase commit (288 and 8,832 with 3 and 5 participants; tlaplus/Examples),
-//! from the code itself.
+//! The published state counts of two-phase commit (288 and 8,832 with 3 and 5 participants;
+//! tlaplus/Examples), from the code itself.
 //!
-//! **The abstraction.** One transaction; messages stay forever, as in `TwoPhase.tla`. Each state of the nodes is projected onto that
-//! module's variables, in four lines: `rmState` is what a participant's branch is; `tmState` is "committed" with the commit record, and
-//! "aborted" once the coordinator has said so; `tmPrepared` is whose yes it got; `msgs` is which votes and decisions were sent.
+//! **The abstraction.** One transaction; messages stay forever, as in `TwoPhase.tla`. Each state of the nodes
+//! is projected onto that module's variables, in four lines: `rmState` is what a participant's branch is;
+//! `tmState` is "committed" with the commit record, and "aborted" once the coordinator has said so;
+//! `tmPrepared` is whose yes it got; `msgs` is which votes and decisions were sent.
 //!
-//! A node may receive any message, or time out. A participant may refuse before it has voted, because another asks (`RMChooseToAbort`; the
-//! replies are lost here, because that module has no cooperative termination). The coordinator may crash between the last vote and the
-//! decision. Only then does it abort after every yes, because it has forgotten them (`TMAbort`, which AC3 forbids while it knows them).
+//! A node may receive any message, or time out. A participant may refuse before it has voted, because another
+//! asks (`RMChooseToAbort`; the replies are lost here, because that module has no cooperative termination).
+//! The coordinator may crash between the last vote and the decision. Only then does it abort after every yes,
+//! because it has forgotten them (`TMAbort`, which AC3 forbids while it knows them).
 use std::{
     collections::{BTreeSet, HashMap, HashSet, VecDeque},
     hash::{DefaultHasher, Hash, Hasher},
@@ -36,8 +38,8 @@ struct State {
     heard: u16,
 }
 
-/// A state of `TwoPhase.tla`: `rmState`, `tmState`, the yes votes received and those sent (one bit per node id), and whether a commit and
-/// an abort were sent.
+/// A state of `TwoPhase.tla`: `rmState`, `tmState`, the yes votes received and those sent (one bit per node
+/// id), and whether a commit and an abort were sent.
 type Projection = (Vec<&'static str>, &'static str, u16, u16, [bool; 2]);
 
 struct Model {
@@ -98,7 +100,8 @@ impl Model {
             let (next, events) = self.step(state, to, &Input::Message(from, message), true);
             let decides = |event: &CommitEvent| matches!(event, CommitEvent::Decided { .. });
             if to == coordinator && events.iter().any(decides) {
-                // A crash between two actions of the step: the last vote was heard, and the decision was never made.
+                // A crash between two actions of the step: the last vote was heard, and the decision was
+                // never made.
                 let mut crashed = State { network: state.network, ..next.clone() };
                 crashed.nodes[to.0 as usize - 1] =
                     Effects::default().boot(Time::ZERO, to, &self.config, before);

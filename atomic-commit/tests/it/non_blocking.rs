@@ -1,7 +1,9 @@
-//! Three-phase commit and Paxos Commit do not block: the surviving nodes terminate, whichever node crashes permanently, and whenever.
+//! Three-phase commit and Paxos Commit do not block: the surviving nodes terminate, whichever node crashes
+//! permanently, and whenever.
 //!
-//! Each run is cut short at each of its messages: a node goes down, with some of what it was just sending unsent. The network is
-//! synchronous: messages arrive before any timeout, and participants time out one after the other. The same crashes block two-phase commit.
+//! Each run is cut short at each of its messages: a node goes down, with some of what it was just sending
+//! unsent. The network is synchronous: messages arrive before any timeout, and participants time out one
+//! after the other. The same crashes block two-phase commit.
 //!
 //! The lower bounds on the counts guard against a test that tries too few crashes.
 use synod_atomic_commit::{
@@ -24,8 +26,9 @@ struct Outcomes {
     committed_without: u32,
 }
 
-/// Tries every crash on one transaction at n1, n2 and n3. Its coordinator, the client's `home`, is n1 or the non-participant n4. `run` is
-/// the protocol's part of the transaction id, and `timers` names the timers that may fire, in order of priority.
+/// Tries every crash on one transaction at n1, n2 and n3. Its coordinator, the client's `home`, is n1 or the
+/// non-participant n4. `run` is the protocol's part of the transaction id, and `timers` names the timers that
+/// may fire, in order of priority.
 fn outcomes<P: Protocol>(run: Run, timers: &[&str]) -> Outcomes {
     let mut outcomes = Outcomes::default();
     for (nodes, client) in [(3, 3), (4, 3)] {
@@ -62,8 +65,8 @@ fn ops() -> Vec<MicroOp> {
     (0..3).map(|key| append(key, 7)).collect()
 }
 
-/// Plays the run in which the victim crashes after a given number of deliveries, with a given number of its last messages unsent. Returns
-/// `None` if the run has too few messages.
+/// Plays the run in which the victim crashes after a given number of deliveries, with a given number of its
+/// last messages unsent. Returns `None` if the run has too few messages.
 fn run_with_crash<P: Protocol>(
     (nodes, home): (u32, u32),
     txn: TxnId,

@@ -9,7 +9,8 @@ use crate::cluster::{Cluster, append};
 
 const CALLS: u64 = 100;
 
-/// Client 3 makes `CALLS` calls at its coordinator n1. Each needs n2 and n3, and aborts on a timeout because n3 is down.
+/// Client 3 makes `CALLS` calls at its coordinator n1. Each needs n2 and n3, and aborts on a timeout because
+/// n3 is down.
 fn without_n3<P: Protocol>() -> Cluster<P> {
     let mut cluster = Cluster::<P>::new(3);
     cluster.crash(3);
@@ -66,8 +67,8 @@ fn one_that_is_down_is_reminded_of_one_decision() {
     is_reminded_of_one::<PaxosCommit>();
 }
 
-/// A restarted participant can commit a new transaction before it has acknowledged the decisions that it missed. This is why a
-/// coordinator does not abort at once if a participant has been silent.
+/// A restarted participant can commit a new transaction before it has acknowledged the decisions that it
+/// missed. This is why a coordinator does not abort at once if a participant has been silent.
 fn takes_part_as_soon_as_it_is_back<P: Protocol>() {
     let mut cluster = without_n3::<P>();
     resend(&mut cluster);

@@ -1,7 +1,9 @@
-//! Paxos Commit: acceptors forget finished transactions, which must not be confused with those that they never heard of.
+//! Paxos Commit: acceptors forget finished transactions, which must not be confused with those that they
+//! never heard of.
 //!
-//! An acceptor without state for an old call replies `Outdated { taken_up }`, where `taken_up` counts the outdated transactions that it
-//! has joined. A prepared leader echoes that count in `not_over`, and the acceptor joins if the count is still current.
+//! An acceptor without state for an old call replies `Outdated { taken_up }`, where `taken_up` counts the
+//! outdated transactions that it has joined. A prepared leader echoes that count in `not_over`, and the
+//! acceptor joins if the count is still current.
 use synod_atomic_commit::{
     Ballot, Close, MicroOp, Past, Protocol, TxnId,
     paxos_commit::{Body, PaxosCommit, PaxosCommitMessage},
@@ -16,8 +18,8 @@ fn first() -> ([MicroOp; 1], TxnId) {
     (ops, asked(3, 1, &ops))
 }
 
-/// n3 has promised. Its vote has reached n2, which has told the client that the call committed, and is cut off then. n1 has
-/// heard nothing of it but the client's later calls.
+/// n3 has promised. Its vote has reached n2, which has told the client that the call committed, and is cut
+/// off then. n1 has heard nothing of it but the client's later calls.
 fn committed_by_isolated_leader() -> Cluster<PaxosCommit> {
     let (ops, first) = first();
     let mut cluster = Cluster::<PaxosCommit>::new(3);
@@ -37,7 +39,8 @@ fn let_n3_take_over(cluster: &mut Cluster<PaxosCommit>) {
     cluster.fire_and_deliver(3, "Doubt", first().1);
 }
 
-/// A majority is up, but one of its acceptors cannot tell the transaction from a finished one. A prepared participant can.
+/// A majority is up, but one of its acceptors cannot tell the transaction from a finished one. A prepared
+/// participant can.
 #[test]
 fn a_majority_ends_what_one_of_it_never_heard_of() {
     let mut cluster = committed_by_isolated_leader();
@@ -46,8 +49,8 @@ fn a_majority_ends_what_one_of_it_never_heard_of() {
     assert_eq!(cluster.list(2), [7], "as the client was told");
 }
 
-/// A `Phase1a` with `not_over` arrives late, when the transaction is over and forgotten. If the acceptor joined again with an empty
-/// state, the committed transaction could be aborted.
+/// A `Phase1a` with `not_over` arrives late, when the transaction is over and forgotten. If the acceptor
+/// joined again with an empty state, the committed transaction could be aborted.
 #[test]
 fn a_late_word_is_not_believed() {
     let mut cluster = committed_by_isolated_leader();
@@ -64,7 +67,8 @@ fn a_late_word_is_not_believed() {
     assert!(reply.contains(&Effect::Send(n(3), outdated)), "{reply:?}");
 }
 
-/// Acceptors without state for the transaction decide nothing, however many they are. A prepared leader tells each that it is not over.
+/// Acceptors without state for the transaction decide nothing, however many they are. A prepared leader tells
+/// each that it is not over.
 #[test]
 fn acceptors_that_have_nothing_end_nothing() {
     let txn_id = asked(3, 1, &BOTH);
@@ -79,7 +83,8 @@ fn acceptors_that_have_nothing_end_nothing() {
     }
 }
 
-/// A leader that is not prepared gives up an outdated transaction: the client has made later calls, and waits no more.
+/// A leader that is not prepared gives up an outdated transaction: the client has made later calls, and waits
+/// no more.
 #[test]
 fn who_has_promised_nothing_leaves_it() {
     let txn_id = asked(3, 1, &BOTH);
@@ -120,8 +125,8 @@ fn who_is_prepared_takes_it_up_at_once() {
     assert!(!cluster.is_prepared(3, txn_id) && cluster.node(3).persistent().is_outdated(txn_id));
 }
 
-/// A node that is not prepared begins no ballot for an outdated transaction: it would not remember the ballot when all
-/// is over.
+/// A node that is not prepared begins no ballot for an outdated transaction: it would not remember the ballot
+/// when all is over.
 #[test]
 fn who_is_not_prepared_begins_nothing_outdated() {
     let (ops, txn_id) = first();

@@ -69,7 +69,8 @@ fn no_single_crash_blocks() {
     }
 }
 
-/// "If … no value could have been chosen, the leader is free": it proposes Aborted for a participant that has not voted. §4
+/// "If … no value could have been chosen, the leader is free": it proposes Aborted for a participant that has
+/// not voted. §4
 #[test]
 fn a_silent_participant_is_aborted() {
     let mut cluster = Cluster::<PaxosCommit>::new(3);
@@ -135,7 +136,8 @@ fn the_latest_call_is_remembered() {
     assert_eq!(cluster.list(1), [7]);
 }
 
-/// Acceptors drop a client's earlier transaction once every participant has its decision. A retry of that call gets no response.
+/// Acceptors drop a client's earlier transaction once every participant has its decision. A retry of that
+/// call gets no response.
 #[test]
 fn earlier_calls_are_forgotten() {
     let mut cluster = Cluster::<PaxosCommit>::prepared();

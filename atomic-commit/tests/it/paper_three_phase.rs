@@ -26,8 +26,8 @@ fn all_yes_commits() {
     assert!(cluster.node(1).persistent().begun.is_empty());
 }
 
-/// A coordinator that is no participant has nothing to refuse. This holds also when it has forgotten a transaction
-/// that it decided, and another node tells it the decision.
+/// A coordinator that is no participant has nothing to refuse. This holds also when it has forgotten a
+/// transaction that it decided, and another node tells it the decision.
 #[test]
 fn who_has_forgotten_refuses_nothing() {
     let mut cluster = Cluster::<ThreePhase>::prepared();
@@ -119,8 +119,8 @@ fn a_node_that_was_down_learns_the_decision() {
     assert!(cluster.noted(2, &CommitEvent::Learned { txn: txn(3, 1, 0), decision: Decision::Abort }));
 }
 
-/// A restarted node keeps asking until it gets the decision. It does not take over, so its requests do not reset the others' timeouts.
-/// Those of a node that took over do.
+/// A restarted node keeps asking until it gets the decision. It does not take over, so its requests do not
+/// reset the others' timeouts. Those of a node that took over do.
 #[test]
 fn who_was_down_puts_off_nobody() {
     let waits = |was_down| {
@@ -133,7 +133,8 @@ fn who_was_down_puts_off_nobody() {
     assert!(waits(false) && !waits(true));
 }
 
-/// After a total failure the last to come back completes the picture: what was pre-committed anywhere commits.
+/// After a total failure the last to come back completes the picture: what was pre-committed anywhere
+/// commits.
 #[test]
 fn after_a_total_failure_all_must_be_back() {
     let mut cluster = Cluster::<ThreePhase>::prepared();
@@ -161,7 +162,8 @@ fn finish_once(cluster: &mut Cluster<ThreePhase>, id: u32) {
     }
 }
 
-/// A coordinator that comes back does not begin a call again that others may have finished, and tells the client what they did.
+/// A coordinator that comes back does not begin a call again that others may have finished, and tells the
+/// client what they did.
 #[test]
 fn a_call_is_not_begun_twice() {
     let mut cluster = Cluster::<ThreePhase>::prepared();
@@ -178,9 +180,9 @@ fn a_call_is_not_begun_twice() {
     assert_eq!(cluster.list(1), [7]);
 }
 
-/// A client gives a call up and goes on to the next. n3 was down when the first was begun; n1 and n2 were down since, so that only all of
-/// them together can end it. Had n3 ended the next by then, it could not say any more that it never voted on the first, and n2 would keep
-/// its lock forever.
+/// A client gives a call up and goes on to the next. n3 was down when the first was begun; n1 and n2 were
+/// down since, so that only all of them together can end it. Had n3 ended the next by then, it could not say
+/// any more that it never voted on the first, and n2 would keep its lock forever.
 #[test]
 fn a_later_call_waits_until_the_earlier_is_decided() {
     let first = txn(3, 1, 0);

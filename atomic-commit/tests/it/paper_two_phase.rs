@@ -1,5 +1,5 @@
-//! Two-phase commit with presumed abort: one test per claim. Sections are those of Bernstein, Hadzilacos & Goodman
-//! (1987), chapter 7, unless it says otherwise.
+//! Two-phase commit with presumed abort: one test per claim. Sections are those of Bernstein, Hadzilacos &
+//! Goodman (1987), chapter 7, unless it says otherwise.
 use synod_atomic_commit::{
     CommitEvent, Decision, Response,
     two_phase::{Body, TwoPhase, TwoPhaseMessage},
@@ -94,7 +94,8 @@ fn aborts_are_presumed() {
     assert_eq!(cluster.deliver_kind("Ack"), 0);
 }
 
-/// The commit record is kept until every participant has acknowledged, over any crash. (Mohan, Lindsay & Obermarck 1986, §3)
+/// The commit record is kept until every participant has acknowledged, over any crash. (Mohan, Lindsay &
+/// Obermarck 1986, §3)
 #[test]
 fn a_commit_is_kept_until_all_have_it() {
     let mut cluster = Cluster::<TwoPhase>::prepared();
@@ -174,7 +175,8 @@ fn a_call_is_redirected() {
     assert!(cluster.network.is_empty());
 }
 
-/// A question that arrives after the commit is forgotten is answered with an abort, which finds no participant prepared.
+/// A question that arrives after the commit is forgotten is answered with an abort, which finds no
+/// participant prepared.
 #[test]
 fn a_late_presumed_abort_undoes_nothing() {
     let mut cluster = Cluster::<TwoPhase>::prepared();

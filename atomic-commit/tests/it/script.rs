@@ -1,7 +1,8 @@
 //! The commands of a dialogue, and the format of its transcript.
 //!
-//! A dialogue is a golden file in `tests/dialogues`: commands that drive a scripted cluster, each followed by its expected output. `open`
-//! handles the first command. `act` runs any other, and prints the steps (`told`) and the responses that it caused.
+//! A dialogue is a golden file in `tests/dialogues`: commands that drive a scripted cluster, each followed by
+//! its expected output. `open` handles the first command. `act` runs any other, and prints the steps (`told`)
+//! and the responses that it caused.
 use std::fmt::Write;
 
 use serde::Serialize;
@@ -64,7 +65,8 @@ fn run<P: Protocol>(cluster: &mut Cluster<P>, words: &[&str]) -> String {
     String::new()
 }
 
-/// Parses `c1.2` or `c1.2/3` into the client, the call number, and the coordinator's incarnation if it is given.
+/// Parses `c1.2` or `c1.2/3` into the client, the call number, and the coordinator's incarnation if it is
+/// given.
 fn parse_call(word: &str) -> (u32, u64, Option<u32>) {
     let (call, incarnation) =
         word.split_once('/').map_or((word, None), |(call, incarnation)| (call, Some(incarnation)));
@@ -73,7 +75,8 @@ fn parse_call(word: &str) -> (u32, u64, Option<u32>) {
     (client.parse().expect("a client"), number.parse().expect("a number"), incarnation)
 }
 
-/// Returns the id of the named transaction. Without an incarnation, that is the call's first id that has a timer armed.
+/// Returns the id of the named transaction. Without an incarnation, that is the call's first id that has a
+/// timer armed.
 fn run_of<P: Protocol>(cluster: &Cluster<P>, word: &str) -> TxnId {
     let (client, number, incarnation) = parse_call(word);
     let first = || cluster.runs_of(client, number).first().copied().expect("a timer is armed for it");

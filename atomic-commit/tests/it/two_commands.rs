@@ -1,5 +1,6 @@
-//! Paxos Commit, and a client that asks for two things under one number: these are two transactions, each of them all or nothing (AC1 by
-//! name, which the cluster checks at each step); and a node that knows of the first refuses the second.
+//! Paxos Commit, and a client that asks for two things under one number: these are two transactions, each of
+//! them all or nothing (AC1 by name, which the cluster checks at each step); and a node that knows of the
+//! first refuses the second.
 //!
 //! A transaction's "name" is its id.
 use std::sync::Arc;
@@ -18,8 +19,8 @@ fn call(ops: &[MicroOp]) -> TxnId {
     asked(3, 1, ops)
 }
 
-/// Other commands under the same number. The digests of some are smaller than that of `first`, and those of others are
-/// greater.
+/// Other commands under the same number. The digests of some are smaller than that of `first`, and those of
+/// others are greater.
 fn others(make: impl Fn(i64) -> Vec<MicroOp>, first: &[MicroOp]) -> Vec<Vec<MicroOp>> {
     let others: Vec<_> = (20..30).map(make).collect();
     let before = others.iter().filter(|other| call(other) < call(first)).count();
@@ -52,8 +53,8 @@ fn settle(cluster: &mut Cluster<PaxosCommit>, names: &[TxnId]) {
     assert!(cluster.ids().all(|id| cluster.node(id).locks().is_empty()), "nobody is left in doubt");
 }
 
-/// Asked at a node that does not know of the call, the other command aborts under a name of its own: the first call keeps its decision and
-/// its response.
+/// Asked at a node that does not know of the call, the other command aborts under a name of its own: the
+/// first call keeps its decision and its response.
 #[test]
 fn a_committed_call_stays_committed() {
     let first = [append(0, 7), append(1, 8), read(1)];
@@ -128,8 +129,8 @@ fn prepare(ops: &[MicroOp], participants: &[u32]) -> PaxosCommitMessage {
     PaxosCommitMessage { txn: call(ops), body: Body::Prepare(Arc::new(branch)) }
 }
 
-/// A participant votes no on a second transaction under a call number that it knows. It may have prepared the first, ended it, accepted a
-/// vote on it, or be leading it. It repeats the no after a crash.
+/// A participant votes no on a second transaction under a call number that it knows. It may have prepared the
+/// first, ended it, accepted a vote on it, or be leading it. It repeats the no after a crash.
 #[test]
 fn who_knows_of_the_first_votes_no() {
     let first = [append(0, 7), append(1, 7)];
@@ -172,8 +173,9 @@ fn who_knows_of_the_first_votes_no() {
     }
 }
 
-/// Acceptors accept votes on a second transaction, or its prepared participants would stay in doubt. When both are over they keep both,
-/// because a retry would restart a forgotten one. The client's next call drops them.
+/// Acceptors accept votes on a second transaction, or its prepared participants would stay in doubt. When
+/// both are over they keep both, because a retry would restart a forgotten one. The client's next call drops
+/// them.
 #[test]
 fn acceptors_keep_both() {
     let first = [append(0, 7), read(0)];
@@ -199,8 +201,9 @@ fn acceptors_keep_both() {
     }
 }
 
-/// A client reuses an old call number, for which two acceptors have dropped their state. They cannot tell the new transaction from a
-/// finished one. Its prepared participant tells them that it is unfinished, so it terminates like any other.
+/// A client reuses an old call number, for which two acceptors have dropped their state. They cannot tell the
+/// new transaction from a finished one. Its prepared participant tells them that it is unfinished, so it
+/// terminates like any other.
 #[test]
 fn an_earlier_number_is_not_left_in_doubt() {
     let other = [append(2, 9)];
@@ -216,8 +219,8 @@ fn an_earlier_number_is_not_left_in_doubt() {
     assert_eq!((cluster.list(0), cluster.list(1), cluster.list(2)), (vec![7], vec![8], vec![9]));
 }
 
-/// Transaction ids go over the network, so they are the same on every machine. They depend only on the operations and their order, and a
-/// digest is never mistaken for a life.
+/// Transaction ids go over the network, so they are the same on every machine. They depend only on the
+/// operations and their order, and a digest is never mistaken for a life.
 #[test]
 fn a_name_says_what_was_asked() {
     let run = |ops: &[MicroOp]| Run::asking(&Transaction(ops.to_vec()));
@@ -277,8 +280,8 @@ fn commands() -> impl Strategy<Value = [Vec<MicroOp>; 3]> {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 200, failure_persistence: None, ..ProptestConfig::default() })]
 
-    /// Each is all or nothing and takes effect at most once, whatever is lost, repeated and late, in whatever order its client uses
-    /// numbers, and no participant stays in doubt.
+    /// Each is all or nothing and takes effect at most once, whatever is lost, repeated and late, in whatever
+    /// order its client uses numbers, and no participant stays in doubt.
     #[test]
     #[ignore = "slow"]
     fn each_is_all_or_nothing(commands in commands(), actions in actions()) {

@@ -1,7 +1,8 @@
-//! Tests which votes the watch counts as chosen, and that after a crash it keeps the facts whose records survived.
+//! Tests which votes the watch counts as chosen, and that after a crash it keeps the facts whose records
+//! survived.
 //!
-//! `Watch` checks the invariants over a simulated run. `Tally` counts the votes that Paxos Commit's acceptors have accepted, and is also
-//! used by the model checker.
+//! `Watch` checks the invariants over a simulated run. `Tally` counts the votes that Paxos Commit's acceptors
+//! have accepted, and is also used by the model checker.
 use std::sync::Arc;
 
 use insta::assert_snapshot;
@@ -26,8 +27,9 @@ fn booted(effects: Vec<Effect<PaxosCommit>>) -> StepKind<'static, PaxosCommit> {
     StepKind::Booted { clock: Time::ZERO, records: 0, effects: effects.into(), view, durable: None }
 }
 
-/// n1 writes one record, decides to abort without writing that, and crashes. Then n2 decides to commit. Returns whether the watch reports
-/// the disagreement. `synced` is the number of n1's records that an fsync covered, and `survived` the number that the crash kept.
+/// n1 writes one record, decides to abort without writing that, and crashes. Then n2 decides to commit.
+/// Returns whether the watch reports the disagreement. `synced` is the number of n1's records that an fsync
+/// covered, and `survived` the number that the crash kept.
 fn finds_disagreement(synced: Option<u64>, survived: u64) -> bool {
     let ops = vec![append(1, 7)];
     let txn: TxnId = asked(3, 1, &ops);
@@ -48,7 +50,8 @@ fn finds_disagreement(synced: Option<u64>, survived: u64) -> bool {
     }
 }
 
-/// In Paxos Commit a decision has no record. Once the records before it are durable it may have been sent, and is final.
+/// In Paxos Commit a decision has no record. Once the records before it are durable it may have been sent,
+/// and is final.
 #[test]
 fn a_reported_decision_is_remembered() {
     assert!(finds_disagreement(Some(1), 1), "it was durable for a while");
@@ -76,8 +79,8 @@ fn follow(tally: &mut Tally, cluster: &Cluster<PaxosCommit>, ids: [u32; 2]) -> R
     ids.into_iter().try_for_each(|id| tally.follow(n(id), cluster.node(id), |_| true))
 }
 
-/// n1 and n2 take the yes, unless n2 loses it in a crash. Then n3 and n2 take a no in a later ballot, and no leader hears of
-/// any of it. Returns what the watch found, and what the model checker's tally did.
+/// n1 and n2 take the yes, unless n2 loses it in a crash. Then n3 and n2 take a no in a later ballot, and no
+/// leader hears of any of it. Returns what the watch found, and what the model checker's tally did.
 fn yes_and_then_no(keeps_the_yes: bool) -> (Vec<Violation>, Vec<Violation>) {
     let (mut cluster, txn) = voted();
     let mut tally = Tally::default();

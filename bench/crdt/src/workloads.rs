@@ -1,4 +1,5 @@
-//! The workloads. Each makes a number of updates, brings them to a second replica, and checks that the replicas are equal.
+//! The workloads. Each makes a number of updates, brings them to a second replica, and checks that the
+//! replicas are equal.
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 
 use synod_crdt::{
@@ -129,7 +130,8 @@ fn edited_list(size: usize) {
     });
 }
 
-/// Anna inserts after each of Ben's elements. When he receives that, each of hers belongs after the whole rest of his list.
+/// Anna inserts after each of Ben's elements. When he receives that, each of hers belongs after the whole
+/// rest of his list.
 fn one_way_list(size: usize) {
     let (mut anna, mut ben) = (Rga::default(), Rga::default());
     for step in 0..size / 2 {
@@ -157,7 +159,8 @@ enum By {
     States,
 }
 
-/// Anna makes the even steps and Ben the odd ones, each in a copy of one tree. `choose` returns the child and the parent for a step.
+/// Anna makes the even steps and Ben the odd ones, each in a copy of one tree. `choose` returns the child and
+/// the parent for a step.
 fn offline_trees(size: usize, choose: fn(usize, usize) -> (usize, usize), by: By) {
     let start = tree(size);
     let mut replicas = [(ANNA, start.clone()), (BEN, start)];

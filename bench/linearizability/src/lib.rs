@@ -78,8 +78,9 @@ impl Case {
     }
 }
 
-/// Returns the history with one late response replaced by a much earlier one to the same kind of call on the same object, which makes it
-/// non-linearizable. Returns `None` if the unanswered calls can explain any response.
+/// Returns the history with one late response replaced by a much earlier one to the same kind of call on the
+/// same object, which makes it non-linearizable. Returns `None` if the unanswered calls can explain any
+/// response.
 pub fn with_wrong_answer(history: &History) -> Result<Option<History>> {
     /// The number of answers that are tried before the search for a wrong one gives up.
     const TRIES: usize = 100;

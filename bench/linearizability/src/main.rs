@@ -1,8 +1,8 @@
 //! The checker's half of `scripts/bench-porcupine`.
 //!
 //! `generate FOLDER [HISTORIES]` writes the histories of all cases and a list of them, `cases.json`; recorded
-//! logs are taken from HISTORIES and written as JSON lines. `check MODEL FILE SECONDS [INITIAL]` checks one and prints one
-//! JSON object, with the processor time of a check: reading is not timed.
+//! logs are taken from HISTORIES and written as JSON lines. `check MODEL FILE SECONDS [INITIAL]` checks one
+//! and prints one JSON object, with the processor time of a check: reading is not timed.
 use std::{
     env, fs,
     path::{Path, PathBuf},
@@ -129,7 +129,8 @@ impl Cpu {
             |text: Option<&str>| text.and_then(|text| text.parse().ok()).context("a number in /proc");
         let first = fs::read_to_string("/proc/self/schedstat")?;
         let all = fs::read_to_string("/proc/self/stat")?;
-        // The name of the program may have blanks; user and system time are the 12th and 13th field behind it.
+        // The name of the program may have blanks; user and system time are the 12th and 13th field behind
+        // it.
         let mut times = all.rsplit(')').next().unwrap_or_default().split_whitespace().skip(11);
         let ticks: u64 = number(times.next())? + number(times.next())?;
         Ok(Cpu { first: number(first.split_whitespace().next())?, all: ticks * 10_000_000 })

@@ -1,5 +1,6 @@
-//! Runs the two workloads of Synod's simulator benchmark on madsim. `echo` prints delivered messages per CPU second, and `idle` prints
-//! simulated seconds per CPU second. A ball is a message that its receiver sends straight back.
+//! Runs the two workloads of Synod's simulator benchmark on madsim. `echo` prints delivered messages per CPU
+//! second, and `idle` prints simulated seconds per CPU second. A ball is a message that its receiver sends
+//! straight back.
 use std::{
     io::Result,
     net::SocketAddr,

@@ -7,7 +7,8 @@ use std::{
 
 use synod_protocol::mix64;
 
-/// Writes text from a vocabulary of a million words, of which the n-th has a frequency proportional to n^-1.05.
+/// Writes text from a vocabulary of a million words, of which the n-th has a frequency proportional to
+/// n^-1.05.
 pub fn write_words(path: &Path, megabytes: u64) -> io::Result<()> {
     const WORDS: usize = 1 << 20;
     let words: Vec<([u8; 9], u8)> = (0..WORDS as u64).map(word).collect();
@@ -28,8 +29,8 @@ pub fn write_words(path: &Path, megabytes: u64) -> io::Result<()> {
     out.flush()
 }
 
-/// Builds Walker's alias table (1977) for weighted draws in one step: each slot yields its own index below a threshold, and its alias
-/// above.
+/// Builds Walker's alias table (1977) for weighted draws in one step: each slot yields its own index below a
+/// threshold, and its alias above.
 fn alias_table(mut weights: Vec<f64>) -> Vec<(u32, u32)> {
     let mean = weights.iter().sum::<f64>() / weights.len() as f64;
     weights.iter_mut().for_each(|weight| *weight /= mean);

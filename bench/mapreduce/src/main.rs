@@ -1,5 +1,6 @@
-//! `words FILE MEGABYTES`, `records FILE COUNT` and `files FOLDER COUNT` write texts, always the same. `JOB INPUT OUT` runs a job with two
-//! workers, and with `kill` after it kills one of them when half of the map tasks are done and it is in the middle of the next one.
+//! `words FILE MEGABYTES`, `records FILE COUNT` and `files FOLDER COUNT` write texts, always the same.
+//! `JOB INPUT OUT` runs a job with two workers, and with `kill` after it kills one of them when half of the
+//! map tasks are done and it is in the middle of the next one.
 use std::{
     env, fs, io,
     path::Path,

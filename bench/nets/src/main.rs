@@ -1,4 +1,5 @@
-//! Analyses Kanban with five tokens, checks the figures of the Model Checking Contest, and prints the CPU time.
+//! Analyses Kanban with five tokens, checks the figures of the Model Checking Contest, and prints the CPU
+//! time.
 use cpu_time::ProcessTime;
 use synod_concurrency_nets::{Bound, Net, analyse, models};
 

@@ -22,7 +22,8 @@ impl Connection {
             TcpStream::connect(address).await.with_context(|| format!("{address} takes no connection"))?;
         socket.set_nodelay(true)?;
         let (sender, connection) = Builder::new()
-            // By default, h2 closes the connection when 130 short answers are unread, or came for cancelled calls.
+            // By default, h2 closes the connection when 130 short answers are unread, or came for cancelled
+            // calls.
             .data_frame_budget(usize::MAX)
             .handshake(socket)
             .await?;

@@ -1,8 +1,9 @@
-//! `synod-bench-nodes synod|etcd ADDRESS put|get|deposit CLIENTS SECONDS` prints the rate and the latencies as JSON. In place of CLIENTS,
-//! `500/s` offers that rate in an open loop: see `open_loop.rs`. A deposit is a command of `examples/bank`.
+//! `synod-bench-nodes synod|etcd ADDRESS put|get|deposit CLIENTS SECONDS` prints the rate and the latencies
+//! as JSON. In place of CLIENTS, `500/s` offers that rate in an open loop: see `open_loop.rs`. A deposit is a
+//! command of `examples/bank`.
 //!
-//! Both stores have the key in field 1 of a request and the value in field 2, so they get the same bytes. The clients speak HTTP/2
-//! directly, to leave as much of the machine as they can to the servers.
+//! Both stores have the key in field 1 of a request and the value in field 2, so they get the same bytes. The
+//! clients speak HTTP/2 directly, to leave as much of the machine as they can to the servers.
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};

@@ -1,7 +1,8 @@
-//! Starts calls at a fixed rate, whatever became of earlier ones, and counts how they end. No call is retried.
+//! Starts calls at a fixed rate, whatever became of earlier ones, and counts how they end. No call is
+//! retried.
 //!
-//! A call's time runs from the moment at which it was due, so a generator that falls behind cannot hide a slow server. Calls that find
-//! no free stream wait in order, as they do in a gRPC client.
+//! A call's time runs from the moment at which it was due, so a generator that falls behind cannot hide a
+//! slow server. Calls that find no free stream wait in order, as they do in a gRPC client.
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
@@ -39,7 +40,8 @@ const ENDS: [(&str, End); 5] = [
     ("failed", End::Failed),
 ];
 
-/// Prints the calls a second that ended in each way, their 99th percentile in milliseconds, and the number of reconnections, as JSON.
+/// Prints the calls a second that ended in each way, their 99th percentile in milliseconds, and the number of
+/// reconnections, as JSON.
 pub(crate) async fn offer(address: &str, uri: Uri, message: Message, rate: u32, time: Duration) -> Result<()> {
     ensure!(rate > 0, "give a rate above zero");
     let mut connections = Connection::open_many(address, CONNECTIONS).await?;

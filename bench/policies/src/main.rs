@@ -1,4 +1,5 @@
-//! Times the token bucket beside governor and the window budget beside tower's, and checks that each pair decides alike.
+//! Times the token bucket beside governor and the window budget beside tower's, and checks that each pair
+//! decides alike.
 use std::{
     hint::black_box,
     num::NonZeroU32,
@@ -41,7 +42,8 @@ fn numbers(seed: u64) -> impl FnMut(u64) -> u64 {
     }
 }
 
-/// One token in each period. governor rounds the time for a token down to nanoseconds, so other rates would differ.
+/// One token in each period. governor rounds the time for a token down to nanoseconds, so other rates would
+/// differ.
 fn buckets(period: Duration, burst: u32) -> (Bucket, Quota) {
     let quota = Quota::with_period(period).zip(NonZeroU32::new(burst)).expect("neither is zero");
     (Bucket::new(1, period, burst).expect("neither is zero"), quota.0.allow_burst(quota.1))
@@ -70,7 +72,8 @@ fn compare_buckets() -> u64 {
     admitted
 }
 
-/// Asserts that both retry budgets decide alike. Returns how many retries were allowed, and how many were requested.
+/// Asserts that both retry budgets decide alike. Returns how many retries were allowed, and how many were
+/// requested.
 async fn compare_budgets() -> (u64, u64) {
     let (mut allowed, mut asked) = (0, 0);
     for seed in 0..SEEDS {

@@ -1,10 +1,12 @@
-//! Prints the tables of `quorum/README.md`: how often no quorum is up, and how often a get right after a put sees it.
+//! Prints the tables of `quorum/README.md`: how often no quorum is up, and how often a get right after a put
+//! sees it.
 //!
-//! Each trial is a run of the simulator in which nothing is left to chance: its calls, crashes and delays are given as deviations, as in a
-//! replay file.
+//! Each trial is a run of the simulator in which nothing is left to chance: its calls, crashes and delays are
+//! given as deviations, as in a replay file.
 //!
-//! A deviation overrides one random decision of the simulator; a `Strike` is an injected fault. `Abd` is the register of Attiya, Bar-Noy
-//! and Dolev. In `Dynamo`, a key's homes are its replicas: the first servers of its preference list.
+//! A deviation overrides one random decision of the simulator; a `Strike` is an injected fault. `Abd` is the
+//! register of Attiya, Bar-Noy and Dolev. In `Dynamo`, a key's homes are its replicas: the first servers of
+//! its preference list.
 use std::time::Duration;
 
 use serde_json::json;
@@ -40,8 +42,8 @@ fn main() {
     }
 }
 
-/// Tries a write with every set of servers that may be up, and adds up the probabilities of those with which it fails, if each
-/// server is down with probability p.
+/// Tries a write with every set of servers that may be up, and adds up the probabilities of those with which
+/// it fails, if each server is down with probability p.
 fn unavailable(name: &str, servers: u32, writes: &dyn Fn(&[u32]) -> bool) {
     let sets =
         (0..1u32 << servers).map(|bits| Vec::from_iter((1..=servers).filter(|id| bits >> (id - 1) & 1 == 1)));
@@ -54,8 +56,8 @@ fn unavailable(name: &str, servers: u32, writes: &dyn Fn(&[u32]) -> bool) {
     println!("| {name} | {a} | {b} | {c} |");
 }
 
-/// Has one client make these calls, one right after the other, and returns the answer to the last one. Disks, clients and the messages
-/// that have no deviation take a microsecond, the least that the simulator allows.
+/// Has one client make these calls, one right after the other, and returns the answer to the last one. Disks,
+/// clients and the messages that have no deviation take a microsecond, the least that the simulator allows.
 fn simulate<N: Node>(
     node: N::Config,
     (servers, client): (u32, u32),
@@ -106,7 +108,8 @@ fn only(up: &[u32], servers: u32) -> Vec<Deviation> {
     (1..=servers).filter(|id| !up.contains(id)).map(crash).collect()
 }
 
-/// Returns whether a write is answered while only the servers in `up` run. The writer is a client of the first of them.
+/// Returns whether a write is answered while only the servers in `up` run. The writer is a client of the
+/// first of them.
 fn abd_writes(servers: u32, up: &[u32]) -> bool {
     let (config, write) =
         (abd::Config::new((1..=servers).map(NodeId)), abd::Request::Write { key: 0, value: 1 });
@@ -125,8 +128,8 @@ fn preference(config: &Config) -> Vec<NodeId> {
     config.ring().expect("it has servers").preference(0).copied().collect()
 }
 
-/// A delay in milliseconds, as Bailis et al. (2012) fit it to LinkedIn's: with probability `share` it is Pareto with `min` and
-/// `shape`, and otherwise exponential with `rate`.
+/// A delay in milliseconds, as Bailis et al. (2012) fit it to LinkedIn's: with probability `share` it is
+/// Pareto with `min` and `shape`, and otherwise exponential with `rate`.
 #[derive(Clone, Copy)]
 struct Delay {
     share: f64,
@@ -156,8 +159,8 @@ impl Chance {
 
 /// One put, and a get at the moment of its answer, with three replicas and R = W = 1.
 ///
-/// In Bailis's model the coordinator is not a replica. `is_apart` emulates that with a fourth home, which coordinates the put, waits for
-/// one more, and is out of the get's reach.
+/// In Bailis's model the coordinator is not a replica. `is_apart` emulates that with a fourth home, which
+/// coordinates the put, waits for one more, and is out of the get's reach.
 fn get_sees_put(is_apart: bool, writes: Delay, chance: &mut Chance) -> bool {
     let extra = usize::from(is_apart);
     let servers = Config::new((1..=5).map(NodeId));
@@ -166,7 +169,8 @@ fn get_sees_put(is_apart: bool, writes: Delay, chance: &mut Chance) -> bool {
     let ring = preference(&config);
     // The put goes to the key's first home. The get goes to the fifth server, which holds no replica.
     let (writer, reader) = (ring[0], ring[4]);
-    // Each link carries one message before the get is answered: the put, the get, or the answer to one of them.
+    // Each link carries one message before the get is answered: the put, the get, or the answer to one of
+    // them.
     let first = |site, from: NodeId, to: NodeId, value| {
         // Fixes the delay or the loss of the first message (`k: 0`) on the link from `a` to `b`.
         Deviation::Draw(Draw { site, a: from.0.into(), b: to.0.into(), k: 0, value })

@@ -9,7 +9,8 @@ use crate::{Outcome, cpu_seconds, key};
 const KEYS: usize = 1_000_000;
 const ROUNDS: usize = 11;
 
-/// Returns the nanoseconds of an insert, a hit and a miss, and the false positives in per cent. Each round has other keys.
+/// Returns the nanoseconds of an insert, a hit and a miss, and the false positives in per cent. Each round
+/// has other keys.
 fn measure<F>(
     round: usize,
     mut filter: F,

@@ -1,7 +1,9 @@
-//! Write amplification and wasted reads, beside their formulas. Both are counts, so they are the same on every machine.
+//! Write amplification and wasted reads, beside their formulas. Both are counts, so they are the same on
+//! every machine.
 //!
-//! The store is an LSM tree. T is the size ratio between its levels, and a run is a sorted run with its Bloom filters. A wasted read is a
-//! false positive of a filter. `Equal` gives all runs the same bits per key, and `Monkey` (Dayan et al. 2017) gives small runs more.
+//! The store is an LSM tree. T is the size ratio between its levels, and a run is a sorted run with its Bloom
+//! filters. A wasted read is a false positive of a filter. `Equal` gives all runs the same bits per key, and
+//! `Monkey` (Dayan et al. 2017) gives small runs more.
 use std::f64::consts::LN_2;
 
 use synod_storage::{Compaction, Filters, Options, Tree};
@@ -79,7 +81,8 @@ pub fn print_wasted_reads() -> Outcome {
         let ((equal, equal_runs), (monkey, runs)) = (measure(Filters::Equal)?, measure(Filters::Monkey)?);
         let rate = (-Options::default().bits_per_key * LN_2 * LN_2).exp();
         let keys = (memtables * 200) as f64;
-        // Equal filters waste `rate` reads for each run. Monkey wastes `rate` times e to the entropy of the runs' sizes.
+        // Equal filters waste `rate` reads for each run. Monkey wastes `rate` times e to the entropy of the
+        // runs' sizes.
         let entropy: f64 =
             runs.iter().map(|run| run.keys as f64 / keys).map(|share| -share * share.ln()).sum();
         let bits = runs.iter().map(|run| run.filter_bits).sum::<usize>() as f64 / keys;

@@ -49,7 +49,8 @@ impl Store for Tree {
 struct Fjall(Keyspace, Database);
 
 impl Fjall {
-    /// As in Synod's tree, the journal collects writes in the process until a sync, and nothing is compressed.
+    /// As in Synod's tree, the journal collects writes in the process until a sync, and nothing is
+    /// compressed.
     fn open(path: &Path) -> Outcome<Fjall> {
         let database = Database::builder(path).manual_journal_persist(true).open()?;
         let options = || KeyspaceCreateOptions::default().manual_journal_persist(true);

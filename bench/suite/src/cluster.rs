@@ -1,7 +1,8 @@
-//! Raft, Paxos and two-phase commit under the simulator. Raft and Paxos have the settings and the clients of `synod run`.
+//! Raft, Paxos and two-phase commit under the simulator. Raft and Paxos have the settings and the clients of
+//! `synod run`.
 //!
-//! `Config::safety` is the time limit of the phase in which faults are injected. An observer receives every step of a run; `()` ignores
-//! them. A sweep is a search for bugs over many seeds.
+//! `Config::safety` is the time limit of the phase in which faults are injected. An observer receives every
+//! step of a run; `()` ignores them. A sweep is a search for bugs over many seeds.
 use std::{cell::RefCell, time::Duration};
 
 use criterion::{Criterion, Throughput::Elements};
@@ -74,9 +75,11 @@ pub fn run<A: Simulated>(config: &Config, observer: impl Observer<A::Node>) -> O
     simulation::<A>(&config, A::config(config.nodes), &observer).expect("the configuration is valid").run()
 }
 
-/// Each transaction appends to one list at each node. Every client has its own lists, so clients never conflict.
+/// Each transaction appends to one list at each node. Every client has its own lists, so clients never
+/// conflict.
 fn two_phase_commit(config: &Config) -> Outcome<TwoPhase> {
-    // A client takes its lists in turns, because its next Prepare can overtake the Commit that releases its locks.
+    // A client takes its lists in turns, because its next Prepare can overtake the Commit that releases its
+    // locks.
     const TURNS: u64 = 4;
     let nodes = u64::from(config.nodes);
     let mut settings = synod_atomic_commit::Config::new((1..=config.nodes).map(NodeId));

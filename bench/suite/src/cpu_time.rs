@@ -1,4 +1,5 @@
-//! CPU time as criterion's measurement. Other programs on a busy machine disturb it much less than they disturb wall-clock time.
+//! CPU time as criterion's measurement. Other programs on a busy machine disturb it much less than they
+//! disturb wall-clock time.
 use std::time::Duration;
 
 use cpu_time::ProcessTime;

@@ -1,7 +1,7 @@
 //! A group of criterion benchmarks, each of which must check its result.
 //!
-//! The check runs once, before the measurement and only if the filter selects the benchmark. An input in a `LazyCell` is
-//! therefore built outside the measurement, and a benchmark that is not selected costs nothing.
+//! The check runs once, before the measurement and only if the filter selects the benchmark. An input in a
+//! `LazyCell` is therefore built outside the measurement, and a benchmark that is not selected costs nothing.
 use criterion::{BatchSize, BenchmarkGroup, Criterion, SamplingMode, Throughput};
 
 use crate::cpu_time::CpuTime;
@@ -11,12 +11,14 @@ pub struct Group<'a>(BenchmarkGroup<'a, CpuTime>);
 impl<'a> Group<'a> {
     pub fn new(criterion: &'a mut Criterion<CpuTime>, name: &str) -> Self {
         let mut group = criterion.benchmark_group(name);
-        // Linear sampling needs at least 55 iterations for ten samples, and most iterations here take milliseconds.
+        // Linear sampling needs at least 55 iterations for ten samples, and most iterations here take
+        // milliseconds.
         group.sampling_mode(SamplingMode::Flat);
         Group(group)
     }
 
-    /// Measures `run`, which does `work`. Returns what `check` returned, or `None` if the benchmark was not selected.
+    /// Measures `run`, which does `work`. Returns what `check` returned, or `None` if the benchmark was not
+    /// selected.
     pub fn bench<O, R>(
         &mut self,
         name: &str,
@@ -32,7 +34,8 @@ impl<'a> Group<'a> {
         checked
     }
 
-    /// Measures `run` on a state that `setup` prepares for each iteration. Preparing and dropping the state are not measured.
+    /// Measures `run` on a state that `setup` prepares for each iteration. Preparing and dropping the state
+    /// are not measured.
     pub fn bench_with_setup<S>(
         &mut self,
         name: &str,

@@ -1,4 +1,5 @@
-//! The linearizability checker on generated histories. `scripts/bench-porcupine` compares it with Porcupine, which is a Go library.
+//! The linearizability checker on generated histories. `scripts/bench-porcupine` compares it with Porcupine,
+//! which is a Go library.
 use std::cell::LazyCell;
 
 use criterion::{Criterion, Throughput::Elements};
@@ -20,7 +21,8 @@ pub fn benches(criterion: &mut Criterion<CpuTime>) {
         let name = format!("{data_type}/linearizable");
         group.bench(&name, Elements(case.operations), || check(&history, &options), is_linearizable);
 
-        // For locks and banks it takes seconds to find an answer that the unanswered calls cannot explain, if there is one.
+        // For locks and banks it takes seconds to find an answer that the unanswered calls cannot explain, if
+        // there is one.
         if matches!(data_type, DataType::Register | DataType::KeyValue | DataType::Queue | DataType::Set) {
             let wrong = LazyCell::new(|| {
                 with_wrong_answer(&history)

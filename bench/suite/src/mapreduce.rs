@@ -1,4 +1,5 @@
-//! MapReduce jobs on files, with two worker processes. `scripts/bench-mapreduce` compares them with DuckDB, polars and GNU sort.
+//! MapReduce jobs on files, with two worker processes. `scripts/bench-mapreduce` compares them with DuckDB,
+//! polars and GNU sort.
 use std::{cell::LazyCell, collections::BTreeMap, fs, io, path::Path};
 
 use criterion::{Criterion, Throughput::BytesDecimal};

@@ -1,4 +1,5 @@
-//! Synod's add-wins set and its map of registers beside those of crdts: the cost of one change among many elements.
+//! Synod's add-wins set and its map of registers beside those of crdts: the cost of one change among many
+//! elements.
 mod replicas;
 
 use std::cell::{LazyCell, RefCell};
@@ -66,7 +67,8 @@ struct Pair<R: Replicated> {
     remote: R,
     messages: Vec<R::Message>,
     next: Phase,
-    /// The number of this cycle's first key. Each cycle takes new keys, whose places are not in the processor's cache.
+    /// The number of this cycle's first key. Each cycle takes new keys, whose places are not in the
+    /// processor's cache.
     first: u64,
     /// How many keys this cycle's lookup found.
     found: usize,

@@ -1,6 +1,7 @@
 //! Synod's simulator beside turmoil. `bench/madsim` gives madsim the same work, in a process of its own.
 //!
-//! In the `echo` workload, nodes send each message, or ball, straight back. The `idle` workload has only the heartbeats of a leader.
+//! In the `echo` workload, nodes send each message, or ball, straight back. The `idle` workload has only the
+//! heartbeats of a leader.
 mod echo;
 mod peer;
 
@@ -26,7 +27,8 @@ pub fn benches(criterion: &mut Criterion<CpuTime>) {
     group.bench("echo/synod-with-faults", Elements(MESSAGES), with_faults, all_arrived);
     group.bench("echo/turmoil", Elements(MESSAGES), || peer::echo().expect("no host fails"), all_arrived);
 
-    // The throughput is in simulated seconds. Each simulator gets enough of them to make its start-up negligible.
+    // The throughput is in simulated seconds. Each simulator gets enough of them to make its start-up
+    // negligible.
     let mut idle = |name: &str, seconds: u64, run: &dyn Fn(Duration) -> u64| {
         let run = || run(Duration::from_secs(seconds));
         // Four heartbeats and four acknowledgements every 50 ms are 160 messages a second.

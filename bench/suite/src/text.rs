@@ -1,7 +1,7 @@
 //! Synod's text CRDT beside diamond-types and yrs, on recorded edits and on its own worst cases.
 //!
-//! `ListCRDT` is the text of diamond-types. An `Edit` has an index, the number of characters deleted there, and the inserted text.
-//! `letter(index, n)` inserts one letter, and `Trace::end` is the expected final text.
+//! `ListCRDT` is the text of diamond-types. An `Edit` has an index, the number of characters deleted there,
+//! and the inserted text. `letter(index, n)` inserts one letter, and `Trace::end` is the expected final text.
 mod ours;
 mod peers;
 pub mod traces;
@@ -108,7 +108,8 @@ fn final_text<'a, E: Editor>(
     }
 }
 
-/// Forty replicas each type 1,000 letters into an empty text while offline. Another one then receives them, letter by letter.
+/// Forty replicas each type 1,000 letters into an empty text while offline. Another one then receives them,
+/// letter by letter.
 fn offline<R: Replica>(group: &mut Group<'_>, name: &str, index: fn(usize) -> usize) {
     const LETTERS: usize = 40 * 1_000;
     let write = |replica: u64| {
@@ -124,7 +125,8 @@ fn offline<R: Replica>(group: &mut Group<'_>, name: &str, index: fn(usize) -> us
     );
 }
 
-/// A replica that has merged one word from each of 10,000 authors types on, and makes a message for each key press.
+/// A replica that has merged one word from each of 10,000 authors types on, and makes a message for each key
+/// press.
 fn many_authors<R: Replica>(group: &mut Group<'_>) {
     const KEYS: usize = 100;
     // The ids are scattered like random ones, within the 53 bits that yrs allows.

@@ -1,5 +1,5 @@
-//! Synod's SWIM beside Foca, on one simulated network in virtual time. One member crashes; the table has what the others send, and
-//! how many periods pass until the first and the last of them has removed it.
+//! Synod's SWIM beside Foca, on one simulated network in virtual time. One member crashes; the table has what
+//! the others send, and how many periods pass until the first and the last of them has removed it.
 use std::{collections::BTreeMap, time::Duration};
 
 use synod_gossip::swim::Config;
@@ -67,7 +67,8 @@ impl<T> Network<T> {
     }
 }
 
-/// Returns the packets and the bytes per member and period, and the periods from the crash of n1 to its first and its last removal.
+/// Returns the packets and the bytes per member and period, and the periods from the crash of n1 to its first
+/// and its last removal.
 fn run<M: Member>(config: &Config, seed: u64) -> [f64; 4] {
     let mut network = Network { queue: BTreeMap::new(), count: 0, random: seed, packets: 0, bytes: 0 };
     let mut members = Vec::new();

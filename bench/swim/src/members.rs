@@ -1,7 +1,8 @@
-//! Puts Synod's SWIM (`Ours`) and Foca's (`Theirs`) behind one trait, with the same settings and the same encoding (postcard).
+//! Puts Synod's SWIM (`Ours`) and Foca's (`Theirs`) behind one trait, with the same settings and the same
+//! encoding (postcard).
 //!
-//! In `Config`, `addresses` is the number of members and `k` the number of indirect probes. `lambda` scales how often an update is
-//! retransmitted, and `alpha` scales the suspicion timeout.
+//! In `Config`, `addresses` is the number of members and `k` the number of indirect probes. `lambda` scales
+//! how often an update is retransmitted, and `alpha` scales the suspicion timeout.
 use std::time::Duration;
 
 use foca::{Foca, Identity, NoCustomBroadcast, Notification, PostcardCodec, Runtime};
@@ -34,7 +35,8 @@ pub trait Member {
 pub struct Ours(Swim, Effects<Swim>);
 
 impl Ours {
-    /// No timer is cancelled here. The only one that a member cancels, `AckOverdue`, does nothing after the `Ack`.
+    /// No timer is cancelled here. The only one that a member cancels, `AckOverdue`, does nothing after the
+    /// `Ack`.
     fn drain(&mut self, outputs: &mut Outputs<swim::Timer>) {
         for effect in self.1.drain() {
             match effect {

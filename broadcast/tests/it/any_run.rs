@@ -1,7 +1,8 @@
-//! Property tests of broadcast under each of the four guarantees (`ALL`): random schedules, and arbitrary inputs to one server.
+//! Property tests of broadcast under each of the four guarantees (`ALL`): random schedules, and arbitrary
+//! inputs to one server.
 //!
-//! `group` is a cluster of three servers that checks the guarantee after each step. With `slow_disk`, a server's records and the messages
-//! after them wait for `sync`.
+//! `group` is a cluster of three servers that checks the guarantee after each step. With `slow_disk`, a
+//! server's records and the messages after them wait for `sync`.
 use proptest::{prelude::*, sample::Index};
 use synod_broadcast::{
     Broadcast, BroadcastMessage, CausalMessage, Dot, Guarantee, ProcessId, Timer, VersionVector,
@@ -13,7 +14,8 @@ use synod_protocol::{
 
 use crate::guarantees::{ALL, config, group};
 
-/// One step of a schedule. A number names a server, and an `Index` picks a packet in flight. `Say` starts a broadcast.
+/// One step of a schedule. A number names a server, and an `Index` picks a packet in flight. `Say` starts a
+/// broadcast.
 #[derive(Clone, Debug)]
 enum Step {
     Say(u32),
@@ -101,7 +103,8 @@ proptest! {
             if guarantee == Guarantee::BestEffort {
                 continue;
             }
-            // The faults are over. In each round, every server announces what it has, and the others send what it lacks.
+            // The faults are over. In each round, every server announces what it has, and the others send
+            // what it lacks.
             for _ in 0..4 {
                 for id in 1..=3 {
                     group.fire(id, Timer::Exchange);

@@ -1,7 +1,7 @@
 //! What each guarantee adds to the one before it, in the smallest run that shows it.
 //!
-//! Messages stay in flight until a test delivers or drops them. `Cluster::with` takes the settings, the number of nodes, and a check to
-//! run after each step.
+//! Messages stay in flight until a test delivers or drops them. `Cluster::with` takes the settings, the
+//! number of nodes, and a check to run after each step.
 use insta::assert_snapshot;
 use synod_broadcast::{
     Broadcast, BroadcastEvent, BroadcastMessage, CausalMessage, Config, Dot, Guarantee, ProcessId, Timer,
@@ -111,7 +111,8 @@ fn an_answer_waits_for_its_question() {
     }
 }
 
-/// n1 crashes before its message is durable. No other server has seen the message, so the next one may reuse its ID.
+/// n1 crashes before its message is durable. No other server has seen the message, so the next one may reuse
+/// its ID.
 #[test]
 fn a_crash_takes_back_only_what_nobody_has_seen() {
     for guarantee in ALL {
@@ -119,7 +120,8 @@ fn a_crash_takes_back_only_what_nobody_has_seen() {
         group.slow_disk(1);
         broadcast(&mut group, 1, 1, "Lunch?");
         assert!(group.network.is_empty() && group.answers.is_empty(), "they wait for the disk");
-        // A record holds back only the outputs that follow it, so it must precede all outputs of the step. `told` lists the steps so far.
+        // A record holds back only the outputs that follow it, so it must precede all outputs of the step.
+        // `told` lists the steps so far.
         let effects = &group.told.last().expect("a step").effects;
         let record = effects.iter().position(|effect| matches!(effect, Effect::Persist(_)));
         assert!(record < effects.iter().position(Effect::is_output), "{guarantee:?}: {effects:?}");
@@ -135,7 +137,8 @@ fn a_crash_takes_back_only_what_nobody_has_seen() {
     }
 }
 
-/// Messages are passed on in an order in which each can be delivered at once. So a lagging server needs no buffer space.
+/// Messages are passed on in an order in which each can be delivered at once. So a lagging server needs no
+/// buffer space.
 #[test]
 fn a_long_backlog_arrives_causes_first() {
     let mut group: Group =
@@ -152,8 +155,9 @@ fn a_long_backlog_arrives_causes_first() {
     assert_eq!(delivered(&group, 3), delivered(&group, 1));
 }
 
-/// A server was down while many messages were sent. It is up again, and in each interval in which it says what it has, more come than fit
-/// into one packet. It has all at the end of the first interval, and is not sent each message by every member.
+/// A server was down while many messages were sent. It is up again, and in each interval in which it says
+/// what it has, more come than fit into one packet. It has all at the end of the first interval, and is not
+/// sent each message by every member.
 #[test]
 fn a_server_that_was_down_catches_up_under_load() {
     for guarantee in [Guarantee::Reliable, Guarantee::Fifo, Guarantee::Causal] {
@@ -179,7 +183,8 @@ fn a_server_that_was_down_catches_up_under_load() {
             _ => 0,
         });
         let passed_on: u64 = passed_on.sum();
-        // n3 missed 1,000 messages. If both other servers relayed all of them, the count would be at least 2,000.
+        // n3 missed 1,000 messages. If both other servers relayed all of them, the count would be at least
+        // 2,000.
         assert!((1_000..1_500).contains(&passed_on), "{guarantee:?}: {passed_on} messages were passed on");
     }
 }
@@ -223,8 +228,8 @@ fn what_no_member_can_have_sent_is_refused() {
     }
 }
 
-/// Tests the invariant monitor with a falsified step: the server writes a different message from the requested one, or answers without
-/// writing any.
+/// Tests the invariant monitor with a falsified step: the server writes a different message from the
+/// requested one, or answers without writing any.
 #[test]
 fn the_watch_holds_a_sender_to_its_request() {
     let mut group = group(Guarantee::Reliable);

@@ -1,4 +1,5 @@
-//! Bracha's broadcast and PBFT in the lab. This crate lets the harnesses simulate, model-check, validate and draw them.
+//! Bracha's broadcast and PBFT in the lab. This crate lets the harnesses simulate, model-check, validate and
+//! draw them.
 // This lets the modules below refer to the lab's core as `crate::…`.
 use synod_lab_core::*;
 

@@ -10,7 +10,8 @@ use synod_protocol::NodeId;
 pub struct Config {
     /// The paper's n. The nodes are numbered from 1.
     pub nodes: u32,
-    /// How many broadcasts of one sender may be open at a time. This bounds what a liar can make a node store.
+    /// How many broadcasts of one sender may be open at a time. This bounds what a liar can make a node
+    /// store.
     pub window: u64,
     /// How often a node asks the others for the messages that it lacks.
     pub resend_interval: Duration,
@@ -27,8 +28,8 @@ impl Config {
         self.nodes.saturating_sub(1) as usize / 3
     }
 
-    /// Returns how many equal echoes make a node ready. Two such quorums share f + 1 nodes, of which one is correct and echoes only
-    /// one value. The well-known 2f + 1 is enough only if n = 3f + 1.
+    /// Returns how many equal echoes make a node ready. Two such quorums share f + 1 nodes, of which one is
+    /// correct and echoes only one value. The well-known 2f + 1 is enough only if n = 3f + 1.
     pub fn echo_quorum(&self) -> usize {
         (self.nodes as usize + self.faulty()) / 2 + 1
     }

@@ -14,8 +14,8 @@ pub struct Bracha<V: Data> {
     pub(super) log: Stable<Log<V>>,
     /// The votes of other nodes in open broadcasts. A crash loses them, and their senders repeat them.
     pub(super) votes: BTreeMap<Name, BTreeMap<(Round, NodeId), V>>,
-    /// For each sender, the highest broadcast number that another node claims to have delivered, or has used beyond this node's window. A
-    /// false claim only costs messages.
+    /// For each sender, the highest broadcast number that another node claims to have delivered, or has used
+    /// beyond this node's window. A false claim only costs messages.
     pub(super) claimed: BTreeMap<NodeId, u64>,
     /// The clients that wait for broadcasts of this node.
     pub(super) callers: BTreeMap<Name, Caller>,
@@ -94,8 +94,8 @@ impl<V: Data> Node for Bracha<V> {
             BrachaMessage::Ready { name, value } => (Some(Round::Ready), *name, value),
             BrachaMessage::Has(done) => return self.on_has(from, done, out),
         };
-        // The window limits each sender's undelivered broadcasts, so that a liar cannot fill this node's memory. `hear_of` notes the
-        // number in `claimed`, so that the node can catch up later.
+        // The window limits each sender's undelivered broadcasts, so that a liar cannot fill this node's
+        // memory. `hear_of` notes the number in `claimed`, so that the node can catch up later.
         if !self.config.has(name.sender) || !self.is_in_window(name) {
             self.hear_of(name);
             return out.note(BrachaEvent::Ignored { from, flaw: Flaw::OutsideWindow });
@@ -109,7 +109,8 @@ impl<V: Data> Node for Bracha<V> {
     }
 
     fn on_timer(&mut self, Timer::Resend: Timer, out: &mut Effects<Self>) {
-        // Announces how far this node has delivered each sender's broadcasts, so that the others resend what it lacks.
+        // Announces how far this node has delivered each sender's broadcasts, so that the others resend what
+        // it lacks.
         self.tell_others(&BrachaMessage::Has(self.log.done.clone()), out);
         self.set_timer(out);
     }

@@ -1,7 +1,8 @@
 //! Repeats lost messages. Deviation: the paper assumes links that lose nothing.
 //!
-//! Each node periodically sends `Has`, with the number up to which it has delivered all broadcasts of each sender (`done`). Its window
-//! for a sender is the next `config.window` numbers, and it ignores broadcasts beyond that. A `Name` is a sender with such a number.
+//! Each node periodically sends `Has`, with the number up to which it has delivered all broadcasts of each
+//! sender (`done`). Its window for a sender is the next `config.window` numbers, and it ignores broadcasts
+//! beyond that. A `Name` is a sender with such a number.
 use alloc::collections::BTreeMap;
 
 use synod_protocol::{Data, Effects, NodeId};
@@ -14,8 +15,8 @@ impl<V: Data> Bracha<V> {
         out.set_timer(Timer::Resend, interval..interval.saturating_mul(2));
     }
 
-    /// Repeats this node's messages for the broadcasts in the other node's windows. Delivered broadcasts count too, because the other
-    /// node may still need the vote.
+    /// Repeats this node's messages for the broadcasts in the other node's windows. Delivered broadcasts
+    /// count too, because the other node may still need the vote.
     pub(super) fn on_has(&mut self, from: NodeId, done: &BTreeMap<NodeId, u64>, out: &mut Effects<Self>) {
         for sender in (1..=self.config.nodes).map(NodeId) {
             let done = done.get(&sender).copied().unwrap_or(0);
@@ -41,8 +42,8 @@ impl<V: Data> Bracha<V> {
         }
     }
 
-    /// Asks for the next window at once, if a delivery has ended one and another node is ahead. A node that waited for its timer would
-    /// get one window in each interval, and could stay behind for ever.
+    /// Asks for the next window at once, if a delivery has ended one and another node is ahead. A node that
+    /// waited for its timer would get one window in each interval, and could stay behind for ever.
     pub(super) fn catch_up(&self, sender: NodeId, done_before: u64, out: &mut Effects<Self>) {
         let done = self.done(sender);
         let window = self.config.window;
@@ -57,7 +58,8 @@ impl<V: Data> Bracha<V> {
         self.log.done.get(&sender).copied().unwrap_or(0)
     }
 
-    /// Returns whether this node takes part in a broadcast yet. A message that comes too early is repeated later.
+    /// Returns whether this node takes part in a broadcast yet. A message that comes too early is repeated
+    /// later.
     pub(super) fn is_in_window(&self, name: Name) -> bool {
         (1..=self.done(name.sender).saturating_add(self.config.window)).contains(&name.number)
     }

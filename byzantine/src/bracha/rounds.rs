@@ -31,8 +31,8 @@ impl<V: Data> Bracha<V> {
     /// Spec: Bracha!Ready
     pub(super) fn try_ready(&mut self, name: Name, value: &V, out: &mut Effects<Self>) {
         let is_echoed = self.echoes(name, value) >= self.config.echo_quorum();
-        // One of f + 1 nodes is correct, so some correct node has seen a quorum of echoes. This rule brings along the nodes that a
-        // lying sender has left out.
+        // One of f + 1 nodes is correct, so some correct node has seen a quorum of echoes. This rule brings
+        // along the nodes that a lying sender has left out.
         let is_vouched_for = self.readies(name, value) > self.config.faulty();
         if self.log.ready.get(name).is_none() && (is_echoed || is_vouched_for) {
             out.note(BrachaEvent::Ready { name, value: value.clone() });
@@ -41,7 +41,8 @@ impl<V: Data> Bracha<V> {
         }
     }
 
-    /// Delivers a value, if all correct nodes will. Of 2f + 1 ready nodes, f + 1 are correct, and these make all others ready.
+    /// Delivers a value, if all correct nodes will. Of 2f + 1 ready nodes, f + 1 are correct, and these make
+    /// all others ready.
     pub(super) fn try_deliver(&mut self, name: Name, value: &V, out: &mut Effects<Self>) {
         if self.log.delivered.get(name).is_none() && self.readies(name, value) > 2 * self.config.faulty() {
             self.deliver(name, value, out);

@@ -20,7 +20,8 @@ pub const PROPERTIES: &[&str] = &[AGREEMENT, INTEGRITY, ONE_VOTE];
 /// Checks the safety properties. It must not be shown the steps of a liar.
 #[derive(Clone, Debug)]
 pub struct Watch<V> {
-    /// The broadcasts of each correct node. A crash may undo the last ones, and their numbers are then used again.
+    /// The broadcasts of each correct node. A crash may undo the last ones, and their numbers are then used
+    /// again.
     broadcast: BTreeMap<NodeId, BTreeMap<u64, V>>,
     /// The first delivery of each broadcast.
     delivered: BTreeMap<Name, (NodeId, V)>,
@@ -100,7 +101,8 @@ pub fn integrity<V: Data>(
 
 /// Checks Totality in a cluster that has come to rest: names a delivery that one of these nodes lacks.
 pub fn lacking<V: Data>(nodes: &[&Bracha<V>]) -> Option<String> {
-    // Comparing neighbours in a ring is enough: if each node's deliveries are among those of the next, all have the same.
+    // Comparing neighbours in a ring is enough: if each node's deliveries are among those of the next, all
+    // have the same.
     let pairs = nodes.iter().zip(nodes.iter().cycle().skip(1));
     pairs.filter(|(one, other)| one.log.delivered != other.log.delivered).find_map(|(one, other)| {
         let (name, _) = one.log.delivered.all().find(|(name, _)| other.log.delivered.get(*name).is_none())?;

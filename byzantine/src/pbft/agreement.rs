@@ -1,8 +1,9 @@
 //! Normal-case operation (§4.2): pre-prepare, prepare, commit, and execution in the order of the numbers.
 //!
-//! A number is a batch's sequence number, and a call is a client with its request number. The gateway is the trusted node that signs
-//! requests for clients. `state.seen` looks a call up in the session table. `Invalid::X.unless(condition)` rejects the message if the
-//! condition is false, and `out.threshold` returns a limit that simulations may override.
+//! A number is a batch's sequence number, and a call is a client with its request number. The gateway is the
+//! trusted node that signs requests for clients. `state.seen` looks a call up in the session table.
+//! `Invalid::X.unless(condition)` rejects the message if the condition is false, and `out.threshold` returns
+//! a limit that simulations may override.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     vec,
@@ -29,8 +30,8 @@ pub(super) fn call<S: StateMachine>(request: &Signed<Request<S>>) -> (ClientId, 
 impl<S: StateMachine> Replica<S> {
     /// Replies again to an executed request, and keeps any other.
     ///
-    /// A backup passes on what the gateway sends it (§4.1), and also each request that it begins to wait for. Otherwise a liar could
-    /// depose a correct primary by showing a request to the backups alone.
+    /// A backup passes on what the gateway sends it (§4.1), and also each request that it begins to wait for.
+    /// Otherwise a liar could depose a correct primary by showing a request to the backups alone.
     pub(super) fn on_request(
         &mut self,
         from: NodeId,
@@ -52,8 +53,8 @@ impl<S: StateMachine> Replica<S> {
         Ok(())
     }
 
-    /// Returns whether the request is new and kept. A client's next call takes the place of its last one, so a client that gives up and
-    /// calls again neither loses its turn nor restarts the view timer.
+    /// Returns whether the request is new and kept. A client's next call takes the place of its last one, so
+    /// a client that gives up and calls again neither loses its turn nor restarts the view timer.
     fn keep(&mut self, request: &Signed<Request<S>>, limit: usize) -> bool {
         let (client, number) = call(request);
         let has_room = self.waiting.len() < limit.min(MAX_WAITING);
@@ -74,8 +75,9 @@ impl<S: StateMachine> Replica<S> {
 
     /// The primary gives the next number to the oldest requests that have none.
     ///
-    /// The primary stays one checkpoint below its high water mark, because the backups may learn of a stable checkpoint later. A primary
-    /// that lacks the state proposes nothing, because it cannot tell which requests are executed.
+    /// The primary stays one checkpoint below its high water mark, because the backups may learn of a stable
+    /// checkpoint later. A primary that lacks the state proposes nothing, because it cannot tell which
+    /// requests are executed.
     ///
     /// Spec: Pbft!Propose
     pub(super) fn propose(&mut self, out: &mut Out<S>) {
@@ -100,7 +102,8 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// Builds a batch from the waiting requests. It skips a request if a pending batch has that call, or a later one of the same client.
+    /// Builds a batch from the waiting requests. It skips a request if a pending batch has that call, or a
+    /// later one of the same client.
     fn next_batch(&self, out: &Out<S>) -> Batch<S> {
         let mut latest = BTreeMap::new();
         for (client, number) in self.numbered() {
@@ -111,8 +114,8 @@ impl<S: StateMachine> Replica<S> {
         Shared::new(self.fitting(others, out).take(self.config.batch as usize).cloned().collect())
     }
 
-    /// Takes the requests that fit into the bytes of one batch. The first one fits whatever its size. Backups check only this limit,
-    /// because their setting `batch` may differ from the primary's.
+    /// Takes the requests that fit into the bytes of one batch. The first one fits whatever its size. Backups
+    /// check only this limit, because their setting `batch` may differ from the primary's.
     fn fitting<'a>(
         &self,
         requests: impl Iterator<Item = &'a Signed<Request<S>>>,
@@ -122,7 +125,8 @@ impl<S: StateMachine> Replica<S> {
         let mut bytes = 0;
         requests.take_while(move |request| {
             let is_first = bytes == 0;
-            // A request that was signed in a group carries a Merkle proof, which takes two hexadecimal digits for each byte.
+            // A request that was signed in a group carries a Merkle proof, which takes two hexadecimal digits
+            // for each byte.
             let proof_digits = request.signature.split().1.map_or(0, |proof| 2 * proof.len());
             bytes += REQUEST_BYTES + proof_digits + weight(&request.body.command);
             is_first || bytes <= limit
@@ -138,8 +142,8 @@ impl<S: StateMachine> Replica<S> {
         open.flat_map(|batch| batch.iter().map(call))
     }
 
-    /// Returns whether each request of a batch gets its first number. Otherwise a lying primary could fill the window with copies of one
-    /// request, and the next view change would have to carry them all.
+    /// Returns whether each request of a batch gets its first number. Otherwise a lying primary could fill
+    /// the window with copies of one request, and the next view change would have to carry them all.
     fn is_fresh(&self, batch: &Batch<S>) -> bool {
         let calls: BTreeSet<_> = batch.iter().map(call).collect();
         calls.len() == batch.len()
@@ -169,13 +173,15 @@ impl<S: StateMachine> Replica<S> {
         }
         Invalid::Digest.unless(digest(batch) == claimed)?;
         batch.iter().try_for_each(|request| request.verify_request(&self.config, out))?;
-        // A pre-prepare may arrive after its batch was executed, and others may still need this replica's votes for it.
+        // A pre-prepare may arrive after its batch was executed, and others may still need this replica's
+        // votes for it.
         let committed = self.disk.log.get(&seq).and_then(Slot::committed_digest);
         Invalid::Malformed
             .unless(committed.map_or_else(|| self.is_fresh(batch), |digest| digest == claimed))?;
         out.note(Event::Accepted { view, seq, digest: claimed });
         self.disk.write(Record::Accepted(signed.clone(), batch.clone()), out);
-        // The pre-prepare counts as the primary's prepare. `cast` signs, counts and broadcasts this replica's own.
+        // The pre-prepare counts as the primary's prepare. `cast` signs, counts and broadcasts this replica's
+        // own.
         self.count(signed.clone());
         self.cast(signed.body, out);
         self.advance(seq, out);
@@ -184,8 +190,9 @@ impl<S: StateMachine> Replica<S> {
 
     /// Prepares and commits the accepted batch of a number, as far as the votes allow.
     ///
-    /// A replica that has left the view votes no more: its view change has already said what it prepared. It may still learn of a
-    /// commit. Deviation: a quorum of commits is enough for that, also if this replica has not prepared.
+    /// A replica that has left the view votes no more: its view change has already said what it prepared. It
+    /// may still learn of a commit. Deviation: a quorum of commits is enough for that, also if this replica
+    /// has not prepared.
     ///
     /// Spec: Pbft!Prepare
     pub(super) fn advance(&mut self, seq: u64, out: &mut Out<S>) {
@@ -219,7 +226,8 @@ impl<S: StateMachine> Replica<S> {
         self.disk.write(Record::Committed(decided), out);
     }
 
-    /// Executes committed batches in order. The session table keeps a request that was numbered twice from taking effect twice.
+    /// Executes committed batches in order. The session table keeps a request that was numbered twice from
+    /// taking effect twice.
     pub(super) fn execute(&mut self, out: &mut Out<S>) {
         while let Some(decided) =
             self.disk.log.get(&(self.executed + 1)).and_then(|slot| slot.committed.clone())
@@ -245,7 +253,8 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// Removes served clients from the queue. One that has called again in the meantime goes to the end of the queue.
+    /// Removes served clients from the queue. One that has called again in the meantime goes to the end of
+    /// the queue.
     pub(super) fn forget_executed_requests(&mut self) {
         let mut again = Vec::new();
         self.waiting.retain(|Waiting { request, since }| {
@@ -264,7 +273,8 @@ impl<S: StateMachine> Replica<S> {
         out.send(self.config.gateway(), Message::Reply(reply));
     }
 
-    /// Counts the votes of the current view that the disk implies: the pre-prepares, and this replica's prepares and commits.
+    /// Counts the votes of the current view that the disk implies: the pre-prepares, and this replica's
+    /// prepares and commits.
     pub(super) fn recover_votes(&mut self, out: &mut Out<S>) {
         let view = self.disk.view;
         let accepted = self

@@ -1,7 +1,8 @@
 //! Garbage collection (§4.3): checkpoints, and the water marks that follow them.
 //!
-//! A checkpoint is the state as JSON, split into pieces under a Merkle tree, so that state transfer can verify each piece. The low water
-//! mark is the sequence number of the latest stable checkpoint. A replica lacks the state if it has not executed up to that mark.
+//! A checkpoint is the state as JSON, split into pieces under a Merkle tree, so that state transfer can
+//! verify each piece. The low water mark is the sequence number of the latest stable checkpoint. A replica
+//! lacks the state if it has not executed up to that mark.
 use alloc::{string::String, vec::Vec};
 
 use synod_protocol::{NodeId, Replicated, Shared, StateMachine};
@@ -15,8 +16,8 @@ pub(super) fn state_digest(count: u64, root: Hash) -> Hash {
 }
 
 impl<S: StateMachine> Replica<S> {
-    /// Persists the state, with its sessions, and then votes for the checkpoint. Others will truncate their logs because of this vote, so
-    /// the state must survive a crash.
+    /// Persists the state, with its sessions, and then votes for the checkpoint. Others will truncate their
+    /// logs because of this vote, so the state must survive a crash.
     ///
     /// Spec: Pbft!Checkpoint
     pub(super) fn take_checkpoint(&mut self, out: &mut Out<S>) {
@@ -43,8 +44,8 @@ impl<S: StateMachine> Replica<S> {
         Vote { phase: Phase::Checkpoint, view: 0, seq, digest }
     }
 
-    /// A checkpoint is stable once a quorum vouches for it. A replica that is only a little behind waits for its own vote, because
-    /// executing the rest of its log is cheaper than state transfer.
+    /// A checkpoint is stable once a quorum vouches for it. A replica that is only a little behind waits for
+    /// its own vote, because executing the rest of its log is cheaper than state transfer.
     pub(super) fn try_to_stabilize(&mut self, seq: u64, out: &mut Out<S>) {
         let own = self.votes.get(&(seq, Phase::Checkpoint, self.id));
         if let Some(certificate) = own.and_then(|own| self.certificate(own.body)) {
@@ -52,15 +53,17 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// Takes a stable checkpoint from a replica that has answered this one's status. That replica keeps the state for it.
+    /// Takes a stable checkpoint from a replica that has answered this one's status. That replica keeps the
+    /// state for it.
     pub(super) fn on_stable(
         &mut self,
         from: NodeId,
         certificate: &Certificate,
         out: &mut Out<S>,
     ) -> Result<(), Invalid> {
-        // Raising the low water mark restarts a running state transfer. Only the source of that transfer may cause this, and only before
-        // it has sent a piece. Otherwise a liar could restart the transfer for ever.
+        // Raising the low water mark restarts a running state transfer. Only the source of that transfer may
+        // cause this, and only before it has sent a piece. Otherwise a liar could restart the transfer for
+        // ever.
         let may_move = !self.lacks_state() || self.fetching.may_start_again(from);
         if certificate.vote.seq > self.disk.low_mark() && may_move {
             Invalid::Malformed.unless(certificate.vote.phase == Phase::Checkpoint)?;
@@ -80,7 +83,8 @@ impl<S: StateMachine> Replica<S> {
         self.follow_low_mark(out);
     }
 
-    /// Drops what a higher low water mark has made useless, and starts state transfer if the replica is now below the mark.
+    /// Drops what a higher low water mark has made useless, and starts state transfer if the replica is now
+    /// below the mark.
     pub(super) fn follow_low_mark(&mut self, out: &mut Out<S>) {
         let low = self.disk.low_mark();
         self.votes.retain(|(seq, ..), _| *seq > low);
@@ -88,7 +92,8 @@ impl<S: StateMachine> Replica<S> {
         self.fetch_anew(out);
     }
 
-    /// Restores the latest checkpoint on the disk, and counts this replica's votes for those that are not stable.
+    /// Restores the latest checkpoint on the disk, and counts this replica's votes for those that are not
+    /// stable.
     pub(super) fn recover_checkpoints(&mut self, out: &mut Out<S>) {
         for (seq, pieces) in self.disk.checkpoints.clone() {
             let vote = self.plant_tree(seq, &pieces);

@@ -10,9 +10,11 @@ use synod_protocol::NodeId;
 pub struct Config {
     /// The size n of the group, without the gateway. It must be at least 4.
     pub replicas: u32,
-    /// A primary puts at most this many requests into a batch, and at most [`batch_bytes`](Config::batch_bytes).
+    /// A primary puts at most this many requests into a batch, and at most
+    /// [`batch_bytes`](Config::batch_bytes).
     pub batch: u32,
-    /// The primary proposes at most this many batches that it has not executed. Further requests wait, and form the next batch.
+    /// The primary proposes at most this many batches that it has not executed. Further requests wait, and
+    /// form the next batch.
     pub in_flight: u64,
     /// A replica takes a checkpoint after this many sequence numbers.
     pub checkpoint_every: u64,
@@ -49,13 +51,14 @@ impl Config {
         (self.replicas.max(1) as usize - 1) / 3
     }
 
-    /// Returns ⌈(n + f + 1) / 2⌉, so that two quorums share f + 1 replicas. The paper's 2f + 1 does that only if n = 3f + 1.
+    /// Returns ⌈(n + f + 1) / 2⌉, so that two quorums share f + 1 replicas. The paper's 2f + 1 does that only
+    /// if n = 3f + 1.
     pub fn quorum(&self) -> usize {
         (self.replicas as usize + self.f() + 1).div_ceil(2)
     }
 
-    /// Returns the limit on the bytes of a batch with several requests. A new view has a quorum's copies of a window of batches, and real
-    /// nodes accept 64 MiB in a message.
+    /// Returns the limit on the bytes of a batch with several requests. A new view has a quorum's copies of a
+    /// window of batches, and real nodes accept 64 MiB in a message.
     pub fn batch_bytes(&self) -> usize {
         (48 << 20) / (self.window as usize).saturating_mul(self.quorum()).max(1)
     }

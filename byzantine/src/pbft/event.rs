@@ -1,7 +1,7 @@
 //! The events that nodes report, and the reasons for ignoring a message.
 //!
-//! `seq` is a batch's sequence number, and `digest` the hash of that batch or of a checkpoint. `#[event(action = ..)]` names the matching
-//! action of PBFT's TLA+ spec.
+//! `seq` is a batch's sequence number, and `digest` the hash of that batch or of a checkpoint.
+//! `#[event(action = ..)]` names the matching action of PBFT's TLA+ spec.
 use serde::{Deserialize, Serialize};
 use synod_protocol::{ClientId, NodeId, macros::Event};
 
@@ -136,8 +136,8 @@ pub enum Invalid {
     OutsideWindow,
     /// The signer has signed something else for the same view and number.
     Equivocation,
-    /// A pre-prepare is for a view that the replica has not entered. Or a stored vote or view change for such a view is discarded,
-    /// because its sender has sent a later one.
+    /// A pre-prepare is for a view that the replica has not entered. Or a stored vote or view change for such
+    /// a view is discarded, because its sender has sent a later one.
     FutureView,
     /// The pre-prepares of a new view do not follow from its view changes.
     WrongNewView,

@@ -1,4 +1,5 @@
-//! The PBFT client (Castro and Liskov 1999, §4.1). Synod's clients accept the first answer, so this node counts replies for them.
+//! The PBFT client (Castro and Liskov 1999, §4.1). Synod's clients accept the first answer, so this node
+//! counts replies for them.
 //!
 //! The gateway belongs to the clients' side: it must not lie, and it keeps nothing over a crash.
 use alloc::{collections::BTreeMap, vec::Vec};
@@ -13,7 +14,8 @@ use super::{
 /// The gateway forgets a call after this many retransmissions, unless its client asks again.
 const RETRIES: u32 = 16;
 
-/// With this many unanswered calls, the gateway delays a new call by about `HOLD`, to sign it together with others.
+/// With this many unanswered calls, the gateway delays a new call by about `HOLD`, to sign it together with
+/// others.
 const BUSY_CALLS: usize = 8;
 /// The delay is timed by `Timer::Status`, which at the gateway calls `submit`.
 const HOLD: Duration = Duration::from_millis(1);
@@ -28,7 +30,8 @@ pub struct Gateway<S: StateMachine> {
     open: BTreeMap<ClientId, Call<S>>,
     /// The calls that are not signed yet.
     held: BTreeMap<ClientId, (Caller, Request<S>)>,
-    /// The last signature served several calls. Their clients are answered together, and will call again together.
+    /// The last signature served several calls. Their clients are answered together, and will call again
+    /// together.
     had_group: bool,
 }
 
@@ -67,8 +70,8 @@ impl<S: StateMachine> Gateway<S> {
 
     /// Signs the held calls, and sends them to the replica that is probably the primary.
     ///
-    /// If a client's last call is still unanswered, all replicas get the new one. Otherwise the backups would never hear of a client
-    /// whose deadline is shorter than `retransmit`.
+    /// If a client's last call is still unanswered, all replicas get the new one. Otherwise the backups would
+    /// never hear of a client whose deadline is shorter than `retransmit`.
     pub(super) fn submit(&mut self, out: &mut Out<S>) {
         self.had_group = if self.held.is_empty() { self.had_group } else { self.held.len() > 1 };
         let (callers, requests): (Vec<_>, _) = mem::take(&mut self.held).into_values().unzip();
@@ -84,7 +87,8 @@ impl<S: StateMachine> Gateway<S> {
         }
     }
 
-    /// Sends the request to all replicas. Those that have executed it reply again, and the others begin to watch the primary.
+    /// Sends the request to all replicas. Those that have executed it reply again, and the others begin to
+    /// watch the primary.
     pub(super) fn retry(&mut self, client: ClientId, out: &mut Out<S>) {
         let Some(call) = self.open.get_mut(&client).filter(|call| call.retries_left > 0) else {
             self.open.remove(&client);
@@ -115,7 +119,8 @@ impl<S: StateMachine> Gateway<S> {
             call.replies.insert(reply.signer, (reply.body.view, output.clone()));
             let views = call.replies.values().filter(|(_, other)| other == output).map(|(view, _)| *view);
             if views.clone().count() > self.config.f() {
-                // A liar may report any view. The lowest of these f + 1 views is no higher than that of a correct replica.
+                // A liar may report any view. The lowest of these f + 1 views is no higher than that of a
+                // correct replica.
                 self.view = self.view.max(views.min().unwrap_or(0));
                 out.note(Event::Believed { client: *client, number: *number });
                 out.reply(call.caller, output.clone());

@@ -1,5 +1,6 @@
-//! One signature for a group of requests. The gateway signs the root of their Merkle tree, and attaches to each request its index, the
-//! size of the group, and its path. Each request thus stays valid alone, and real nodes remember that they have verified the root.
+//! One signature for a group of requests. The gateway signs the root of their Merkle tree, and attaches to
+//! each request its index, the size of the group, and its path. Each request thus stays valid alone, and real
+//! nodes remember that they have verified the root.
 use alloc::{vec, vec::Vec};
 
 use synod_protocol::StateMachine;
@@ -32,7 +33,8 @@ impl<S: StateMachine> Signed<Request<S>> {
         requests.into_iter().zip(0..).map(signed).collect()
     }
 
-    /// Only a request may have a proof. A vote with one would make the certificate of a correct replica invalid.
+    /// Only a request may have a proof. A vote with one would make the certificate of a correct replica
+    /// invalid.
     pub(super) fn verify_request(&self, config: &Config, out: &mut Out<S>) -> Result<(), Invalid> {
         let is_gateway = self.signer == config.gateway();
         let (signature, Some(&[index, size, ref path @ ..])) = self.signature.split() else {

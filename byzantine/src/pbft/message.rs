@@ -1,7 +1,8 @@
 //! The messages of Castro and Liskov (1999), and those of retransmission and state transfer.
 //!
-//! In the paper's notation, v is a view, n a sequence number, d a digest, o an operation, t a request's number, c a client, i a replica
-//! and r a result. C and P are the fields `stable` and `prepared`; V and O are `view_changes` and `pre_prepares`.
+//! In the paper's notation, v is a view, n a sequence number, d a digest, o an operation, t a request's
+//! number, c a client, i a replica and r a result. C and P are the fields `stable` and `prepared`; V and O
+//! are `view_changes` and `pre_prepares`.
 use alloc::{string::String, vec::Vec};
 
 use serde::{Deserialize, Serialize};
@@ -149,7 +150,8 @@ pub struct ViewChange<S: StateMachine> {
     pub view: u64,
     /// The latest stable checkpoint. `None` stands for the initial state, which needs no proof.
     pub stable: Option<Certificate>,
-    /// For each later number that the sender has prepared, the certificate of the highest view, in ascending order of the numbers.
+    /// For each later number that the sender has prepared, the certificate of the highest view, in ascending
+    /// order of the numbers.
     pub prepared: Vec<Certified<S>>,
 }
 
@@ -161,7 +163,8 @@ pub struct NewView<S: StateMachine> {
     pub view: u64,
     /// The signers are in ascending order.
     pub view_changes: Vec<Shared<Signed<ViewChange<S>>>>,
-    /// The paper's O: a proposal for each number after the latest stable checkpoint, up to the highest prepared one.
+    /// The paper's O: a proposal for each number after the latest stable checkpoint, up to the highest
+    /// prepared one.
     pub pre_prepares: Vec<Signed<Vote>>,
 }
 
@@ -174,7 +177,8 @@ pub struct Status {
     pub is_changing: bool,
     /// The low water mark h: the number of the latest stable checkpoint, or 0.
     pub stable: u64,
-    /// The last sequence number that the replica's state reflects. It is below `stable` during state transfer.
+    /// The last sequence number that the replica's state reflects. It is below `stable` during state
+    /// transfer.
     pub executed: u64,
 }
 

@@ -1,14 +1,15 @@
 //! Practical Byzantine Fault Tolerance (Castro & Liskov, OSDI 1999).
 //!
-//! n replicas run a state machine, and up to f = ⌊(n − 1) / 3⌋ of them may lie. In each *view* one replica is the primary, which gives
-//! each batch of requests a sequence number.
+//! n replicas run a state machine, and up to f = ⌊(n − 1) / 3⌋ of them may lie. In each *view* one replica is
+//! the primary, which gives each batch of requests a sequence number.
 //!
 //! ```text
 //! gateway ─Request→ primary ─PrePrepare→ backups ─Prepare→ all ─Commit→ all ─Reply→ gateway
 //! ```
 //!
-//! Any two quorums share a correct replica. A quorum of prepares therefore fixes the batch of a number within one view. A quorum of
-//! commits shows that f + 1 correct replicas hold those prepares, so every later view change learns of the batch.
+//! Any two quorums share a correct replica. A quorum of prepares therefore fixes the batch of a number within
+//! one view. A quorum of commits shows that f + 1 correct replicas hold those prepares, so every later view
+//! change learns of the batch.
 //!
 //! | file | paper | job |
 //! |---|---|---|

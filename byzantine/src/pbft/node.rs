@@ -39,7 +39,8 @@ pub struct View {
     pub is_changing: bool,
     /// The low water mark h: the number of the latest stable checkpoint, or 0.
     pub stable: u64,
-    /// The last sequence number that the replica's state reflects. It is below `stable` during state transfer.
+    /// The last sequence number that the replica's state reflects. It is below `stable` during state
+    /// transfer.
     pub executed: u64,
 }
 

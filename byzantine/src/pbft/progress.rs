@@ -1,9 +1,10 @@
-//! PBFT's liveness guarantees, as invariants of the correct replicas. A run whose calls are answered in the end can still break each
-//! of them.
+//! PBFT's liveness guarantees, as invariants of the correct replicas. A run whose calls are answered in the
+//! end can still break each of them.
 //!
-//! Liveness needs synchrony, so the monitor measures it. A message or a disk sync is timely if it takes at most `hop`. A late or lost
-//! one, or a crash, is a fault. The cluster is calm while there is no fault, view change, state transfer or overload. A tick is a firing
-//! of a replica's status timer. A backup times a client by running its view-change timer for that client's request.
+//! Liveness needs synchrony, so the monitor measures it. A message or a disk sync is timely if it takes at
+//! most `hop`. A late or lost one, or a crash, is a fault. The cluster is calm while there is no fault, view
+//! change, state transfer or overload. A tick is a firing of a replica's status timer. A backup times a
+//! client by running its view-change timer for that client's request.
 use alloc::collections::{BTreeMap, BTreeSet};
 use core::time::Duration;
 
@@ -18,14 +19,16 @@ pub(super) const NO_STARVATION: &str = "No Client Starves";
 pub(super) const PRIMARY_STAYS: &str = "A Correct Primary Stays";
 pub(super) const CATCHES_UP: &str = "A Lagging Replica Catches Up";
 
-/// A message or a sync is timely if this many of them fit into the view timeout: four batches, with four messages and syncs for each,
-/// and some slack.
+/// A message or a sync is timely if this many of them fit into the view timeout: four batches, with four
+/// messages and syncs for each, and some slack.
 const HOPS_PER_TIMEOUT: u32 = 40;
 
-/// This many must also fit between two ticks: a status, its answer, a request for pieces, a piece, and a sync before each.
+/// This many must also fit between two ticks: a status, its answer, a request for pieces, a piece, and a sync
+/// before each.
 const HOPS_PER_TICK: u32 = 8;
 
-/// Retransmission has repaired earlier losses once every replica's status timer has fired this often in a calm cluster.
+/// Retransmission has repaired earlier losses once every replica's status timer has fired this often in a
+/// calm cluster.
 const TICKS_TO_SETTLE: u32 = 4;
 
 /// A longer queue counts as overload, because a limit on bytes may leave one request in each batch.
@@ -37,7 +40,8 @@ pub(super) struct Progress {
     hop: Duration,
     /// The start of each message between correct nodes, and of each sync, that has not ended.
     pending: BTreeMap<Pending, Time>,
-    /// The ticks of each replica since the cluster was last upset: by a fault, a view change, a state transfer or overload.
+    /// The ticks of each replica since the cluster was last upset: by a fault, a view change, a state
+    /// transfer or overload.
     calm_ticks: BTreeMap<NodeId, u32>,
     /// The client that each backup times.
     timed: BTreeMap<NodeId, Timed>,
@@ -146,10 +150,12 @@ impl Progress {
         self.timed.values_mut().for_each(|timed| timed.is_calm = false);
     }
 
-    /// Counts a calm tick, or ends the calm period if the replica changes views, fetches a state or is overloaded.
+    /// Counts a calm tick, or ends the calm period if the replica changes views, fetches a state or is
+    /// overloaded.
     fn note_calm<S: StateMachine>(&mut self, replica: &Replica<S>, input: &Input<Pbft<S>>) {
         let Replica { waiting, state, disk, .. } = replica;
-        // A request that is neither executed nor queued after its arrival was dropped, which counts as overload.
+        // A request that is neither executed nor queued after its arrival was dropped, which counts as
+        // overload.
         let is_dropped = matches!(input, Input::Message(_, Message::Request(request)) if {
             let (client, number) = call(request);
             state.seen(client, number) == Seen::Never && waiting.iter().all(|it| it.request.body.client != client)
@@ -171,7 +177,8 @@ impl Progress {
     ) -> Result<(), Violation> {
         let id = replica.id;
         let view = replica.disk.view;
-        // The step's last change to the view timer: `Some(Some(timeout))` sets it, and `Some(None)` cancels it.
+        // The step's last change to the view timer: `Some(Some(timeout))` sets it, and `Some(None)` cancels
+        // it.
         let set = effects.iter().rev().find_map(|effect| match effect {
             Effect::SetTimer(Timer::View, after) => Some(Some(after.end)),
             Effect::CancelTimer(Timer::View) => Some(None),
@@ -244,8 +251,8 @@ impl Progress {
         Ok(())
     }
 
-    /// Bounds the checkpoints that one state transfer tries without faults. It allows the first attempt, one restart caused by an earlier
-    /// fault, and one for each other replica that cannot supply the state.
+    /// Bounds the checkpoints that one state transfer tries without faults. It allows the first attempt, one
+    /// restart caused by an earlier fault, and one for each other replica that cannot supply the state.
     fn catches_up<S: StateMachine>(
         &mut self,
         replica: &Replica<S>,

@@ -1,7 +1,8 @@
 //! The state that survives a crash.
 //!
-//! The paper counts a crashed replica among the f faulty ones. Here all replicas may crash, so each persists what it signs before it sends
-//! it. A replica that forgot a vote could cast a second one, and would be a liar.
+//! The paper counts a crashed replica among the f faulty ones. Here all replicas may crash, so each persists
+//! what it signs before it sends it. A replica that forgot a vote could cast a second one, and would be a
+//! liar.
 use alloc::{collections::BTreeMap, string::String, vec::Vec};
 
 use serde::{Deserialize, Serialize};
@@ -42,7 +43,8 @@ pub struct Disk<S: StateMachine> {
     pub is_changing: bool,
     /// The message by which the replica last entered a view.
     pub new_view: Option<Shared<Signed<NewView<S>>>>,
-    /// The latest stable checkpoint, whose number is the low water mark. The replica may still lack its state.
+    /// The latest stable checkpoint, whose number is the low water mark. The replica may still lack its
+    /// state.
     pub stable: Option<Certificate>,
     /// The replica's states from the low water mark on, or else its latest one.
     pub checkpoints: BTreeMap<u64, Shared<Vec<String>>>,
@@ -56,7 +58,8 @@ pub struct Disk<S: StateMachine> {
 pub struct Slot<S: StateMachine> {
     /// The pre-prepare of the highest view.
     pub accepted: Option<(Signed<Vote>, Batch<S>)>,
-    /// The prepares of the highest view in which the number was prepared. That view may be lower than the one of `accepted`.
+    /// The prepares of the highest view in which the number was prepared. That view may be lower than the one
+    /// of `accepted`.
     pub prepared: Option<Certified<S>>,
     /// The batch with a quorum of commits from any view. It may differ from the accepted one.
     pub committed: Option<Certified<S>>,

@@ -10,7 +10,8 @@ use super::{
 };
 use crate::merkle::Tree;
 
-/// Whatever liars send, every collection here is bounded by the window, the number of replicas or the number of clients.
+/// Whatever liars send, every collection here is bounded by the window, the number of replicas or the number
+/// of clients.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Replica<S: StateMachine> {
     pub(super) id: NodeId,
@@ -32,7 +33,8 @@ pub struct Replica<S: StateMachine> {
     /// The Merkle tree of each checkpoint on the disk.
     pub(super) trees: BTreeMap<u64, Shared<Tree>>,
     pub(super) fetching: Fetching,
-    /// The checkpoint that each lagging replica was last told of. It is kept, because that replica's transfer may outlast it.
+    /// The checkpoint that each lagging replica was last told of. It is kept, because that replica's transfer
+    /// may outlast it.
     pub(super) offered: BTreeMap<NodeId, Offer>,
     /// The status when the status timer last fired.
     pub(super) progress: Option<Status>,
@@ -44,7 +46,8 @@ pub struct Replica<S: StateMachine> {
 pub(super) struct Waiting<S: StateMachine> {
     /// The client's latest request.
     pub(super) request: Signed<Request<S>>,
-    /// The client has waited since its call with this number. It is served once that call or a later one is executed.
+    /// The client has waited since its call with this number. It is served once that call or a later one is
+    /// executed.
     pub(super) since: u64,
 }
 
@@ -57,7 +60,8 @@ pub(super) enum Awaited {
 impl<S: StateMachine> Replica<S> {
     /// Recovers from the latest checkpoint and the committed batches after it.
     ///
-    /// The replica signs its stored votes again and counts them. Otherwise, after all have crashed, each would be one vote short.
+    /// The replica signs its stored votes again and counts them. Otherwise, after all have crashed, each
+    /// would be one vote short.
     ///
     /// Spec: Pbft!Restart
     pub(super) fn boot(id: NodeId, config: Config, disk: Disk<S>, out: &mut Out<S>) -> Self {
@@ -110,8 +114,9 @@ impl<S: StateMachine> Replica<S> {
             Message::Piece(piece) => self.on_piece(from, piece, out)?,
             Message::Reply(_) => return Err(Invalid::Malformed),
         }
-        // The gateway may sign a group of requests together, and sends them one by one. The primary waits for the rest of the group, so
-        // that the first request gets no batch of its own. If the rest is lost, any other message ends the wait.
+        // The gateway may sign a group of requests together, and sends them one by one. The primary waits for
+        // the rest of the group, so that the first request gets no batch of its own. If the rest is lost, any
+        // other message ends the wait.
         let is_partial = matches!(message, Message::Request(it) if it.signer == from && it.has_followers());
         if !(is_partial && self.is_primary()) {
             self.settle(out);
@@ -126,8 +131,8 @@ impl<S: StateMachine> Replica<S> {
         self.set_view_timer(out);
     }
 
-    /// Returns whether a sequence number is between the water marks: above the stable checkpoint, by at most `window`. A higher number is
-    /// an error, but a lower one is merely late.
+    /// Returns whether a sequence number is between the water marks: above the stable checkpoint, by at most
+    /// `window`. A higher number is an error, but a lower one is merely late.
     pub(super) fn is_in_window(&self, seq: u64) -> Result<bool, Invalid> {
         let above = seq.saturating_sub(self.disk.low_mark());
         Invalid::OutsideWindow.unless(above <= self.config.window).map(|()| above > 0)
@@ -151,7 +156,8 @@ impl<S: StateMachine> Replica<S> {
         }
         signed.verify(self.config.is_replica(signed.signer), out)?;
         Invalid::Equivocation.unless(known.is_none_or(|known| known.view < view))?;
-        // The new vote displaces one for a view that this replica has not reached. The event reports the displaced vote.
+        // The new vote displaces one for a view that this replica has not reached. The event reports the
+        // displaced vote.
         if known.is_some_and(|known| known.view > self.disk.view) {
             out.note(Event::Ignored { from: signed.signer, why: Invalid::FutureView });
         }

@@ -31,12 +31,14 @@ pub struct Signed<T> {
 }
 
 impl<T: Statement> Signed<T> {
-    /// Signs with the key of the node that `out` belongs to, so the result verifies only if that node is `signer`.
+    /// Signs with the key of the node that `out` belongs to, so the result verifies only if that node is
+    /// `signer`.
     pub fn new<N: Node>(signer: NodeId, body: T, out: &mut Effects<N>) -> Self {
         Signed { signer, signature: out.sign(&body.hash().0), body }
     }
 
-    /// Signs the statement again if it bears this name. A simulated liar does that after it has changed the statement.
+    /// Signs the statement again if it bears this name. A simulated liar does that after it has changed the
+    /// statement.
     pub fn sign_again(&mut self, signer: NodeId, sign: &dyn Fn(&[u8]) -> Signature) {
         if self.signer == signer {
             self.signature = sign(&self.body.hash().0);
@@ -60,7 +62,8 @@ pub struct Certificate {
 }
 
 impl Certificate {
-    /// One invalid signature makes the whole certificate invalid, because no correct replica passes such a one on.
+    /// One invalid signature makes the whole certificate invalid, because no correct replica passes such a
+    /// one on.
     pub(super) fn verify<N: Node>(&self, config: &Config, out: &mut Effects<N>) -> Result<(), Invalid> {
         Invalid::RepeatedSigner.unless(self.signatures.is_sorted_by(|(a, _), (b, _)| a < b))?;
         Invalid::NoQuorum.unless(self.signatures.len() >= config.quorum())?;

@@ -1,9 +1,10 @@
-//! Retransmission. The paper assumes that a message arrives if it is sent often enough; Castro's thesis does that with status messages.
+//! Retransmission. The paper assumes that a message arrives if it is sent often enough; Castro's thesis does
+//! that with status messages.
 //!
 //! A replica that makes no progress sends its status, and the others send what it lacks.
 //!
-//! A `Status` has a replica's view, its stable checkpoint and its last executed sequence number. A tick is a firing of the status timer.
-//! A replica lacks the state while it is fetching a checkpoint.
+//! A `Status` has a replica's view, its stable checkpoint and its last executed sequence number. A tick is a
+//! firing of the status timer. A replica lacks the state while it is fetching a checkpoint.
 use synod_protocol::{NodeId, StateMachine};
 
 use super::{
@@ -17,7 +18,8 @@ impl<S: StateMachine> Replica<S> {
 
     /// An idle replica asks as well, because it cannot know that it has missed everything about a batch.
     ///
-    /// A backup also repeats its oldest waiting request, because the gateway may have given up before this primary heard of it.
+    /// A backup also repeats its oldest waiting request, because the gateway may have given up before this
+    /// primary heard of it.
     pub(super) fn on_status_timeout(&mut self, out: &mut Out<S>) {
         let status = self.status();
         let is_behind = core::mem::take(&mut self.is_behind);
@@ -35,8 +37,9 @@ impl<S: StateMachine> Replica<S> {
         self.set_status_timer(out);
     }
 
-    /// Sends what the other replica lacks. A replica that is itself behind asks at its next tick, because a liar can keep it from
-    /// stalling, by feeding it old certificates one at a time. Asking at once would let a liar's false status start an endless exchange.
+    /// Sends what the other replica lacks. A replica that is itself behind asks at its next tick, because a
+    /// liar can keep it from stalling, by feeding it old certificates one at a time. Asking at once would let
+    /// a liar's false status start an endless exchange.
     pub(super) fn on_status(&mut self, from: NodeId, theirs: Status, out: &mut Out<S>) {
         self.is_behind |= (self.disk.low_mark(), self.executed) < (theirs.stable, theirs.executed);
         self.offer_state(from, theirs);

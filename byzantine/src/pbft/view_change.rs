@@ -10,11 +10,13 @@ use super::{
 
 type SignedChange<S> = Shared<Signed<ViewChange<S>>>;
 
-/// Computes where a new view starts: the highest stable checkpoint, and a batch for each number from there to the highest prepared one.
+/// Computes where a new view starts: the highest stable checkpoint, and a batch for each number from there to
+/// the highest prepared one.
 ///
-/// A batch that was committed anywhere is prepared at f + 1 correct replicas, and one of them is in any quorum of view changes. By
-/// induction, each later view has proposed the same batch, so the certificate of the highest view is for that batch. A number without a
-/// certificate was committed nowhere, and gets the null request.
+/// A batch that was committed anywhere is prepared at f + 1 correct replicas, and one of them is in any
+/// quorum of view changes. By induction, each later view has proposed the same batch, so the certificate of
+/// the highest view is for that batch. A number without a certificate was committed nowhere, and gets the
+/// null request.
 pub(super) fn carried_over<S: StateMachine>(
     changes: &[SignedChange<S>],
 ) -> (Option<&Certificate>, Vec<(u64, Batch<S>)>) {
@@ -41,19 +43,21 @@ pub fn pre_prepares<S: StateMachine>(
 }
 
 impl<S: StateMachine> Replica<S> {
-    /// A backup times the client that has waited longest, so that a primary cannot starve one client by serving others. The timer
-    /// starts again only when that client is served (§4.4).
+    /// A backup times the client that has waited longest, so that a primary cannot starve one client by
+    /// serving others. The timer starts again only when that client is served (§4.4).
     ///
-    /// A replica times a new view only once a quorum has asked for it or for a later one. One that is cut off therefore stays in the
-    /// next view, and does not run ahead. The timeout doubles, so that some view lasts long enough.
+    /// A replica times a new view only once a quorum has asked for it or for a later one. One that is cut off
+    /// therefore stays in the next view, and does not run ahead. The timeout doubles, so that some view lasts
+    /// long enough.
     pub(super) fn set_view_timer(&mut self, out: &mut Out<S>) {
         let view = self.disk.view;
         let awaited = if self.disk.is_changing {
             let asking = self.view_changes.values().filter(|change| change.body.view >= view);
             (asking.count() >= self.config.quorum()).then_some(Awaited::NewView(view))
         } else {
-            // A replica that lacks the state starts no timer, because the delay may be its own. A running timer goes on: otherwise a
-            // lying primary could reset all timers for ever, by leaving each backup in turn behind a checkpoint.
+            // A replica that lacks the state starts no timer, because the delay may be its own. A running
+            // timer goes on: otherwise a lying primary could reset all timers for ever, by leaving each
+            // backup in turn behind a checkpoint.
             let oldest = self.waiting.front().filter(|_| !self.is_primary());
             oldest
                 .map(|it| Awaited::Request { view, client: it.request.body.client, since: it.since })
@@ -95,8 +99,8 @@ impl<S: StateMachine> Replica<S> {
         change
     }
 
-    /// Keeps one view change of each replica, so a flood for future views takes no memory. If f + 1 replicas are ahead, a correct one
-    /// is among them, and this replica follows without waiting for its timer.
+    /// Keeps one view change of each replica, so a flood for future views takes no memory. If f + 1 replicas
+    /// are ahead, a correct one is among them, and this replica follows without waiting for its timer.
     pub(super) fn on_view_change(
         &mut self,
         change: &SignedChange<S>,
@@ -125,7 +129,8 @@ impl<S: StateMachine> Replica<S> {
         view > self.disk.view || (view == self.disk.view && self.disk.is_changing)
     }
 
-    /// A view change with one invalid part is ignored whole. Its sender is a liar, and a quorum exists without it.
+    /// A view change with one invalid part is ignored whole. Its sender is a liar, and a quorum exists
+    /// without it.
     fn verify_view_change(&self, change: &SignedChange<S>, out: &mut Out<S>) -> Result<(), Invalid> {
         // A stored view change is this replica's own, or was verified on arrival.
         if self.view_changes.get(&change.signer) == Some(change) {
@@ -193,8 +198,8 @@ impl<S: StateMachine> Replica<S> {
         Ok(())
     }
 
-    /// One record enters the view and accepts its pre-prepares. All of them go through the three phases again, also those that this
-    /// replica has executed, because others may need its votes.
+    /// One record enters the view and accepts its pre-prepares. All of them go through the three phases
+    /// again, also those that this replica has executed, because others may need its votes.
     ///
     /// Spec: Pbft!EnterView
     fn enter(&mut self, new_view: &Shared<Signed<NewView<S>>>, out: &mut Out<S>) {
@@ -210,8 +215,8 @@ impl<S: StateMachine> Replica<S> {
         if self.disk.low_mark() > low {
             self.follow_low_mark(out);
             if self.lacks_state() {
-                // The replica must fetch the new view's checkpoint. Its status asks the others to keep their stable checkpoint for that
-                // transfer.
+                // The replica must fetch the new view's checkpoint. Its status asks the others to keep their
+                // stable checkpoint for that transfer.
                 self.send_to_others(&Message::Status(self.status()), out);
             }
         }

@@ -138,14 +138,16 @@ impl Facts {
 
 /// Checks all [`PROPERTIES`]. It must not be shown the steps of liars.
 ///
-/// A record counts once it is durable. A replica counts its own vote before that, but a crash then undoes all that followed.
+/// A record counts once it is durable. A replica counts its own vote before that, but a crash then undoes all
+/// that followed.
 #[derive(Clone, Debug)]
 pub struct Watch<S: StateMachine> {
     facts: Facts,
     /// For each node, the number of its durable records, and the later ones.
     disks: BTreeMap<NodeId, (u64, VecDeque<Record<S>>)>,
     correct: BTreeSet<NodeId>,
-    /// The votes of correct replicas that have reached another node, by voter, phase, view and sequence number.
+    /// The votes of correct replicas that have reached another node, by voter, phase, view and sequence
+    /// number.
     votes: BTreeMap<(NodeId, Phase, u64, u64), Hash>,
     progress: Progress,
 }
@@ -226,7 +228,8 @@ impl<S: StateMachine> Watch<S> {
     }
 }
 
-/// Checks that the right replicas have signed what a record rests on. A missing check in a handler shows here long before two replicas disagree.
+/// Checks that the right replicas have signed what a record rests on. A missing check in a handler shows here
+/// long before two replicas disagree.
 fn is_proven<S: StateMachine>(id: NodeId, config: &Config, record: &Record<S>) -> Result<(), Violation> {
     let is_quorum = |signers: BTreeSet<NodeId>| signers.len() >= config.quorum();
     let is_certified =
@@ -256,7 +259,8 @@ fn is_proven<S: StateMachine>(id: NodeId, config: &Config, record: &Record<S>) -
     require(holds, PROVEN, format_args!("{id} {what}"))
 }
 
-/// A replica's log has each request of a batch that it accepts once in that view, so no primary can make the log outgrow what clients sent.
+/// A replica's log has each request of a batch that it accepts once in that view, so no primary can make the
+/// log outgrow what clients sent.
 fn has_no_copies<S: StateMachine>(replica: &Replica<S>, record: &Record<S>) -> Result<(), Violation> {
     let Record::Accepted(vote, batch) = record else { return Ok(()) };
     let id = replica.id;
@@ -276,7 +280,8 @@ fn has_no_copies<S: StateMachine>(replica: &Replica<S>, record: &Record<S>) -> R
     require(copies == requests, NO_COPIES, message)
 }
 
-/// Each number in the window has a slot and three votes of each replica, and each replica has one view change.
+/// Each number in the window has a slot and three votes of each replica, and each replica has one view
+/// change.
 fn is_bounded<S: StateMachine>(replica: &Replica<S>) -> Result<(), Violation> {
     let Replica { id, config, votes, view_changes, waiting, disk, .. } = replica;
     let high = disk.low_mark().saturating_add(config.window);

@@ -1,6 +1,7 @@
 //! The claims of Bracha (1987). A test plays a Byzantine node (a liar) by injecting messages.
 //!
-//! The broadcast values, such as 7 and 8, are arbitrary. The window limits each sender's open broadcasts, to 16 by default.
+//! The broadcast values, such as 7 and 8, are arbitrary. The window limits each sender's open broadcasts, to
+//! 16 by default.
 use proptest::{prelude::*, test_runner::RngSeed};
 use synod_byzantine::bracha::{Bracha, BrachaEvent, BrachaMessage, Config, Flaw, Name, Timer};
 use synod_protocol::{Answer, NodeId, by_hand};

@@ -1,4 +1,5 @@
-//! The claims of the PBFT paper, and what a replica does with the messages of liars. Four replicas; n5 is the gateway.
+//! The claims of the PBFT paper, and what a replica does with the messages of liars. Four replicas; n5 is the
+//! gateway.
 //!
 //! The gateway is the PBFT client. n1 is the primary of views 0 and 4. A command is one digit, usually
 //! sent by the client with that number, so `batch(7)` is client 7's request to append 7.

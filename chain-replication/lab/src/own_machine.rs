@@ -14,7 +14,8 @@ use crate::{
     readable,
 };
 
-/// Replicates the state machine `M` along a chain. The last node is the master, which holds no data and must stay up.
+/// Replicates the state machine `M` along a chain. The last node is the master, which holds no data and must
+/// stay up.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Chain<M>(PhantomData<M>);

@@ -1,8 +1,8 @@
-//! Backup and restore for chains. A backup is the store after all of a server's updates. A restore writes puts that the tail has
-//! acknowledged, or for a user's state machine, a snapshot.
+//! Backup and restore for chains. A backup is the store after all of a server's updates. A restore writes
+//! puts that the tail has acknowledged, or for a user's state machine, a snapshot.
 //!
-//! `SalvagedData` is a store that was read from a data folder. It comes with a function that writes the first records of each node
-//! of the new cluster from batches of numbered puts.
+//! `SalvagedData` is a store that was read from a data folder. It comes with a function that writes the first
+//! records of each node of the new cluster from batches of numbered puts.
 use std::sync::Arc;
 
 use synod_chain_replication::{Change, Config, Entry, Epoch, Index, Persistent, Record};
@@ -27,8 +27,8 @@ fn reader() -> Box<dyn Salvage> {
     salvage_ranked::<ChainNode>(Chain::config(2), read_chain, recency)
 }
 
-/// The name of each restored server's disk. The master numbers a server's disks from 1 to detect a replacement, and stores that number as
-/// a `Time`.
+/// The name of each restored server's disk. The master numbers a server's disks from 1 to detect a
+/// replacement, and stores that number as a `Time`.
 const FIRST_DISK: Time = Time(1);
 /// The error for a master's data folder.
 pub const OF_A_MASTER: &str = "it belongs to a master, which holds no keys; use the folder of a server";
@@ -86,7 +86,8 @@ pub fn read(mut durable: Persistent<Store>, seed: puts::WriteFirstRecords) -> Re
     Ok(puts::salvaged(durable.replicated.state_machine(), position, seed))
 }
 
-/// Applies the unacknowledged updates too, because the tail may have answered them. Says how far the updates went.
+/// Applies the unacknowledged updates too, because the tail may have answered them. Says how far the updates
+/// went.
 fn apply_all<S: StateMachine>(durable: &mut Persistent<S>) -> Result<String, String> {
     // A state without any update is the beginning of one that was arriving in pieces.
     if durable.last() == Index::ZERO && durable.replicated != Replicated::default() {
@@ -98,8 +99,9 @@ fn apply_all<S: StateMachine>(durable: &mut Persistent<S>) -> Result<String, Str
     Ok(format!("epoch {epoch}, update {index}"))
 }
 
-/// A tail stores its commit before it answers, so that counts first. An epoch says something about a server's updates only if the server
-/// is in its chain: one that has just come back knows the latest epoch, and lacks all writes since its crash.
+/// A tail stores its commit before it answers, so that counts first. An epoch says something about a server's
+/// updates only if the server is in its chain: one that has just come back knows the latest epoch, and lacks
+/// all writes since its crash.
 #[doc(hidden)]
 pub fn recency<S: StateMachine>(durable: &Persistent<S>, server: NodeId) -> Option<Recency> {
     let (epoch, warning) = match &durable.configuration {
@@ -116,16 +118,16 @@ pub fn recency<S: StateMachine>(durable: &Persistent<S>, server: NodeId) -> Opti
     Some(Recency { committed, last, rank, epoch: epoch_as_member, warning, ..Recency::default() })
 }
 
-/// The master begins with the first chain, and knows each server's disk. Otherwise it would take a replaced disk for a first one, and
-/// keep that empty server in the chain.
+/// The master begins with the first chain, and knows each server's disk. Otherwise it would take a replaced
+/// disk for a first one, and keep that empty server in the chain.
 pub fn first_decisions(config: &Config) -> impl Iterator<Item = Change> {
     let begin = Change::Begin { servers: config.servers.clone(), least: config.least };
     let names = config.servers.iter().map(|&server| Change::Name { server, disk: FIRST_DISK, of: None });
     std::iter::once(begin).chain(names)
 }
 
-/// Writes the first records of server `id`: its disk's name, and all puts as committed updates. Writes nothing for a node that is no
-/// server.
+/// Writes the first records of server `id`: its disk's name, and all puts as committed updates. Writes
+/// nothing for a node that is no server.
 pub fn seed_server(
     config: &Config,
     id: NodeId,

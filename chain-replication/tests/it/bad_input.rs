@@ -1,5 +1,5 @@
-//! Bad input is refused, or ignored with an event, and does no harm. Cases that `paper_updates` and `paper_failures` test are not repeated
-//! here.
+//! Bad input is refused, or ignored with an event, and does no harm. Cases that `paper_updates` and
+//! `paper_failures` test are not repeated here.
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use insta::assert_snapshot;
@@ -52,8 +52,8 @@ fn strangers_are_ignored() {
     assert!(cluster.network.is_empty(), "nobody is answered");
 }
 
-/// A configuration is invalid if its chain is empty, or if its epoch is a past or the current one. Only the master may send one. The
-/// highest epoch works like any other, and has no successor.
+/// A configuration is invalid if its chain is empty, or if its epoch is a past or the current one. Only the
+/// master may send one. The highest epoch works like any other, and has no successor.
 #[test]
 fn configurations_that_are_none_are_ignored() {
     let mut cluster = Cluster::new(3);
@@ -82,7 +82,8 @@ fn configurations_that_are_none_are_ignored() {
     assert_eq!(cluster.ask(1, 1, 1, put(7, 1)), [done()], "alone");
 }
 
-/// An update whose place would be past the last index is ignored, and so is one that is too far ahead to be kept.
+/// An update whose place would be past the last index is ignored, and so is one that is too far ahead to be
+/// kept.
 #[test]
 fn places_at_the_end_of_all_numbers() {
     let mut cluster = Cluster::new(2);

@@ -1,6 +1,7 @@
 //! A scripted chain: nothing happens unless the test says so, and the invariants are checked after each step.
 //!
-//! It wraps the generic `by_hand::Cluster`, which holds the nodes, their disks, the messages in flight, and a log of steps (`told`).
+//! It wraps the generic `by_hand::Cluster`, which holds the nodes, their disks, the messages in flight, and a
+//! log of steps (`told`).
 use std::ops::{Deref, DerefMut};
 
 use synod_chain_replication::{
@@ -113,7 +114,8 @@ impl Cluster {
         self.node(id).state_machine().get(key)
     }
 
-    /// Returns, for each server, the last index that it knows to be committed and the last index that it has stored.
+    /// Returns, for each server, the last index that it knows to be committed and the last index that it has
+    /// stored.
     pub(crate) fn acked_and_last(&self) -> Vec<(Index, Index)> {
         self.config.servers.iter().map(|id| (self.node(id.0).acked(), self.node(id.0).last())).collect()
     }

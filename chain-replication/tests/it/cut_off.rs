@@ -19,7 +19,8 @@ fn make_abandoned_calls(cluster: &mut Cluster, via: u32, command: impl Fn(u64) -
     }
 }
 
-/// Updates that a partitioned head accepts are never answered, and stay on its disk until it is sent a new state.
+/// Updates that a partitioned head accepts are never answered, and stay on its disk until it is sent a new
+/// state.
 #[test]
 fn a_head_that_is_cut_off_takes_a_bounded_number_of_writes() {
     let mut cluster = Cluster::new(3);
@@ -45,7 +46,8 @@ fn a_tail_that_is_cut_off_takes_a_bounded_number_of_reads() {
     assert!(redirected(&cluster, 1) >= 2_000 - 1_024, "{} reads were sent away", redirected(&cluster, 1));
 }
 
-/// The master detects failed servers, but not failed links. Here n2 is the first that it lets join, and n2 cannot hear the tail.
+/// The master detects failed servers, but not failed links. Here n2 is the first that it lets join, and n2
+/// cannot hear the tail.
 #[test]
 fn a_server_that_cannot_join_keeps_nobody_out() {
     let mut cluster = Cluster::with(Config { least: 2, ..config(4) });

@@ -1,5 +1,6 @@
-//! Golden dialogues: transcripts of runs for a lecture (see `synod_protocol::by_hand::dialogue`). The last node is the master.
-//! `UPDATE_DIALOGUES=1 cargo test -p synod-chain-replication` regenerates the files: read the diff before you commit it.
+//! Golden dialogues: transcripts of runs for a lecture (see `synod_protocol::by_hand::dialogue`). The last
+//! node is the master. `UPDATE_DIALOGUES=1 cargo test -p synod-chain-replication` regenerates the files: read
+//! the diff before you commit it.
 use synod_protocol::dialogues;
 
 use crate::script::Stage;

@@ -1,5 +1,5 @@
-//! A new tail joins although clients never pause (§3.5): the tests count the round trips and the resend intervals that
-//! this takes.
+//! A new tail joins although clients never pause (§3.5): the tests count the round trips and the resend
+//! intervals that this takes.
 //!
 //! * `Cluster::admitting` starts with the last server about to rejoin as the tail.
 use synod_chain_replication::{Config, Timer};
@@ -20,7 +20,8 @@ impl Load {
         Load { cluster, clients, trips: 0 }
     }
 
-    /// All clients write, and the messages in flight are delivered. The messages that this causes stay in flight.
+    /// All clients write, and the messages in flight are delivered. The messages that this causes stay in
+    /// flight.
     fn trip(&mut self) {
         self.trips += 1;
         for client in 1..=self.clients {
@@ -91,7 +92,8 @@ fn a_lost_update_is_sent_again_while_writes_go_on() {
     assert!(load.has_joined());
 }
 
-/// A joining server that does not answer costs the tail a bounded number of updates, and few copies of the state.
+/// A joining server that does not answer costs the tail a bounded number of updates, and few copies of the
+/// state.
 #[test]
 fn who_does_not_answer_costs_little() {
     let mut cluster = Cluster::admitting(Config { max_entries_per_update: 1, ..config(2) });

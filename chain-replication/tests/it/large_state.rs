@@ -156,7 +156,8 @@ fn pieces_to_join(cluster: &mut Cluster, tail: u32, joining: u32) -> usize {
     cluster.records(joining).iter().filter(|record| matches!(record, Record::Piece(_))).count()
 }
 
-/// n2 has all pieces, but n1 restarts before it hears that, and has lost the update that n2 lacks. The ack arrives late or never.
+/// n2 has all pieces, but n1 restarts before it hears that, and has lost the update that n2 lacks. The ack
+/// arrives late or never.
 #[test]
 #[ignore = "slow"]
 fn a_tail_that_restarts_after_the_last_piece_sends_pieces_again() {

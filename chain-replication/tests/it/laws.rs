@@ -1,8 +1,8 @@
 //! Laws over random inputs: no input makes a node panic, and configurations keep the master's promises.
 //!
-//! `Whatever` is an arbitrary input or a restart. `survives` feeds such inputs to one node, and calls a check after each step. In
-//! `config(3)`, n1 to n3 are the chain and n4 is the master. `least` is the shortest chain that may serve, and `base` the last chain that
-//! did.
+//! `Whatever` is an arbitrary input or a restart. `survives` feeds such inputs to one node, and calls a check
+//! after each step. In `config(3)`, n1 to n3 are the chain and n4 is the master. `least` is the shortest
+//! chain that may serve, and `base` the last chain that did.
 use std::sync::Arc;
 
 use proptest::{collection::vec, prelude::*, sample::select};
@@ -93,8 +93,8 @@ fn any_input() -> impl Strategy<Value = Whatever<ChainMessage<Store>, Command>> 
 }
 
 proptest! {
-    /// Head, middle, tail, master and a chain of one, in all three modes: they answer or ignore any input from any sender; each action
-    /// writes one record, and the disk says what the memory says.
+    /// Head, middle, tail, master and a chain of one, in all three modes: they answer or ignore any input
+    /// from any sender; each action writes one record, and the disk says what the memory says.
     #[test]
     #[ignore = "slow"]
     fn nothing_makes_a_node_panic(
@@ -115,8 +115,8 @@ proptest! {
         checked.map_err(TestCaseError::fail)?;
     }
 
-    /// Epochs grow by one or stay; no server is in a chain twice; no chain is empty; a server that enters the chain was joining and was
-    /// promoted, or was in the last chain that answered.
+    /// Epochs grow by one or stay; no server is in a chain twice; no chain is empty; a server that enters the
+    /// chain was joining and was promoted, or was in the last chain that answered.
     #[test]
     fn the_master_keeps_its_promises(
         least in 1..4usize,

@@ -1,7 +1,7 @@
 //! CRAQ, one test per claim of Terrace & Freedman 2009, and per bug that others had.
 //!
-//! An object is dirty at a server that has an unacknowledged write of it, and clean otherwise. Before a server answers a read, the master
-//! confirms its epoch.
+//! An object is dirty at a server that has an unacknowledged write of it, and clean otherwise. Before a
+//! server answers a read, the master confirms its epoch.
 //!
 //! * `reconfigure_without_telling(server, alive)` changes the chain, but hides that from one server.
 use synod_chain_replication::{ChainEvent, Config, Reads, Timer};
@@ -11,8 +11,8 @@ use synod_protocol::{Answer, ClientId, Message, Time};
 
 use crate::cluster::{Cluster, config, done, get, holds, put};
 
-/// "If the latest known version of the requested object is clean, the node returns this value", wherever it stands.
-/// (§2.3)
+/// "If the latest known version of the requested object is clean, the node returns this value", wherever it
+/// stands. (§2.3)
 #[test]
 fn clean_objects_are_read_anywhere() {
     let mut cluster = Cluster::craq(3);
@@ -24,8 +24,8 @@ fn clean_objects_are_read_anywhere() {
     assert!(!cluster.events().iter().any(|(_, event)| asked(event)), "the tail was not asked");
 }
 
-/// "Otherwise, the node contacts the tail and asks for the tail's last committed version": what is under way is not
-/// returned before it is answered. (§2.3)
+/// "Otherwise, the node contacts the tail and asks for the tail's last committed version": what is under way
+/// is not returned before it is answered. (§2.3)
 #[test]
 fn dirty_objects_are_read_by_the_tails_word() {
     let mut cluster = Cluster::craq(3);
@@ -54,8 +54,8 @@ fn other_objects_stay_clean() {
     assert!(!cluster.events().iter().any(|(_, event)| matches!(event, ChainEvent::AskedTail { .. })));
 }
 
-/// The tail's reply is about the time of the question: one for an earlier read does not answer a later one, and reads do not go back in
-/// time from server to server.
+/// The tail's reply is about the time of the question: one for an earlier read does not answer a later one,
+/// and reads do not go back in time from server to server.
 #[test]
 fn reads_do_not_go_back_in_time() {
     let mut cluster = Cluster::craq(3);
@@ -90,14 +90,16 @@ fn a_middle_of_the_past_answers_no_reads() {
     assert!(!cluster.responses_to(read).contains(&holds(1)));
 }
 
-/// A confirmation that was requested before a restart must not count for a read after it, although round numbers start again.
+/// A confirmation that was requested before a restart must not count for a read after it, although round
+/// numbers start again.
 #[test]
 fn a_confirmation_outlives_no_crash() {
     let mut cluster = Cluster::craq(3);
     cluster.ask(1, 1, 1, put(7, 1));
     cluster.call(2, 2, 1, get(7));
     cluster.deliver_kind(2, 4, "Confirm");
-    // n2 crashes with the master's confirmation in flight, and comes back when the chain has gone on without it.
+    // n2 crashes with the master's confirmation in flight, and comes back when the chain has gone on without
+    // it.
     let late = cluster.network.iter().position(|envelope| envelope.message.kind() == "Confirmed");
     let late = cluster.network.remove(late.expect("the master said so"));
     cluster.crash(2);
@@ -111,8 +113,8 @@ fn a_confirmation_outlives_no_crash() {
     assert!(cluster.responses_to(read).is_empty(), "it was confirmed what another life had asked");
 }
 
-/// The eventual mode returns the newest version that a server knows, answered or not: two reads, one after the
-/// other, go back in time, and the check of histories says so. (§2.3)
+/// The eventual mode returns the newest version that a server knows, answered or not: two reads, one after
+/// the other, go back in time, and the check of histories says so. (§2.3)
 #[test]
 fn the_eventual_mode_is_not_linearizable() {
     for (reads, is_linearizable) in [(Reads::Eventual, false), (Reads::Apportioned, true)] {

@@ -1,5 +1,5 @@
-//! Failures of head, middle and tail, new tails, and epochs: one test per claim of van Renesse & Schneider 2004,
-//! §3, and per bug that others had.
+//! Failures of head, middle and tail, new tails, and epochs: one test per claim of van Renesse & Schneider
+//! 2004, §3, and per bug that others had.
 //!
 //! * `reconfigure_without_telling(server, alive)` changes the chain, but hides that from one server.
 //! * `Cluster::admitting` starts with the last server about to rejoin as the tail.
@@ -9,8 +9,8 @@ use synod_protocol::{Message, NodeId};
 
 use crate::cluster::{Cluster, config, done, get, holds, is, n, put};
 
-/// "Failure of the head: the new head is the successor." Updates that it had not passed on are lost; their client
-/// asks again. (§3.2)
+/// "Failure of the head: the new head is the successor." Updates that it had not passed on are lost; their
+/// client asks again. (§3.2)
 #[test]
 fn the_second_becomes_the_head() {
     let mut cluster = Cluster::new(3);
@@ -42,8 +42,8 @@ fn a_new_head_does_not_repeat_what_the_old_one_did() {
     assert_eq!(cluster.value(3, 7), Some(&Value::Text("x".into())));
 }
 
-/// "Failure of the tail": the one before has all that the tail had, and what it has is committed by that: nothing
-/// stays dirty, and the clients hear of it. (§3.3)
+/// "Failure of the tail": the one before has all that the tail had, and what it has is committed by that:
+/// nothing stays dirty, and the clients hear of it. (§3.3)
 #[test]
 fn the_one_before_becomes_the_tail() {
     let mut cluster = Cluster::new(3);
@@ -106,8 +106,8 @@ fn a_head_of_the_past_is_not_listened_to() {
     assert_eq!(cluster.node(2).last(), Index(0));
 }
 
-/// An update that a deposed tail still answers is in the histories of all remaining servers: it is not lost. (Decisions: why may an old
-/// tail answer updates?)
+/// An update that a deposed tail still answers is in the histories of all remaining servers: it is not lost.
+/// (Decisions: why may an old tail answer updates?)
 #[test]
 fn what_a_tail_of_the_past_answered_stays() {
     let mut cluster = Cluster::new(3);

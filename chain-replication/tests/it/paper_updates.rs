@@ -20,7 +20,8 @@ fn the_tail_answers_what_the_head_was_asked() {
     assert!(cluster.events().contains(&(3, ChainEvent::Committed { epoch: Epoch(1), index: Index(1) })));
 }
 
-/// "Update Propagation Invariant: for servers i ≼ j, Hist_j ≼ Hist_i"; and the clean state follows acknowledgements from the tail. (§3.1)
+/// "Update Propagation Invariant: for servers i ≼ j, Hist_j ≼ Hist_i"; and the clean state follows
+/// acknowledgements from the tail. (§3.1)
 #[test]
 fn histories_shrink_along_the_chain_and_word_comes_back() {
     let mut cluster = Cluster::new(3);
@@ -56,8 +57,8 @@ fn every_node_takes_calls() {
     }
 }
 
-/// A write by its head costs a message per server, and one to the client: n + 1 with the client's own. The acknowledgements, n − 1, are off
-/// the critical path. (§4)
+/// A write by its head costs a message per server, and one to the client: n + 1 with the client's own. The
+/// acknowledgements, n − 1, are off the critical path. (§4)
 #[test]
 fn a_write_costs_one_message_more_than_the_chain_is_long() {
     for servers in 1..=7 {

@@ -1,7 +1,9 @@
-//! Servers that lose their disks come back as new ones (van Renesse & Schneider 2004, §3.5, after a failure that leaves nothing).
+//! Servers that lose their disks come back as new ones (van Renesse & Schneider 2004, §3.5, after a failure
+//! that leaves nothing).
 //!
-//! A server with an empty disk sends `Unnamed`, and the master replies with a disk number (`Named`). The server then sends `Hello`, and
-//! `is_nobody` until the master's `Welcome`. With the setting `rejoins`, a server's first disk goes through this too.
+//! A server with an empty disk sends `Unnamed`, and the master replies with a disk number (`Named`). The
+//! server then sends `Hello`, and `is_nobody` until the master's `Welcome`. With the setting `rejoins`, a
+//! server's first disk goes through this too.
 use std::collections::VecDeque;
 
 use synod_chain_replication::{Body, ChainMessage, Config, ConfigError, Epoch, RoleName, Timer};
@@ -17,7 +19,8 @@ fn with_rejoins(servers: u32) -> Cluster {
 fn loses_its_disk(cluster: &mut Cluster, id: u32) {
     cluster.crash(id);
     cluster.wipe(id);
-    // The clock's reading at boot identifies the request for a disk number, so make it differ from the last boot's.
+    // The clock's reading at boot identifies the request for a disk number, so make it differ from the last
+    // boot's.
     cluster.now = Time(cluster.now.0 + 1);
     cluster.restart(id);
 }
@@ -72,7 +75,8 @@ fn who_lost_its_disk_leaves_the_chain_and_is_given_the_state_whatever_the_clock_
     }
 }
 
-/// A server with a new disk ignores messages that the master sent to it when it was in the chain with its old disk.
+/// A server with a new disk ignores messages that the master sent to it when it was in the chain with its old
+/// disk.
 #[test]
 fn a_message_for_another_disk_makes_nobody_a_member() {
     let mut cluster = with_rejoins(2);
@@ -90,7 +94,8 @@ fn a_message_for_another_disk_makes_nobody_a_member() {
     assert_eq!(cluster.decided(), (2, vec![1], None));
 }
 
-/// The old disk boots again, and gets all that the master sends to its replacement. As the tail, it would answer reads from its old state.
+/// The old disk boots again, and gets all that the master sends to its replacement. As the tail, it would
+/// answer reads from its old state.
 #[test]
 fn an_old_disk_learns_no_epoch_of_its_replacement() {
     for mut cluster in [with_rejoins(3), Cluster::new(3)] {
@@ -108,7 +113,8 @@ fn an_old_disk_learns_no_epoch_of_its_replacement() {
     }
 }
 
-/// The `Unnamed` and `Hello` of a lost disk arrive again after the server has rejoined with a newer disk. It stays in the chain.
+/// The `Unnamed` and `Hello` of a lost disk arrive again after the server has rejoined with a newer disk. It
+/// stays in the chain.
 #[test]
 fn what_comes_late_of_a_lost_disk_costs_nobody_its_place() {
     let mut cluster = with_rejoins(3);
@@ -130,7 +136,8 @@ fn what_comes_late_of_a_lost_disk_costs_nobody_its_place() {
     assert_eq!(cluster.ask(2, 2, 1, get(7)), [holds(42)]);
 }
 
-/// The clock of a real node reads zero at every boot, so the message that named the lost disk fits the new one as well.
+/// The clock of a real node reads zero at every boot, so the message that named the lost disk fits the new
+/// one as well.
 #[test]
 fn a_late_name_does_not_make_a_new_disk_the_lost_one() {
     for lost in [3, 2, 1] {
@@ -280,7 +287,8 @@ fn a_second_disk_is_not_taken_for_a_first_one() {
     assert_eq!(lone.ask(1, 1, get(7)), [Answer::Elsewhere(None)]);
 }
 
-/// In the first epoch no server has a configuration on its disk. In the last case two have one, and n3 was taken out.
+/// In the first epoch no server has a configuration on its disk. In the last case two have one, and n3 was
+/// taken out.
 #[test]
 fn a_cluster_goes_on_when_the_setting_is_turned_on() {
     for (servers, alive) in [(1, &[1][..]), (3, &[1, 2, 3]), (3, &[1, 2])] {
@@ -335,7 +343,8 @@ fn a_late_state_replaces_nothing() {
     assert_eq!((cluster.node(2).role(), cluster.disk(2).copied_in), (RoleName::Joining, Epoch(0)));
 }
 
-/// Nodes that each boot with settings of their own, which those of a [`Cluster`] cannot. The last one is the master.
+/// Nodes that each boot with settings of their own, which those of a [`Cluster`] cannot. The last one is the
+/// master.
 #[derive(Default)]
 struct Rebooted {
     nodes: Vec<Server>,
@@ -344,8 +353,8 @@ struct Rebooted {
 }
 
 impl Rebooted {
-    /// A cluster without `rejoins` keeps the servers `alive` and answers a write. Then all its nodes boot with `rejoins`,
-    /// and their first messages are lost.
+    /// A cluster without `rejoins` keeps the servers `alive` and answers a write. Then all its nodes boot
+    /// with `rejoins`, and their first messages are lost.
     fn after_a_write(servers: u32, alive: &[u32]) -> Rebooted {
         let mut old = Cluster::new(servers);
         (1..=servers).filter(|id| !alive.contains(id)).for_each(|id| old.isolate(id));

@@ -1,6 +1,7 @@
 //! The chain's commands in a dialogue, and the format of its transcript.
 //!
-//! A dialogue is a golden file in `tests/dialogues`: commands that drive a scripted cluster, each followed by its expected output.
+//! A dialogue is a golden file in `tests/dialogues`: commands that drive a scripted cluster, each followed by
+//! its expected output.
 use serde::Serialize;
 use synod_chain_replication::{Body, ChainEvent, Config, Configuration, Reads, Record, Timer};
 use synod_kv::{Command, Output, Store, Value, operation};

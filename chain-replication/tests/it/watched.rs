@@ -1,13 +1,14 @@
-//! What was answered binds every later chain. The invariants object as soon as a chain is decided that lacks it, and not only
-//! when that chain answers something else.
+//! What was answered binds every later chain. The invariants object as soon as a chain is decided that lacks
+//! it, and not only when that chain answers something else.
 use synod_chain_replication::{Body, ChainMessage, Epoch, Timer, Watch, invariants};
 use synod_kv::Store;
 use synod_protocol::{Message as _, Nodes, Observer, Violation, by_hand::Cluster};
 
 use crate::cluster::{Server, config, n, put};
 
-/// The master n3 excludes n2, and lets it rejoin in epoch 3. Meanwhile n1 alone answers an update. Then a forged `Joined` from n1 makes
-/// the master promote n2, which lacks that update. The observer `W` sees every step, and `check_states` all nodes after each step.
+/// The master n3 excludes n2, and lets it rejoin in epoch 3. Meanwhile n1 alone answers an update. Then a
+/// forged `Joined` from n1 makes the master promote n2, which lacks that update. The observer `W` sees every
+/// step, and `check_states` all nodes after each step.
 fn promote_too_early<W: Observer<Server> + Default>(
     check_states: fn(Nodes<'_, Server>) -> Result<(), Violation>,
 ) {

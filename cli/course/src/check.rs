@@ -116,8 +116,8 @@ fn play_outcome(
     Ok(())
 }
 
-/// Finds a part of a line at or after a byte, and returns where it ends. A part is not blank, and begins and ends outside of numbers,
-/// so `x=1` is no part of `x=12`.
+/// Finds a part of a line at or after a byte, and returns where it ends. A part is not blank, and begins and
+/// ends outside of numbers, so `x=1` is no part of `x=12`.
 fn end_of(part: &str, line: &str, from: usize) -> Option<usize> {
     let is_digit = |it: char| it.is_ascii_digit();
     let splits_number = |at: usize| line[..at].ends_with(is_digit) && line[at..].starts_with(is_digit);
@@ -160,7 +160,8 @@ impl Report {
         }
     }
 
-    /// Expects the parts in one form of the captions. If neither has them all, the report is about the one that has more.
+    /// Expects the parts in one form of the captions. If neither has them all, the report is about the one
+    /// that has more.
     fn captions(&mut self, parts: &[String], before: &Facts, facts: &Facts) {
         let mistakes = |lines: &&[String]| {
             let mut trial = Report::default();

@@ -1,7 +1,7 @@
 //! Generates the parts of the course that come from its lessons and from the source code.
 //!
-//! The name of a lesson says where it belongs. `08-3-partition` is question 3 of chapter 08, and `08-tour-2pc` is a tour. Any other name
-//! that begins with `08-` is an example of that chapter.
+//! The name of a lesson says where it belongs. `08-3-partition` is question 3 of chapter 08, and
+//! `08-tour-2pc` is a tour. Any other name that begins with `08-` is an example of that chapter.
 use std::{
     collections::BTreeSet,
     fs,
@@ -92,7 +92,8 @@ impl Course {
         Ok(files)
     }
 
-    /// Names the lessons and figures that no page links to, the figures that no lesson draws, and the links to lessons that do not exist.
+    /// Names the lessons and figures that no page links to, the figures that no lesson draws, and the links
+    /// to lessons that do not exist.
     pub fn loose_ends(&self) -> Vec<String> {
         let pages = ["docs", CHAPTERS].into_iter().flat_map(|folder| {
             names_in(&self.root.join(folder)).into_iter().map(move |name| format!("{folder}/{name}"))

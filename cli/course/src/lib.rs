@@ -1,7 +1,8 @@
 //! The course as `synod learn` serves, checks and generates it. It has no stable interface.
 //!
-//! The [`Site`] shows the Markdown pages of the source tree, and has the debugger for their experiments. [`check`] plays a lesson, and
-//! compares the run with the facts that the lesson expects. A [`Course`] generates what the pages have from the lessons and the sources.
+//! The [`Site`] shows the Markdown pages of the source tree, and has the debugger for their experiments.
+//! [`check`] plays a lesson, and compares the run with the facts that the lesson expects. A [`Course`]
+//! generates what the pages have from the lessons and the sources.
 mod check;
 mod commands;
 mod course;

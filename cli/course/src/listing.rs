@@ -1,10 +1,12 @@
-//! Cuts functions and TLA+ definitions out of source files. It relies on the layout of rustfmt, and on definitions that begin their line.
+//! Cuts functions and TLA+ definitions out of source files. It relies on the layout of rustfmt, and on
+//! definitions that begin their line.
 use std::{fs, ops::Range, path::Path};
 
 /// Returns the lines of each item of a name.
 type Find = fn(&[&str], &str) -> Vec<Range<usize>>;
 
-/// Returns a block of Markdown with these items of a file. It has no link to the file, whose other items may solve a lab.
+/// Returns a block of Markdown with these items of a file. It has no link to the file, whose other items may
+/// solve a lab.
 pub(crate) fn listing(root: &Path, path: &str, names: &[&str]) -> Result<String, String> {
     let text = fs::read_to_string(root.join(path))
         .map_err(|error| format!("{path}: {error}; give the path from the top of the repository"))?;
@@ -23,7 +25,8 @@ pub(crate) fn listing(root: &Path, path: &str, names: &[&str]) -> Result<String,
     Ok(format!("```{language}\n{code}```\n\nFrom `{path}`.\n"))
 }
 
-/// Finds the functions and types of this name, each with its comments. `Type::name` looks only within an `impl` that names the type.
+/// Finds the functions and types of this name, each with its comments. `Type::name` looks only within an
+/// `impl` that names the type.
 fn rust_items(lines: &[&str], name: &str) -> Vec<Range<usize>> {
     let (owner, name) = name.split_once("::").map_or((None, name), |(owner, name)| (Some(owner), name));
     let declares = |line: &str| {
@@ -45,7 +48,8 @@ fn rust_items(lines: &[&str], name: &str) -> Vec<Range<usize>> {
     (0..lines.len()).filter(|at| declares(lines[*at]) && is_owned(*at)).filter_map(item).collect()
 }
 
-/// Finds the definitions of this name, each with the comments right above it. `VARIABLES` and `CONSTANTS` name their declarations.
+/// Finds the definitions of this name, each with the comments right above it. `VARIABLES` and `CONSTANTS`
+/// name their declarations.
 fn tla_definitions(lines: &[&str], name: &str) -> Vec<Range<usize>> {
     let defines = |line: &str| {
         line.starts_with(name)

@@ -1,7 +1,8 @@
 //! Finds the texts under `never` that could not fail.
 //!
-//! Every other fact of a lesson must be found in the run, so a misspelling fails the check. A misspelt `never` is absent from all runs.
-//! The check therefore accepts a `never` only if some run of the algorithm has a caption with that text, apart from its numbers.
+//! Every other fact of a lesson must be found in the run, so a misspelling fails the check. A misspelt
+//! `never` is absent from all runs. The check therefore accepts a `never` only if some run of the algorithm
+//! has a caption with that text, apart from its numbers.
 use std::{iter, path::Path};
 
 use synod_cli_lessons::{FOLDER, Lesson, Outcome, names_in};
@@ -39,8 +40,8 @@ pub(crate) fn unknown_texts<'a>(
     unknown
 }
 
-/// Returns a caption in lower case, and once more with its subject in each clause. A search then finds `n2 votes` in
-/// `n2 enters term 8, and votes`.
+/// Returns a caption in lower case, and once more with its subject in each clause. A search then finds
+/// `n2 votes` in `n2 enters term 8, and votes`.
 pub(crate) fn readings(caption: &str) -> String {
     let caption = caption.to_lowercase();
     let subject = format!("\n{} ", caption.split(' ').next().unwrap_or_default());
@@ -84,7 +85,8 @@ fn captions(
     let Ok(mut session) = lesson.open(entries, outcome) else { return Vec::new() };
     let commands: Vec<String> =
         lesson.steps.iter().flat_map(|step| &step.commands).chain(script).cloned().collect();
-    // Any run will do as a sample, so it may end at a refused command, such as the crash of a node that is down.
+    // Any run will do as a sample, so it may end at a refused command, such as the crash of a node that is
+    // down.
     session.order(&commands.join("\n"));
     Facts::of(&mut session).map(|facts| [facts.captions, facts.short_captions].concat()).unwrap_or_default()
 }

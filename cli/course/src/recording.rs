@@ -1,7 +1,8 @@
 //! Checks the recording of a lesson with a mutant, which `scripts/playground --record` writes.
 //!
-//! Only a build with the mutant could repeat the recording. So it also has what it was made from: the commands, the mutant's edits, and
-//! the final state of the code without the bug. If one of these has changed, the recording is stale.
+//! Only a build with the mutant could repeat the recording. So it also has what it was made from: the
+//! commands, the mutant's edits, and the final state of the code without the bug. If one of these has
+//! changed, the recording is stale.
 use std::{
     fs,
     io::{self, Write},

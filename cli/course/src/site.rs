@@ -1,7 +1,8 @@
-//! Serves the source tree as a site: Markdown pages rendered, other files as listings, and the debugger below `playground/`.
+//! Serves the source tree as a site: Markdown pages rendered, other files as listings, and the debugger below
+//! `playground/`.
 //!
-//! A page has the address of its file, so the relative links of the Markdown work as they are. A student gets only pages
-//! and pictures, because lesson files have answers, and much of the source code solves a lab.
+//! A page has the address of its file, so the relative links of the Markdown work as they are. A student gets
+//! only pages and pictures, because lesson files have answers, and much of the source code solves a lab.
 use std::{
     fs,
     path::{Component, Path, PathBuf},

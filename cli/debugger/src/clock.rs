@@ -1,10 +1,12 @@
-//! The debugger's clock, which decides when each packet arrives and each timer fires. All times are in microseconds.
+//! The debugger's clock, which decides when each packet arrives and each timer fires. All times are in
+//! microseconds.
 //!
-//! The cluster executes whichever delivery or timeout it is given, at this clock's time. Each action records that time, so a saved
-//! session replays without the clock.
+//! The cluster executes whichever delivery or timeout it is given, at this clock's time. Each action records
+//! that time, so a saved session replays without the clock.
 //!
-//! The nodes read `now + skipped`. A timer must never fire before its time, so the clock skips ahead when the user fires one. Commands
-//! and due times count in `now`, which makes all that is pending late by the skip, and keeps the meaning of a later `until`.
+//! The nodes read `now + skipped`. A timer must never fire before its time, so the clock skips ahead when the
+//! user fires one. Commands and due times count in `now`, which makes all that is pending late by the skip,
+//! and keeps the meaning of a later `until`.
 use std::{collections::BTreeMap, ops::Range, time::Duration};
 
 use synod_lab_core::stage::live::{Cluster, Content, Timer};
@@ -23,7 +25,8 @@ pub(crate) struct Packet {
     pub address: Address,
     pub content: Content,
     pub since: u64,
-    /// The time of arrival. It is `None` for an answer that no client waits for, which stays in the network and is hidden on the page.
+    /// The time of arrival. It is `None` for an answer that no client waits for, which stays in the network
+    /// and is hidden on the page.
     pub due: Option<u64>,
 }
 
@@ -48,7 +51,8 @@ pub(crate) enum Event {
 pub(crate) struct Clock {
     pub seed: u64,
     pub now: u64,
-    /// The time that has passed without the clock running: for timers that were fired early, and for actions that have no time.
+    /// The time that has passed without the clock running: for timers that were fired early, and for actions
+    /// that have no time.
     pub skipped: u64,
     pub packets: BTreeMap<u64, Packet>,
     /// The timers, by the step and the effect that set them.

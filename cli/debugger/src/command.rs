@@ -20,7 +20,8 @@ pub(crate) enum Command<'a> {
     Ask(NodeId, &'a str),
     /// `retry c1 n2` sends a client's open call to a node.
     Retry(ClientId, NodeId),
-    /// `deliver RequestVote n1 n2` or `duplicate …`. A last number says how many newer messages of this kind are on the link.
+    /// `deliver RequestVote n1 n2` or `duplicate …`. A last number says how many newer messages of this kind
+    /// are on the link.
     Deliver(Address),
     /// `drop RequestVote n1 n2`.
     Drop(Address),

@@ -1,7 +1,9 @@
-//! The interactive debugger, which `synod play` serves and the playground compiles to WebAssembly. It has no stable interface.
+//! The interactive debugger, which `synod play` serves and the playground compiles to WebAssembly. It has no
+//! stable interface.
 //!
-//! A [`Session`] is a list of commands, such as `until 400000`, `crash n1` and `ask n2 x=1`. The seed and this list determine the run,
-//! so undo is a shorter list, and a link can hold a session. Each command becomes actions of an untimed run, which `synod replay` takes.
+//! A [`Session`] is a list of commands, such as `until 400000`, `crash n1` and `ask n2 x=1`. The seed and
+//! this list determine the run, so undo is a shorter list, and a link can hold a session. Each command
+//! becomes actions of an untimed run, which `synod replay` takes.
 mod clock;
 mod command;
 mod run;
@@ -44,7 +46,8 @@ impl Session {
     }
 }
 
-/// Begins the command that the timeline of a student's run offers. The judge writes it, and `synod play` recognises such a page by it.
+/// Begins the command that the timeline of a student's run offers. The judge writes it, and `synod play`
+/// recognises such a page by it.
 #[doc(hidden)]
 pub const LAB_PLAY_COMMAND: &str = "`cargo lab play ";
 
@@ -68,7 +71,8 @@ const CHOOSER: &[&str] = &[
     include_str!("page/main.js"),
 ];
 
-/// Begins the session that a page asks for. The lines are the algorithm, the number of nodes, the seed, and any settings.
+/// Begins the session that a page asks for. The lines are the algorithm, the number of nodes, the seed, and
+/// any settings.
 ///
 /// # Errors
 /// `find` does not know the algorithm, or another line does not fit it.

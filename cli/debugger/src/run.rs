@@ -1,7 +1,8 @@
 //! A cluster under the debugger's clock, which turns commands into actions.
 //!
-//! A command is the user's input, such as `step`. An action is one JSON line of a replay file, such as a delivery or a crash. Each action
-//! adds steps to the trace, which the `FilmBuilder` records for the timeline. A caption is the timeline's sentence about a notable step.
+//! A command is the user's input, such as `step`. An action is one JSON line of a replay file, such as a
+//! delivery or a crash. Each action adds steps to the trace, which the `FilmBuilder` records for the
+//! timeline. A caption is the timeline's sentence about a notable step.
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value as Json, json};
@@ -34,7 +35,8 @@ const MAX_REDIRECTS: u32 = 20;
 /// A page's clock cannot count further than this many microseconds.
 const MAX_TIME: u64 = 1 << 52;
 
-/// The property that is violated when the calls of clients make no history that a checker can check. That is no fault of the algorithm.
+/// The property that is violated when the calls of clients make no history that a checker can check. That is
+/// no fault of the algorithm.
 pub(crate) const NO_HISTORY: &str = "Clients call in order";
 
 const NOT_NOW: &str = "this cannot happen now";
@@ -191,7 +193,8 @@ impl Run {
         }
     }
 
-    /// Executes and records one action now. In a request or retry, `arrives` means that it is delivered at once.
+    /// Executes and records one action now. In a request or retry, `arrives` means that it is delivered at
+    /// once.
     fn act(&mut self, action: &Json) -> Result<(), String> {
         self.act_at(action, Some(self.clock.time()))
     }
@@ -210,8 +213,8 @@ impl Run {
         Ok(())
     }
 
-    /// Records the fault that an action amounts to, if any. A dropped message counts as a loss only if its receiver is up, because
-    /// otherwise the crash explains it.
+    /// Records the fault that an action amounts to, if any. A dropped message counts as a loss only if its
+    /// receiver is up, because otherwise the crash explains it.
     fn note_faults(&mut self, action: &Json) {
         let node = |value: &Json| Some(NodeId(value["node"].as_u64()? as u32));
         let is_lost =
@@ -256,7 +259,8 @@ impl Run {
         true
     }
 
-    /// Delivers a packet, or drops it if its link is cut or its receiver is down. A redirect makes its client retry.
+    /// Delivers a packet, or drops it if its link is cut or its receiver is down. A redirect makes its client
+    /// retry.
     fn arrive(&mut self, number: u64) {
         let Some(packet) = self.clock.packets.get_mut(&number) else { return };
         packet.due = None;

@@ -1,7 +1,7 @@
 //! The list of a session's commands, and the ways to go back in it.
 //!
-//! Going back boots a new cluster and executes a changed list. A command such as `until` covers many events of the clock
-//! (arrivals, timeouts and calls), and each event adds steps to the trace.
+//! Going back boots a new cluster and executes a changed list. A command such as `until` covers many events
+//! of the clock (arrivals, timeouts and calls), and each event adds steps to the trace.
 use synod_lab_core::{
     Counterexample, RunDefaults, Subject,
     counterexample::Schedule,
@@ -75,7 +75,8 @@ impl Session {
         session
     }
 
-    /// Begins with a new cluster. `set` has settings of the nodes and of Byzantine faults (`liars.*`), as `synod run --set` takes them.
+    /// Begins with a new cluster. `set` has settings of the nodes and of Byzantine faults (`liars.*`), as
+    /// `synod run --set` takes them.
     ///
     /// # Errors
     /// The size or a setting does not fit the algorithm.
@@ -99,10 +100,12 @@ impl Session {
         Ok(Session::open(subject, run.with_actions(Vec::new())))
     }
 
-    /// Executes commands from the page, one on each line, up to the first that fails. Returns the state, or the failure.
+    /// Executes commands from the page, one on each line, up to the first that fails. Returns the state, or
+    /// the failure.
     ///
-    /// Beside those of `command.rs`, `undo` takes back the user's last command and the time since, or one action if the user has given
-    /// none. `from 17` takes back all that came after that step, and `instead 0` delivers the first of the messages that never arrived.
+    /// Beside those of `command.rs`, `undo` takes back the user's last command and the time since, or one
+    /// action if the user has given none. `from 17` takes back all that came after that step, and `instead 0`
+    /// delivers the first of the messages that never arrived.
     pub fn order(&mut self, lines: &str) -> Answer {
         self.told.clear();
         // A page opens a link by sending all its commands at once, and an algorithm by starting its clients.
@@ -148,7 +151,8 @@ impl Session {
         let is_typed = matches!(command, Command::Ask(..));
         let is_timer = matches!(command, Command::Fire(..));
         self.run.execute(command)?;
-        // Some checkers need each value to be written once. A request that breaks this is the user's mistake, and not the algorithm's.
+        // Some checkers need each value to be written once. A request that breaks this is the user's mistake,
+        // and not the algorithm's.
         if let Some(unfit) = self.run.cluster.violation().filter(|it| is_typed && it.property == NO_HISTORY) {
             self.start_again(self.commands());
             return Err(format!(
@@ -164,7 +168,8 @@ impl Session {
                 "a timer never fires early, so the clock skips {ms} ms; all other timers and messages are that much late"
             );
         }
-        // Consecutive `until` commands are merged, so the list does not depend on how often the page advances the clock.
+        // Consecutive `until` commands are merged, so the list does not depend on how often the page advances
+        // the clock.
         let now = format!("until {}", self.run.clock.now);
         match self.done.last_mut().filter(|last| is_waiting(&last.command) && is_waiting(text)) {
             Some(last) => last.command = now,
@@ -190,7 +195,8 @@ impl Session {
         self.execute_all(commands)
     }
 
-    /// Starts again with other commands, and keeps the former ones for `undo`. Returns the indexes of those that could not happen.
+    /// Starts again with other commands, and keeps the former ones for `undo`. Returns the indexes of those
+    /// that could not happen.
     fn replace(&mut self, commands: Vec<String>) -> Vec<usize> {
         let former = self.commands();
         let skipped = self.start_again(commands);
@@ -205,7 +211,8 @@ impl Session {
 
     fn undo(&mut self) -> Result<(), String> {
         let last = self.done.iter().rposition(|done| !is_waiting(&done.command));
-        // If the user has given no command since the last `from` or `instead`, that replacement is what is taken back.
+        // If the user has given no command since the last `from` or `instead`, that replacement is what is
+        // taken back.
         let replaced = self.replaced.pop_if(|replaced| last.is_none_or(|last| last < replaced.by));
         let (commands, opening) = match (replaced, last) {
             (Some(ReplacedCommands { commands, opening, .. }), _) => (commands, opening),
@@ -221,7 +228,8 @@ impl Session {
         Ok(())
     }
 
-    /// Returns the commands without the last action, if there is one. A command that ran the clock becomes `next N`, with the events before it.
+    /// Returns the commands without the last action, if there is one. A command that ran the clock becomes
+    /// `next N`, with the events before it.
     fn without_last_action(&self) -> Option<Vec<String>> {
         let Run { steps, events, .. } = &self.run;
         let index = self.done.iter().rposition(|done| !is_waiting(&done.command) || done.steps < *steps)?;
@@ -231,7 +239,8 @@ impl Session {
         Some(commands)
     }
 
-    /// Cuts the session off after this step. The command that contains the step becomes `next N`, with only the events up to it.
+    /// Cuts the session off after this step. The command that contains the step becomes `next N`, with only
+    /// the events up to it.
     fn continue_from(&mut self, step: u64) -> Result<(), String> {
         let kept = self.done.partition_point(|done| done.steps <= step);
         let mut commands = self.commands()[..kept].to_vec();
@@ -257,7 +266,8 @@ impl Session {
             self.missing().into_iter().nth(number).ok_or("there is no such message")?;
         let property = self.run.cluster.shown_violation().map(|it| it.property).unwrap_or_default();
         let mut commands: Vec<_> = self.run.actions.iter().map(|line| format!("act {}", line.json)).collect();
-        // The delivery goes at index `after`. If the message was lost, it replaces the action that dropped it.
+        // The delivery goes at index `after`. If the message was lost, it replaces the action that dropped
+        // it.
         commands.splice(after..after + usize::from(was_lost), [format!("act {action}")]);
         commands.extend(self.run.cuts.iter().map(|(one, other)| format!("cut {one} {other}")));
         let could_arrive = !self.replace(commands).contains(&after);

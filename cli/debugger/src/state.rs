@@ -50,8 +50,9 @@ impl Session {
         Some(cut_off.iter().fold(film, |film, (after, nodes)| film.cut_off_after(*after, nodes)))
     }
 
-    /// Returns all that the page draws, as JSON. `held` lists the properties that hold, `missing` the messages that never arrived before
-    /// a violation, and `told` is a message about the last command. The time that the nodes read is `now + skipped`.
+    /// Returns all that the page draws, as JSON. `held` lists the properties that hold, `missing` the
+    /// messages that never arrived before a violation, and `told` is a message about the last command. The
+    /// time that the nodes read is `now + skipped`.
     pub(crate) fn state(&mut self) -> Answer {
         let Some(film) = self.film() else { return unreadable() };
         let Run { subject, cluster, clock, actions, .. } = &self.run;
@@ -95,7 +96,8 @@ impl Session {
         Answer::of("application/json", parts)
     }
 
-    /// Names the faults of this session that the algorithm does not claim to tolerate. A violation after them need not be a bug.
+    /// Names the faults of this session that the algorithm does not claim to tolerate. A violation after them
+    /// need not be a bug.
     fn beyond_the_model(&self) -> Vec<String> {
         let Run { subject, faults, crashed, .. } = &self.run;
         let classes =
@@ -112,7 +114,8 @@ impl Session {
     }
 }
 
-/// Describes a packet in flight for the page. The id 0 stands for any client, and `look` selects how the packet is drawn.
+/// Describes a packet in flight for the page. The id 0 stands for any client, and `look` selects how the
+/// packet is drawn.
 fn flight(Packet { address, content, since, due }: &Packet) -> Json {
     let id = |place| if let Place::Node(id) = place { id.0 } else { 0 };
     let from = id(address.from);

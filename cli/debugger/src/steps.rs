@@ -1,15 +1,19 @@
-//! Turns the number of a step in a timeline into the actions that lead to it, so that the debugger can go on from there.
+//! Turns the number of a step in a timeline into the actions that lead to it, so that the debugger can go on
+//! from there.
 //!
-//! A step is a line of the trace. An action is a delivery, timeout, request or fault, and causes a few steps. A list of actions
-//! is cut after the one that causes the step. A timed run has no actions, so its first steps are converted.
+//! A step is a line of the trace. An action is a delivery, timeout, request or fault, and causes a few steps.
+//! A list of actions is cut after the one that causes the step. A timed run has no actions, so its first
+//! steps are converted.
 use synod_lab_core::{Counterexample, Subject, counterexample::Schedule, stage::AutoSteps};
 
 use crate::MAX_ACTIONS;
 
-/// A run takes a few steps for each action, so no later step can be reached with the actions that the debugger allows.
+/// A run takes a few steps for each action, so no later step can be reached with the actions that the
+/// debugger allows.
 const MAX_STEPS: u64 = 5 * MAX_ACTIONS as u64;
 
-/// Returns the actions of a run up to a step, and a warning if the debugger cannot show the same state as the timeline.
+/// Returns the actions of a run up to a step, and a warning if the debugger cannot show the same state as the
+/// timeline.
 ///
 /// # Errors
 /// The run has no such step, or it lies too far into the run.

@@ -1,6 +1,7 @@
 //! The format of a lesson file, which docs/lessons.md describes.
 //!
-//! The fields that are serialised are those that a student's page gets. Answers and expected facts are not among them.
+//! The fields that are serialised are those that a student's page gets. Answers and expected facts are not
+//! among them.
 use std::{
     collections::BTreeMap,
     fmt, fs, io,

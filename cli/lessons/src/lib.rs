@@ -1,7 +1,9 @@
-//! Reads lesson files and links to the playground, and opens them in the native debugger. It has no stable interface.
+//! Reads lesson files and links to the playground, and opens them in the native debugger. It has no stable
+//! interface.
 //!
-//! A [`Lesson`] is an experiment with a question or a narration (docs/lessons.md). The [`Playground`] answers the requests of the page
-//! that the WebAssembly playground has too, and gives each browser tab a session of its own.
+//! A [`Lesson`] is an experiment with a question or a narration (docs/lessons.md). The [`Playground`] answers
+//! the requests of the page that the WebAssembly playground has too, and gives each browser tab a session of
+//! its own.
 mod lesson;
 mod link;
 mod playground;

@@ -1,4 +1,5 @@
-//! A link to the playground as an argument of the program. The page reads the link itself, so this only finds its mistakes early.
+//! A link to the playground as an argument of the program. The page reads the link itself, so this only finds
+//! its mistakes early.
 use percent_encoding::percent_decode_str;
 
 /// The parts that `address.js` of the debugger's page knows.

@@ -1,6 +1,7 @@
 //! Answers the playground's page with native code.
 //!
-//! The page gets a catalog of algorithms and lessons. Each browser tab makes up an id, and has its session below `tabs/ID/`.
+//! The page gets a catalog of algorithms and lessons. Each browser tab makes up an id, and has its session
+//! below `tabs/ID/`.
 use std::{
     collections::VecDeque,
     fs,
@@ -14,7 +15,8 @@ use synod_lab_core::Entry;
 
 use crate::{FOLDER, Lesson, Link, RECORDINGS, names_in};
 
-/// The session that was used least recently makes room for one more. Its page opens it again when it needs it.
+/// The session that was used least recently makes room for one more. Its page opens it again when it needs
+/// it.
 const MAX_TABS: usize = 16;
 
 const NOT_IN_NAMES: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_');
@@ -137,7 +139,8 @@ impl Playground {
         self.own.iter().cloned().chain(files.filter(|file| Lesson::is_file(file))).collect()
     }
 
-    /// Reads the lessons anew, so that a reload shows an edit. `scripts/playground` writes the same for the static page.
+    /// Reads the lessons anew, so that a reload shows an edit. `scripts/playground` writes the same for the
+    /// static page.
     fn catalog(&self) -> Json {
         let lessons = self.lesson_files().into_iter().filter_map(|file| match Lesson::read(&file) {
             Ok(lesson) if self.own.as_ref() == Some(&file) => Some(json!(lesson)),

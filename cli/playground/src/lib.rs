@@ -1,10 +1,12 @@
-//! Exports the debugger to a web page. The page writes a request where [`reserve`] says, calls [`answer`], and reads the [`body`].
+//! Exports the debugger to a web page. The page writes a request where [`reserve`] says, calls [`answer`],
+//! and reads the [`body`].
 use std::cell::RefCell;
 
 use synod_cli_debugger::{Answer, Session};
 use synod_lab::{ALGORITHMS, Subject};
 
-/// The algorithms of this module, without the functions for sweeps, shrinking and model checks. The linker drops what only those would call.
+/// The algorithms of this module, without the functions for sweeps, shrinking and model checks. The linker
+/// drops what only those would call.
 static SUBJECTS: [Subject; ALGORITHMS.len()] = {
     let (mut all, mut index) = ([ALGORITHMS[0].subject; ALGORITHMS.len()], 0);
     while index < all.len() {
@@ -35,7 +37,8 @@ pub extern "C" fn reserve(length: usize) -> *mut u8 {
     REQUEST.with_borrow_mut(|request| request.as_mut_ptr())
 }
 
-/// Answers the request, and returns the HTTP status. The request's first line is a path, and the others are its body.
+/// Answers the request, and returns the HTTP status. The request's first line is a path, and the others are
+/// its body.
 #[unsafe(no_mangle)]
 pub extern "C" fn answer() -> u16 {
     let request = String::from_utf8_lossy(&REQUEST.take()).into_owned();
@@ -66,8 +69,8 @@ pub extern "C" fn body_length() -> usize {
 fn open(lines: &str) -> Result<Session, String> {
     let session =
         synod_cli_debugger::open(lines, |name| SUBJECTS.iter().find(|subject| subject.name == name));
-    // A panic cannot be caught here, so the page reads its message after the module has stopped. This hook replaces the simulator's,
-    // which the first session has installed.
+    // A panic cannot be caught here, so the page reads its message after the module has stopped. This hook
+    // replaces the simulator's, which the first session has installed.
     std::panic::set_hook(Box::new(|panic| BODY.set(panic.to_string().into_bytes())));
     session
 }

@@ -1,7 +1,8 @@
-//! Quoting and wildcards for the user's shell: a POSIX shell on Unix, and both `cmd` and PowerShell on Windows.
+//! Quoting and wildcards for the user's shell: a POSIX shell on Unix, and both `cmd` and PowerShell on
+//! Windows.
 //!
-//! A program cannot tell which shell of Windows has started it, so a printed command uses only the syntax that both have.
-//! Only Synod's own crates use this one, and its interface may change.
+//! A program cannot tell which shell of Windows has started it, so a printed command uses only the syntax
+//! that both have. Only Synod's own crates use this one, and its interface may change.
 #![doc(hidden)]
 
 use std::{
@@ -19,7 +20,8 @@ pub fn quote_program(path: &str) -> String {
     if cfg!(windows) { quote_program_for_windows(path) } else { quote_for_unix(path).into_owned() }
 }
 
-/// Returns a Cargo command with environment variables that hold only for that command. The command must not have `--`.
+/// Returns a Cargo command with environment variables that hold only for that command. The command must not
+/// have `--`.
 pub fn cargo_with_variables(command: &str, variables: &[(&str, u64)]) -> String {
     let mut before = String::new();
     let mut after = String::new();
@@ -40,7 +42,8 @@ pub fn expand_wildcards(argument: &Path) -> Vec<PathBuf> {
     vec![argument.to_owned()]
 }
 
-/// Returns the sorted paths that match an argument with `*` or `?`. As in a POSIX shell, an argument that matches nothing stays as it is.
+/// Returns the sorted paths that match an argument with `*` or `?`. As in a POSIX shell, an argument that
+/// matches nothing stays as it is.
 #[cfg(windows)]
 pub fn expand_wildcards(argument: &Path) -> Vec<PathBuf> {
     let mut paths = Vec::new();
@@ -57,7 +60,8 @@ pub fn expand_wildcards(argument: &Path) -> Vec<PathBuf> {
             require_literal_leading_dot: true,
         };
         for found in glob::glob_with(&pattern, options).into_iter().flatten() {
-            // A folder that cannot be listed is passed on, so that the command reports it and does not silently check fewer files.
+            // A folder that cannot be listed is passed on, so that the command reports it and does not
+            // silently check fewer files.
             paths.push(found.unwrap_or_else(|error| error.path().to_owned()));
         }
     }
@@ -81,23 +85,27 @@ fn quote_for_unix(text: &str) -> Cow<'_, str> {
 }
 
 fn quote_for_windows(text: &str) -> Cow<'_, str> {
-    // PowerShell reads commas as a list and `@name` as a variable, splits `-x.y` at its dot, and swallows `--%`.
+    // PowerShell reads commas as a list and `@name` as a variable, splits `-x.y` at its dot, and swallows
+    // `--%`.
     let is_syntax = text.split(',').any(|item| item.is_empty() || item.starts_with('@'))
         || text.starts_with('-') && text.contains(['.', '%']);
     if !is_syntax && text.chars().all(|letter| is_plain(letter) || letter == '\\') {
         return text.into();
     }
-    // PowerShell interprets these between double quotes, and `cmd` has no other quotes. PowerShell wins, as the default shell.
+    // PowerShell interprets these between double quotes, and `cmd` has no other quotes. PowerShell wins, as
+    // the default shell.
     if text.contains(['$', '`', '“', '”', '„']) {
         return format!("'{}'", text.replace('\'', "''")).into();
     }
 
-    // Both shells take a doubled quote for one. A backslash at the end would escape the closing quote, so it is doubled too.
+    // Both shells take a doubled quote for one. A backslash at the end would escape the closing quote, so it
+    // is doubled too.
     let trailing_backslashes = &text[text.trim_end_matches('\\').len()..];
     format!("\"{}{trailing_backslashes}\"", text.replace('"', "\"\"")).into()
 }
 
-/// PowerShell takes a line that begins with a quote for a string, so the quote opens after the first backslash.
+/// PowerShell takes a line that begins with a quote for a string, so the quote opens after the first
+/// backslash.
 fn quote_program_for_windows(path: &str) -> String {
     if quote_for_windows(path) == path {
         return path.to_owned();

@@ -1,7 +1,7 @@
 //! Bad input: a clear message, exit code 2 or 10, and nothing half-written.
 //!
-//! `exits` and `fails` run a `synod` command line and assert the exit code that follows it: 0 for success, 1 for a violation, 10 for a
-//! failure of the environment.
+//! `exits` and `fails` run a `synod` command line and assert the exit code that follows it: 0 for success, 1
+//! for a violation, 10 for a failure of the environment.
 use std::{
     fs::{self, File},
     io::BufReader,
@@ -266,7 +266,8 @@ fn recorded<A: Conforms>(trace: &Path) -> Result<Recorded, RecordedError> {
     read::<A>(&mut BufReader::new(File::open(trace).expect("the trace is there")), None)
 }
 
-/// The trace of a run whose acceptors change has all that trace validation needs, including the reconfigurations.
+/// The trace of a run whose acceptors change has all that trace validation needs, including the
+/// reconfigurations.
 #[test]
 #[ignore = "slow"]
 fn a_run_in_which_acceptors_change_is_followed() {
@@ -309,7 +310,8 @@ fn a_recorded_run_knows_its_configuration() {
     assert_eq!((constant("Phase1"), constant("Phase2")), (Some(3.into()), Some(2.into())));
     // Two of its servers are spares.
     let spares = "--set node.members=[1,2,3] --set node.spares=[4,5]";
-    // The three nodes that the simulator heals in the end need not include a quorum of members, so liveness may be violated.
+    // The three nodes that the simulator heals in the end need not include a quorum of members, so liveness
+    // may be violated.
     assert!(matches!(
         synod(&folder, &format!("run multipaxos {spares} {default}")).status.code(),
         Some(0 | 1)

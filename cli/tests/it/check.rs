@@ -1,10 +1,11 @@
 //! `synod check`: what it prints, refuses and serves. (Exact numbers of states are pinned in the lab crates.)
 //!
-//! The command is the model checker. A scope is a named starting state with bounds, and its budget limits the crashes, timeouts and so on
-//! along one path. `lines_labelled` picks the line of the output that starts with a label.
+//! The command is the model checker. A scope is a named starting state with bounds, and its budget limits the
+//! crashes, timeouts and so on along one path. `lines_labelled` picks the line of the output that starts with
+//! a label.
 //!
-//! `exits`, `prints` and `stderr_of` run a `synod` command line and assert the exit code that follows it: 0 for success, 2 for bad input,
-//! 3 for no verdict.
+//! `exits`, `prints` and `stderr_of` run a `synod` command line and assert the exit code that follows it: 0
+//! for success, 2 for bad input, 3 for no verdict.
 use std::{
     io::{Read, Write},
     net::{TcpListener, TcpStream},
@@ -92,7 +93,8 @@ fn the_way_to_an_event_is_shown() {
     ");
 }
 
-/// Raft's scope `small` has no clients. Its report names a scope that has some, and so does the warning for a budget with calls.
+/// Raft's scope `small` has no clients. Its report names a scope that has some, and so does the warning for a
+/// budget with calls.
 #[test]
 #[ignore = "slow"]
 fn a_scope_without_calls_names_one_that_has_some() {

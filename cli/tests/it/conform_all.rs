@@ -1,4 +1,5 @@
-//! Trace validation of every algorithm that has a spec. A new algorithm is tested here as soon as it is in the list.
+//! Trace validation of every algorithm that has a spec. A new algorithm is tested here as soon as it is in
+//! the list.
 use serde_json::Value;
 use synod_lab::ALGORITHMS;
 

@@ -1,7 +1,7 @@
 //! Models weaker than linearizability, tested end to end.
 //!
-//! `prints` and `stderr_of` run a `synod` command line and assert the exit code that follows it: 0 for success, 1 for a violation, 2 for
-//! bad input, 3 for no verdict.
+//! `prints` and `stderr_of` run a `synod` command line and assert the exit code that follows it: 0 for
+//! success, 1 for a violation, 2 for bad input, 3 for no verdict.
 use std::path::{Path, PathBuf};
 
 use insta::assert_snapshot;
@@ -25,8 +25,9 @@ const PUT_Y: &str = r#""f":"put","key":"y","value":2"#;
 const GET_X: &str = r#""f":"get","key":"x""#;
 const GET_Y: &str = r#""f":"get","key":"y""#;
 
-/// Writes four histories that are not linearizable, and returns their folder. In `stale`, a read misses another client's finished write.
-/// In `buffers`, two clients miss each other's writes. In `forgetful` and `queue`, a client misses its own write or enqueue.
+/// Writes four histories that are not linearizable, and returns their folder. In `stale`, a read misses
+/// another client's finished write. In `buffers`, two clients miss each other's writes. In `forgetful` and
+/// `queue`, a client misses its own write or enqueue.
 fn some_histories(test: &str) -> PathBuf {
     let dir = folder(test);
     write(&dir, "stale", &[(1, 0, PUT_X, "null"), (2, 10, GET_X, "null"), (2, 20, GET_X, "1")]);
@@ -42,7 +43,8 @@ fn some_histories(test: &str) -> PathBuf {
 fn what_is_not_linearizable_keeps_something_weaker() {
     let dir = some_histories("weaker");
     let text = prints(&dir, "lin stale buffers forgetful queue", 1);
-    // The output has one verdict for each file. Indented below it are the operations involved and the weaker models that fail too.
+    // The output has one verdict for each file. Indented below it are the operations involved and the weaker
+    // models that fail too.
     let (operations, lines): (Vec<&str>, Vec<&str>) =
         text.lines().filter(|line| !line.contains(" calls: ")).partition(|line| line.starts_with("  line "));
     let (weaker, lines): (Vec<&str>, Vec<&str>) = lines.into_iter().partition(|line| line.starts_with("  "));

@@ -1,7 +1,7 @@
 //! Without flags, `synod run ALGORITHM` shows what is characteristic of that algorithm.
 //!
-//! The tests search the summary of events that the run prints; in their names, “tells” means that the summary reports something. `again`
-//! extracts the printed command that repeats the run.
+//! The tests search the summary of events that the run prints; in their names, “tells” means that the summary
+//! reports something. `again` extracts the printed command that repeats the run.
 use std::collections::BTreeMap;
 
 use crate::{again, exits, folder, has, has_all, prints, read_file};
@@ -11,7 +11,8 @@ fn summary(test: &str, line: &str) -> String {
     prints(&folder(test), &format!("{line} --files none"), 0)
 }
 
-/// A pre-vote is not counted as a vote, and the summary has the clients' longest wait during a change of leader.
+/// A pre-vote is not counted as a vote, and the summary has the clients' longest wait during a change of
+/// leader.
 #[test]
 fn raft_tells_pre_votes_from_votes_and_who_waited() {
     let text = summary("story-raft", "run raft --seed 7 --ops 300 --sim-time 8s --verbose");
@@ -33,7 +34,8 @@ fn raft_tells_pre_votes_from_votes_and_who_waited() {
     );
 }
 
-/// The summary shows the end of each transaction that was in doubt or taken over, and calls each transaction by one name.
+/// The summary shows the end of each transaction that was in doubt or taken over, and calls each transaction
+/// by one name.
 #[test]
 #[ignore = "slow"]
 fn three_phase_commit_tells_how_transactions_ended() {
@@ -52,7 +54,8 @@ fn three_phase_commit_tells_how_transactions_ended() {
     has_all(steps, &["Patience(c3.1) fires", "Doubt(c3.1) fires"]);
 }
 
-/// Proposers overrule each other, are bound by votes, and the server that was cut off learns the same value late.
+/// Proposers overrule each other, are bound by votes, and the server that was cut off learns the same value
+/// late.
 #[test]
 fn one_decree_is_a_duel_with_a_late_learner() {
     for seed in 1..=4 {
@@ -63,7 +66,8 @@ fn one_decree_is_a_duel_with_a_late_learner() {
     }
 }
 
-/// The summary shows which leader was lost, and which node ended its transactions and how. Ballots are details.
+/// The summary shows which leader was lost, and which node ended its transactions and how. Ballots are
+/// details.
 #[test]
 #[ignore = "slow"]
 fn paxos_commit_goes_on_without_its_leaders() {
@@ -91,7 +95,8 @@ fn craq_tells_its_dirty_reads_and_a_chain_has_none() {
     assert!(expected.iter().all(|expected| !chain.contains(expected)), "{chain}");
 }
 
-/// An algorithm's own run is a default: options override it, and the command that is printed makes the same run.
+/// An algorithm's own run is a default: options override it, and the command that is printed makes the same
+/// run.
 #[test]
 #[ignore = "slow"]
 fn explicit_options_override_the_defaults() {
@@ -116,7 +121,8 @@ fn explicit_options_override_the_defaults() {
     }
 }
 
-/// Two-phase commit has to wait for a coordinator that is lost when all have promised. Three-phase commit has not.
+/// Two-phase commit has to wait for a coordinator that is lost when all have promised. Three-phase commit has
+/// not.
 #[test]
 fn the_worst_moment_to_lose_a_coordinator_tells_the_protocols_apart() {
     let scenario = concat!(env!("CARGO_MANIFEST_DIR"), "/../scenarios/worst-moment.toml");

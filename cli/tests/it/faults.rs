@@ -1,4 +1,5 @@
-//! The help and the manual follow the table of fault kinds, and traces and timelines carry typed fault events.
+//! The help and the manual follow the table of fault kinds, and traces and timelines carry typed fault
+//! events.
 use std::fs;
 
 use serde_json::{Value, json};
@@ -45,7 +46,8 @@ pub(crate) fn fault_events(trace: &str) -> Vec<FaultEvent> {
     faults.map(|step| serde_json::from_value(step["fault_event"].clone()).unwrap()).collect()
 }
 
-/// `power-failure` is a `FaultKind` without a variant in the older `Fault` enum. It crashes all three nodes at once.
+/// `power-failure` is a `FaultKind` without a variant in the older `Fault` enum. It crashes all three nodes
+/// at once.
 #[test]
 #[ignore = "slow"]
 fn a_kind_without_a_variant_in_the_released_enum_is_injected_and_repeats() {
@@ -81,7 +83,8 @@ fn the_summary_names_the_cut_off_nodes_while_byzantine_nodes_stay_active() {
     has(&summary, &phase.unwrap().to_string());
 }
 
-/// A timeline must not depend on the text if a trace has events, and must not need events, which older traces lack.
+/// A timeline must not depend on the text if a trace has events, and must not need events, which older traces
+/// lack.
 #[test]
 #[ignore = "slow"]
 fn a_timeline_has_the_same_faults_from_events_alone_and_from_text_alone() {

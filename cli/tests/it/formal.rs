@@ -1,7 +1,7 @@
 //! `synod net` and `synod pi`: the examples of their pages, exit codes, limits and bad input.
 //!
-//! `net` analyses Petri nets and `pi` π-calculus processes. The exit code is 0 if the properties hold, 1 if not, 2 for bad input, 3 if
-//! the search is inconclusive, and 10 for an unreadable file.
+//! `net` analyses Petri nets and `pi` π-calculus processes. The exit code is 0 if the properties hold, 1 if
+//! not, 2 for bad input, 3 if the search is inconclusive, and 10 for an unreadable file.
 use std::path::{Path, PathBuf};
 
 use insta::assert_snapshot;

@@ -1,7 +1,8 @@
-//! Small histories in the formats that users bring, each with its expected verdict. The files explain their names.
+//! Small histories in the formats that users bring, each with its expected verdict. The files explain their
+//! names.
 //!
-//! `synod lin` exits with 0 if the history is consistent, 1 if it is not, 2 if the input is invalid or ambiguous, and 3 without a
-//! verdict, as when no response could have been wrong.
+//! `synod lin` exits with 0 if the history is consistent, 1 if it is not, 2 if the input is invalid or
+//! ambiguous, and 3 without a verdict, as when no response could have been wrong.
 use std::{fs, io::Write, path::Path};
 
 use flate2::{Compression, write::GzEncoder};
@@ -139,7 +140,8 @@ fn each_history_gets_its_answer() {
     assert_snapshot!(outputs.concat());
 }
 
-/// Every file has a case; the same file gzipped, with a byte order mark, in UTF-16 or with the line ends of Windows gets the same answer.
+/// Every file has a case; the same file gzipped, with a byte order mark, in UTF-16 or with the line ends of
+/// Windows gets the same answer.
 #[test]
 #[ignore = "slow"]
 fn however_a_file_was_saved_it_gets_the_same_answer() {

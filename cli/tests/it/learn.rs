@@ -1,4 +1,5 @@
-//! `synod learn`, and the links and lesson files that `synod play` opens. `scripts/learn-e2e` tests the pages in a browser.
+//! `synod learn`, and the links and lesson files that `synod play` opens. `scripts/learn-e2e` tests the pages
+//! in a browser.
 use std::{
     fs,
     io::{Read, Write},

@@ -1,7 +1,8 @@
 //! `synod run --lecture`, and continuing from its timeline in the debugger.
 //!
-//! A lecture is an algorithm's small, fixed demonstration run, and its film is the HTML timeline. The story is the list of events that
-//! the run prints, and a caption is the timeline's sentence about one step. `again` extracts the printed command that repeats a run.
+//! A lecture is an algorithm's small, fixed demonstration run, and its film is the HTML timeline. The story
+//! is the list of events that the run prints, and a caption is the timeline's sentence about one step.
+//! `again` extracts the printed command that repeats a run.
 //!
 //! `stderr_of` runs a `synod` command line and asserts the exit code that follows it.
 use std::fs;
@@ -171,7 +172,8 @@ fn the_printed_summary_of_each_lecture_shows_its_algorithm() {
     }
     for name in ALGORITHMS.iter().map(|entry| entry.name()) {
         let summary = summary(name);
-        // The algorithm's lines are what remains without the crashes, the restarts, and one line for each other fault.
+        // The algorithm's lines are what remains without the crashes, the restarts, and one line for each
+        // other fault.
         let trace = crate::read_file(&dir, format!("{name}/trace.jsonl"));
         let faults = crate::faults::fault_events(&trace).iter().filter(|event| !event.is_crash()).count();
         let own = summary

@@ -1,14 +1,14 @@
 //! Where the timeline of a lecture opens, and what its legend names.
 //!
-//! A lecture is an algorithm's small, fixed demonstration run, and its film is the HTML timeline. The timeline draws each node's role as
-//! a band, and its data as rows of cells.
+//! A lecture is an algorithm's small, fixed demonstration run, and its film is the HTML timeline. The
+//! timeline draws each node's role as a band, and its data as rows of cells.
 use serde_json::{Value, json};
 
 use crate::{film_data, folder, read_file, synod};
 
-/// Returns the timeline's data, an array. Element 0 is the header, whose `opens` is the first step displayed. Element 6 is a table of
-/// slots, which are lists of cells that begin with their text. Element 7 lists changes as `[step, node, rows]`, where `row[2]` has
-/// indexes of slots.
+/// Returns the timeline's data, an array. Element 0 is the header, whose `opens` is the first step displayed.
+/// Element 6 is a table of slots, which are lists of cells that begin with their text. Element 7 lists
+/// changes as `[step, node, rows]`, where `row[2]` has indexes of slots.
 fn film(name: &str) -> Value {
     let dir = folder(&format!("lecture-film-{name}"));
     synod(&dir, &format!("run {name} --lecture --files none --html film.html"));

@@ -1,7 +1,8 @@
 //! Recorded histories, tested end to end.
 //!
-//! `exits`, `prints`, `fails` and `output_of` run a `synod` command line and assert the exit code that follows it: 0 for success,
-//! 1 for a violation, 2 for bad input, 3 for no verdict, 10 for a failure of the environment.
+//! `exits`, `prints`, `fails` and `output_of` run a `synod` command line and assert the exit code that
+//! follows it: 0 for success, 1 for a violation, 2 for bad input, 3 for no verdict, 10 for a failure of the
+//! environment.
 use std::{fs, io::Write};
 
 use insta::assert_snapshot;
@@ -178,8 +179,8 @@ fn a_run_without_operations_is_judged_elsewhere() {
     ");
 }
 
-/// Each value is enqueued twice, in any order, and a client dequeues a value that was never enqueued. The search exceeds the memory limit,
-/// so the verdict is unknown and not a violation.
+/// Each value is enqueued twice, in any order, and a client dequeues a value that was never enqueued. The
+/// search exceeds the memory limit, so the verdict is unknown and not a violation.
 #[test]
 fn a_bound_leads_to_unknown() {
     let dir = folder("lin-bound");
@@ -201,7 +202,8 @@ fn a_bound_leads_to_unknown() {
     ");
 }
 
-/// One kind of lock may be released by any client, another only by its owner, and the file does not say which one it is about.
+/// One kind of lock may be released by any client, another only by its owner, and the file does not say which
+/// one it is about.
 #[test]
 fn the_output_names_who_may_release_a_lock() {
     let dir = folder("lin-owners");
@@ -269,7 +271,8 @@ fn of_a_long_counterexample_the_end_is_shown() {
     assert!(lines[2].starts_with("  line 20: ") && lines[13].starts_with("  line 31: "), "{text}");
 }
 
-/// The blamed answer is right if the lock knows its owners. That the history goes wrong later does not change that.
+/// The blamed answer is right if the lock knows its owners. That the history goes wrong later does not change
+/// that.
 #[test]
 fn a_lock_with_owners_gets_its_hint_also_if_it_is_broken() {
     let dir = folder("lin-owners-broken");

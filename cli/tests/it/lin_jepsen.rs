@@ -1,10 +1,12 @@
-//! `synod lin` catches each kind of error that Jepsen's checker of a workload reports. The comments name those checkers.
+//! `synod lin` catches each kind of error that Jepsen's checker of a workload reports. The comments name
+//! those checkers.
 use insta::assert_snapshot;
 
 use crate::{folder, prints, says, write_file};
 
-/// Checks histories with a common beginning. An operation is Jepsen's `TYPE F VALUE`, such as `ok enqueue 1`. Each ending has further
-/// operations, flags, and the exit code: 0 for valid, 1 for a violation, 2 for ambiguous or bad input, and 3 if nothing could be checked.
+/// Checks histories with a common beginning. An operation is Jepsen's `TYPE F VALUE`, such as `ok enqueue 1`.
+/// Each ending has further operations, flags, and the exit code: 0 for valid, 1 for a violation, 2 for
+/// ambiguous or bad input, and 3 if nothing could be checked.
 #[track_caller]
 fn check(workload: &str, beginning: &str, endings: &[(&str, &str, i32)]) {
     let dir = folder(&format!("lin-jepsen-{workload}"));
@@ -23,7 +25,8 @@ fn check(workload: &str, beginning: &str, endings: &[(&str, &str, i32)]) {
     }
 }
 
-/// `queue` and `total-queue`: lost, unexpected and duplicated messages are errors, and a recovered one is not.
+/// `queue` and `total-queue`: lost, unexpected and duplicated messages are errors, and a recovered one is
+/// not.
 #[test]
 fn queues() {
     check(

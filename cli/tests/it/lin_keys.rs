@@ -10,11 +10,12 @@ type Row<'a> = (&'a str, &'a str, &'a str);
 
 /// The read of `/a` finds what was written to `/b`.
 const WRONG: [Row<'_>; 3] = [("write", "/a", "1"), ("write", "/b", "2"), ("read", "/a", "2")];
-/// The read of `/a` finds what was written to `/a`. If the column is ignored, all rows share one register and this read is stale.
+/// The read of `/a` finds what was written to `/a`. If the column is ignored, all rows share one register and
+/// this read is stale.
 const RIGHT: [Row<'_>; 3] = [("write", "/a", "1"), ("write", "/b", "2"), ("read", "/a", "1")];
 
-/// One client's operations in every format that can have further columns. By index: 0 CSV operations, 1 CSV events, 2 JSON operations, 3
-/// Porcupine's JSON, 4 JSON events, 5 Jepsen's EDN, 6 EDN transactions.
+/// One client's operations in every format that can have further columns. By index: 0 CSV operations, 1 CSV
+/// events, 2 JSON operations, 3 Porcupine's JSON, 4 JSON events, 5 Jepsen's EDN, 6 EDN transactions.
 fn formats(column: &str, rows: &[Row<'_>]) -> [String; 7] {
     let mut texts = [const { String::new() }; 7];
     texts[0] = format!("client,op,{column},value,start,end\n");
@@ -42,7 +43,8 @@ fn formats(column: &str, rows: &[Row<'_>]) -> [String; 7] {
     texts
 }
 
-/// Runs `synod lin` with `flags` on `text`. Asserts the exit code (0 valid, 1 violated, 2 refused as ambiguous), and returns the output.
+/// Runs `synod lin` with `flags` on `text`. Asserts the exit code (0 valid, 1 violated, 2 refused as
+/// ambiguous), and returns the output.
 #[track_caller]
 fn check(dir: &Path, text: &str, flags: &str, code: i32) -> String {
     write_file(dir, "h", text);
@@ -121,8 +123,8 @@ fn labels_and_serial_numbers_keep_the_verdict() {
         }
     }
     let numbers: Vec<String> = (0..20).map(|number| number.to_string()).collect();
-    // This history has a write and then reads that miss it, and every row has another number in the column. Two such numbers could be
-    // keys, but twenty without a repeat are taken for serial numbers.
+    // This history has a write and then reads that miss it, and every row has another number in the column.
+    // Two such numbers could be keys, but twenty without a repeat are taken for serial numbers.
     let lost = |length: usize| -> Vec<Row<'_>> {
         let read = numbers[1..length].iter().map(|cell| ("read", &**cell, "null"));
         [("write", "0", "1")].into_iter().chain(read).collect()

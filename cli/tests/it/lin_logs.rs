@@ -1,6 +1,8 @@
-//! Logs as clients and load testers write them pass with the flags that `synod lin` prints, and never pass with a fault.
+//! Logs as clients and load testers write them pass with the flags that `synod lin` prints, and never pass
+//! with a fault.
 //!
-//! In `lin_logs.txt`, a log has a title, the flags that describe it, and its lines. Each `«right¦wrong»` is the place of one fault.
+//! In `lin_logs.txt`, a log has a title, the flags that describe it, and its lines. Each `«right¦wrong»` is
+//! the place of one fault.
 use insta::assert_snapshot;
 
 use crate::{exits, folder, output_of, says, stderr, stdout, synod, usage_errors, write_file};

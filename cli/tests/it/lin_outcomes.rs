@@ -10,8 +10,9 @@ use serde_json::{Value, json};
 
 use crate::{folder, has, json_of, output_of, program, says, stdout, write_file};
 
-/// Runs `synod lin` on sequential operations on one key. A row is `op,value` followed by the cells of `columns`. Asserts the exit code (0
-/// valid, 1 violated, 2 refused as ambiguous, 3 not checked), and returns the output.
+/// Runs `synod lin` on sequential operations on one key. A row is `op,value` followed by the cells of
+/// `columns`. Asserts the exit code (0 valid, 1 violated, 2 refused as ambiguous, 3 not checked), and returns
+/// the output.
 #[track_caller]
 fn check(dir: &Path, columns: &str, rows: &[&str], flags: &str, code: i32) -> String {
     let rows = rows.iter().zip(1..).map(|(row, time)| format!("1,k,{time}0,{time}5,{row}\n"));
@@ -149,7 +150,8 @@ fn a_history_without_a_response_that_could_be_wrong_is_not_checked() {
 #[ignore = "slow"]
 fn a_search_ends_within_the_memory_that_the_process_may_have() {
     let dir = folder("lin-ulimit");
-    // The repeated values rule out every shortcut, and the last response fails only after all orders were tried.
+    // The repeated values rule out every shortcut, and the last response fails only after all orders were
+    // tried.
     let enqueues = (0..40).map(|client| format!("{client},enq,{},1,2\n", client / 2));
     let dequeues = (1..=41).map(|time| format!("1,deq,{},{time}0,{time}5\n", time % 20));
     write_file(
@@ -165,7 +167,8 @@ fn a_search_ends_within_the_memory_that_the_process_may_have() {
 /// An operation and its value, which is `None` for a read that found nothing.
 type Call = (&'static str, Option<u32>);
 
-/// Returns a correct history, and the same with a fault in `round`: 0 is a lost write, 1 a stale read, and 2 a duplicate dequeue.
+/// Returns a correct history, and the same with a fault in `round`: 0 is a lost write, 1 a stale read, and 2
+/// a duplicate dequeue.
 fn planted(fault: usize, rounds: u32, round: u32) -> [Vec<Call>; 2] {
     let [write, read] = if fault == 2 { ["enqueue", "dequeue"] } else { ["write", "read"] };
     let right: Vec<_> =
@@ -175,8 +178,8 @@ fn planted(fault: usize, rounds: u32, round: u32) -> [Vec<Call>; 2] {
     [right, wrong]
 }
 
-/// Writes a history in each format: CSV operations (0) and events (1), JSON rows (2), Synod's own (3), Porcupine's operations (4) and
-/// events (5), and Jepsen's JSON (6), EDN (7) and text log (8).
+/// Writes a history in each format: CSV operations (0) and events (1), JSON rows (2), Synod's own (3),
+/// Porcupine's operations (4) and events (5), and Jepsen's JSON (6), EDN (7) and text log (8).
 /// The words are those of a write, of a read, and of a read that found nothing.
 fn formats(calls: &[Call], column: &str, words: [&str; 3]) -> Vec<String> {
     let mut texts = vec![String::new(); 9];
@@ -223,7 +226,8 @@ fn verdicts(test: &str, texts: &[String], flags: &[String]) -> Vec<Value> {
 #[test]
 #[ignore = "slow"]
 fn a_planted_fault_never_passes() {
-    // These cases put each fault with each column, and use each word. The last words of each list are made up.
+    // These cases put each fault with each column, and use each word. The last words of each list are made
+    // up.
     for case in 0..30_u32 {
         let pick = |words: &[&'static str]| words[case as usize % words.len()];
         let (fault, round, later) = (case as usize / 6 % 3, 1 + case % 4, 1 + case / 4 % 2);
@@ -277,7 +281,8 @@ fn a_planted_fault_never_passes() {
             format!("--outcome={absent}=not-found"),
         ];
         for (texts, expected) in [(wrong, "not_linearizable"), (right, "linearizable")] {
-            // Without the flags, the program may ask what a word means, but it must not give the wrong verdict.
+            // Without the flags, the program may ask what a word means, but it must not give the wrong
+            // verdict.
             for (text, found) in texts.iter().zip(verdicts("lin-planted", &texts, &[])) {
                 let asks = found["error"].as_str().is_some_and(|error| error.contains("--outcome"));
                 assert!(found["verdict"] == expected || asks, "{found}\n{text}");
@@ -290,7 +295,8 @@ fn a_planted_fault_never_passes() {
     }
 }
 
-/// The texts of a group would be confused with each other, or with an outcome, by a reader that guessed at their meaning.
+/// The texts of a group would be confused with each other, or with an outcome, by a reader that guessed at
+/// their meaning.
 const LOOKALIKES: [&[&str]; 4] = [
     &["42", "0042", "+42", "42.0", "4.2e1", "42N", "42 "],
     &["ok", "OK", "done", "true", "false", "0", "-0", "200", "404"],
@@ -298,7 +304,8 @@ const LOOKALIKES: [&[&str]; 4] = [
     &["null", "NULL", "None", "(nil)", "not found", "N/A", "-"],
 ];
 
-/// Writes successful operations, each as (name, key, value), as CSV rows and events, JSON rows, EDN, and Porcupine's JSON.
+/// Writes successful operations, each as (name, key, value), as CSV rows and events, JSON rows, EDN, and
+/// Porcupine's JSON.
 fn keyed_formats(calls: &[(&str, &str, &str)]) -> Vec<String> {
     let mut texts = vec![String::new(); 5];
     texts[0] = "client,op,key,value,start,end,status\n".into();

@@ -78,7 +78,8 @@ fn folder(test: &str) -> PathBuf {
     path
 }
 
-/// Prepares `synod` with these arguments in this folder. The line is split at spaces, except those in the path of this crate.
+/// Prepares `synod` with these arguments in this folder. The line is split at spaces, except those in the
+/// path of this crate.
 fn program(folder: &Path, line: &str) -> Program {
     const CRATE: &str = env!("CARGO_MANIFEST_DIR");
 
@@ -150,7 +151,8 @@ fn usage_errors(folder: &Path, lines: &[&str]) -> String {
     lines.iter().map(|line| transcript(line, &usage_error(folder, line))).collect()
 }
 
-/// Returns a command line and its output for a snapshot. It leaves out empty lines, and the reminders that clap adds to each error.
+/// Returns a command line and its output for a snapshot. It leaves out empty lines, and the reminders that
+/// clap adds to each error.
 fn transcript(line: &str, output: &str) -> String {
     let is_reminder = |line: &str| line.starts_with("Usage: ") || line.starts_with("For more information");
     let output = output.lines().filter(|line| !line.is_empty() && !is_reminder(line));
@@ -169,7 +171,8 @@ fn without_numbers(text: &str) -> String {
     masked.collect::<Vec<_>>().join(" ")
 }
 
-/// Asserts a part of [`output_of`]. Use this and the next one only where the output varies, and a snapshot elsewhere.
+/// Asserts a part of [`output_of`]. Use this and the next one only where the output varies, and a snapshot
+/// elsewhere.
 #[track_caller]
 fn says(folder: &Path, line: &str, code: i32, expected: &str) {
     has(&output_of(folder, line, code), expected);

@@ -1,7 +1,7 @@
 //! `synod mapreduce`: jobs on files, with workers that are processes of `synod` itself.
 //!
-//! `exits` and `stderr_of` run a `synod` command line and assert the exit code that follows it: 0 for success, 2 for bad input,
-//! 10 for a failure of the environment.
+//! `exits` and `stderr_of` run a `synod` command line and assert the exit code that follows it: 0 for
+//! success, 2 for bad input, 10 for a failure of the environment.
 use std::fs;
 
 use insta::assert_snapshot;
@@ -80,7 +80,8 @@ fn an_impossible_job_is_refused() {
     ");
 }
 
-/// A reduce-side join. Records are partitioned by user and sorted by user and number, so a user's city comes before the orders.
+/// A reduce-side join. Records are partitioned by user and sorted by user and number, so a user's city comes
+/// before the orders.
 #[test]
 #[ignore = "slow"]
 #[cfg(unix)]

@@ -1,7 +1,7 @@
 //! `synod measure`: its formats, its independence of threads, and its reports of violations and bad input.
 //!
-//! `exits`, `prints` and `stderr_of` run a `synod` command line and assert the exit code that follows it: 0 for success, 1 for a
-//! violation, 2 for bad input.
+//! `exits`, `prints` and `stderr_of` run a `synod` command line and assert the exit code that follows it: 0
+//! for success, 1 for a violation, 2 for bad input.
 use insta::assert_snapshot;
 use serde_json::Value;
 
@@ -63,7 +63,8 @@ fn a_violation_is_counted_left_out_and_repeatable() {
         "{QUICK} --set liveness.promise=under-load --over liveness.within=20s,1ms --columns calls --format csv"
     );
     let output = exits(&dir, &line, 1);
-    // The last column counts violations. All three seeds miss the 1 ms deadline, so that row has no number of calls.
+    // The last column counts violations. All three seeds miss the 1 ms deadline, so that row has no number of
+    // calls.
     assert!(stdout(&output).ends_with(",0\n1ms,,3\n"), "{}", stdout(&output));
     let error = stderr(&output);
     let command = error.lines().find_map(|line| line.trim().strip_prefix("synod ")).expect("a command");

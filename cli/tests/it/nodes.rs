@@ -1,5 +1,6 @@
-//! Starts Raft nodes as real processes, and tests them through the command line and their metrics pages. `synod torture` injects faults
-//! into such a cluster, and `--tortured` gives a node short log segments, among other things.
+//! Starts Raft nodes as real processes, and tests them through the command line and their metrics pages.
+//! `synod torture` injects faults into such a cluster, and `--tortured` gives a node short log segments,
+//! among other things.
 use std::{
     fs,
     io::{BufReader, Read, Write},
@@ -83,8 +84,8 @@ impl Cluster {
         prints(&self.folder, &format!("{line} --timeout 60s"), 0)
     }
 
-    /// Runs a command, and asserts a part of its stderr and its exit code: 1 for a negative answer, 2 for bad usage, 10 for a failure of
-    /// the environment.
+    /// Runs a command, and asserts a part of its stderr and its exit code: 1 for a negative answer, 2 for bad
+    /// usage, 10 for a failure of the environment.
     fn refuses(&self, line: &str, code: i32, expected: &str) {
         fails(&self.folder, line, code, expected);
     }
@@ -195,8 +196,8 @@ fn a_full_disk_ends_the_node_and_loses_nothing() {
     assert!(acknowledged.iter().all(|key| cluster.prints(&format!("kv get {key}")).trim() == value));
 }
 
-/// The fixture has the first on-disk format: a storage snapshot that contains a Raft snapshot, followed by records of votes, entries and
-/// a second Raft snapshot.
+/// The fixture has the first on-disk format: a storage snapshot that contains a Raft snapshot, followed by
+/// records of votes, entries and a second Raft snapshot.
 #[test]
 #[ignore = "slow"]
 fn a_data_folder_of_format_1_opens() {
@@ -251,8 +252,8 @@ fn a_recorded_torture_makes_a_film_and_conforms() {
     }
 }
 
-/// Replays a recorded trace through `Checker`, which verifies that the runtime treated the nodes' messages, writes and timers as the
-/// `Node` trait requires.
+/// Replays a recorded trace through `Checker`, which verifies that the runtime treated the nodes' messages,
+/// writes and timers as the `Node` trait requires.
 fn keeps_the_contract(trace: &Path) {
     let trace = Reader::new(BufReader::new(fs::File::open(trace).expect("it is there"))).expect("a trace");
     let settings = serde_json::from_value(trace.header().node_config.clone()).expect("they are Raft's");

@@ -1,10 +1,11 @@
-//! Checks that the options of `synod run` and `synod sweep` take effect, and that findings are reported even when something else fails.
+//! Checks that the options of `synod run` and `synod sweep` take effect, and that findings are reported even
+//! when something else fails.
 //!
-//! A sweep simulates a range of seeds, and its tally is the report that sums them up. A part is one `--shard` of it. A scenario is a TOML
-//! file whose rules inject faults; `at = "50%"` is a share of the run's duration.
+//! A sweep simulates a range of seeds, and its tally is the report that sums them up. A part is one `--shard`
+//! of it. A scenario is a TOML file whose rules inject faults; `at = "50%"` is a share of the run's duration.
 //!
-//! `exits`, `prints` and `stderr_of` run a `synod` command line and assert the exit code that follows it: 0 for success, 1 for a
-//! violation, 2 for bad input, 3 for no verdict.
+//! `exits`, `prints` and `stderr_of` run a `synod` command line and assert the exit code that follows it: 0
+//! for success, 1 for a violation, 2 for bad input, 3 for no verdict.
 use std::fs;
 
 use insta::assert_snapshot;
@@ -27,7 +28,8 @@ fn a_violation_is_printed_where_nothing_can_be_written() {
     );
 }
 
-/// If more disks are lost than the cluster tolerates, liveness is not checked, and that does not count as a success.
+/// If more disks are lost than the cluster tolerates, liveness is not checked, and that does not count as a
+/// success.
 #[test]
 #[ignore = "slow"]
 fn what_could_not_be_judged_is_no_success() {
@@ -118,8 +120,8 @@ fn parts_that_are_missing_are_counted_and_a_few_named() {
     assert!(error.len() < 600, "{error}");
 }
 
-/// A failing seed is printed while others still run. An interrupt then skips shrinking, and prints the command that produces the
-/// counterexample.
+/// A failing seed is printed while others still run. An interrupt then skips shrinking, and prints the
+/// command that produces the counterexample.
 #[test]
 #[cfg(unix)]
 fn what_was_not_shrunk_is_named() {

@@ -1,7 +1,8 @@
 //! `synod run --otlp`: what a collector gets, and what the program reports.
 //!
-//! `SHORT` is the command line of a short Raft run. The summary that it prints lists elections as `TIME NODE leads term N, …` followed by
-//! the voters. The export has overview traces of main events such as elections, and separate traces of messages.
+//! `SHORT` is the command line of a short Raft run. The summary that it prints lists elections as
+//! `TIME NODE leads term N, …` followed by the voters. The export has overview traces of main events such as
+//! elections, and separate traces of messages.
 use std::{
     collections::BTreeSet,
     io::{BufRead, BufReader, Read, Write},
@@ -16,7 +17,8 @@ use synod_tests_child::lines_labelled;
 
 use crate::{SHORT, exits, folder, has, json_of, prints, program, read_file, stderr, stdout};
 
-/// Returns a collector that is not ready for the first request, and rejects three spans of the second as too old.
+/// Returns a collector that is not ready for the first request, and rejects three spans of the second as too
+/// old.
 fn collector() -> (SocketAddr, Receiver<(String, Vec<u8>)>) {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
     let address = listener.local_addr().expect("it is bound");
@@ -125,7 +127,8 @@ fn the_environment_says_where_and_two_exports_of_one_run_are_two() {
     assert_snapshot!(lines_labelled(&stderr(&output), "warning:"), @r#"warning: --otlp: OTEL_EXPORTER_OTLP_TIMEOUT is ignored: "soon" is not a number of milliseconds, such as 10000"#);
 }
 
-/// The summary and the spans name the same voters for each leader. A refused vote has the reason that Raft gives.
+/// The summary and the spans name the same voters for each leader. A refused vote has the reason that Raft
+/// gives.
 #[test]
 #[ignore = "slow"]
 fn jaeger_shows_the_votes_that_the_summary_lists() {

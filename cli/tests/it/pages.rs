@@ -1,7 +1,9 @@
-//! Runs the commands on the pages of the “Start” part of `docs/SUMMARY.md`, and compares their output with the pages.
+//! Runs the commands on the pages of the “Start” part of `docs/SUMMARY.md`, and compares their output with
+//! the pages.
 //!
-//! A `console` block is run, and must show real output. `…` stands for any lines if it is alone on its line, and otherwise for any text
-//! within the line, such as a wall-clock time. A command that cannot run in a test belongs in an `sh` block.
+//! A `console` block is run, and must show real output. `…` stands for any lines if it is alone on its line,
+//! and otherwise for any text within the line, such as a wall-clock time. A command that cannot run in a test
+//! belongs in an `sh` block.
 use std::{fs, path::Path, process::Output, time::Duration};
 
 use synod_tests_child::Program;
@@ -23,7 +25,8 @@ fn the_first_pages_show_what_their_commands_print() {
     let all = pages.iter().map(check).collect::<Vec<Vec<_>>>().concat();
     assert!(all.is_empty(), "\n{}", all.join("\n\n"));
 
-    // The rest tests the comparison itself: it accepts a correct block, and finds one mistake in each wrong one.
+    // The rest tests the comparison itself: it accepts a correct block, and finds one mistake in each wrong
+    // one.
     let run = "synod run raft --seed 7 --ops 20 --sim-time 1s --faults none";
     assert_eq!(mistakes(&format!("```console\n$ {run}\nraft, seed 7: …\n…\n✓ invariants …\n```")), [""; 0]);
     for wrong in [
@@ -69,7 +72,8 @@ pub(crate) fn read(page: &str) -> String {
     fs::read_to_string(Path::new(ROOT).join(page)).unwrap_or_else(|error| panic!("{page}: {error}"))
 }
 
-/// Returns the lines of each block in this language, without the indentation of its fence. Continued lines are joined.
+/// Returns the lines of each block in this language, without the indentation of its fence. Continued lines
+/// are joined.
 fn blocks(page: &str, language: &str) -> Vec<Vec<String>> {
     let parts = page.replace("\\\n", " ");
     let blocks = parts.split("```").skip(1).step_by(2).filter_map(|it| it.strip_prefix(language));
@@ -80,7 +84,8 @@ fn blocks(page: &str, language: &str) -> Vec<Vec<String>> {
     blocks.map(unindented).collect()
 }
 
-/// Returns the commands of the `console` blocks, each with the output that the page shows. Output before any `$` has an empty command.
+/// Returns the commands of the `console` blocks, each with the output that the page shows. Output before any
+/// `$` has an empty command.
 pub(crate) fn examples(page: &str) -> Vec<(String, String)> {
     let texts = blocks(page, "console").into_iter().map(|lines| format!("\n{}", lines.join("\n")));
     let example = |text: &str| {
@@ -92,7 +97,8 @@ pub(crate) fn examples(page: &str) -> Vec<(String, String)> {
         .collect()
 }
 
-/// Runs a command line in a shell, and returns its exit code if `documented` is its stdout followed by its stderr.
+/// Runs a command line in a shell, and returns its exit code if `documented` is its stdout followed by its
+/// stderr.
 pub(crate) fn run(dir: &Path, command: &str, documented: &str) -> Result<Option<i32>, String> {
     let mut shell = Program::shell(&format!("synod() {{ \"$SYNOD\" \"$@\"; }}; {command}"));
     shell.env("SYNOD", env!("CARGO_BIN_EXE_synod")).current_dir(dir).limit(Duration::from_secs(300));

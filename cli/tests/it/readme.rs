@@ -1,4 +1,5 @@
-//! Runs the README's `console` blocks, section by section. Its `sh` blocks need Java or Jaeger, or are steps of CI themselves.
+//! Runs the README's `console` blocks, section by section. Its `sh` blocks need Java or Jaeger, or are steps
+//! of CI themselves.
 use std::{fs, path::Path, time::Duration};
 
 use synod_tests_child::{Child, Program};
@@ -19,7 +20,8 @@ fn the_model_checks_print_what_is_shown_and_commit_an_entry() {
     for heading in [FAULT_INJECTION, LAB, CLUSTER] {
         rest = rest.replace(&section(heading), "");
     }
-    // The three removed sections have their own tests below. `mistakes` runs the other commands, and lists those whose output differs.
+    // The three removed sections have their own tests below. `mistakes` runs the other commands, and lists
+    // those whose output differs.
     let mistakes = mistakes(&folder("readme"), &rest);
     assert!(mistakes.is_empty(), "\n{}", mistakes.join("\n\n"));
     let line = |start| rest.lines().find(|line| line.trim().starts_with(start)).expect(start);
@@ -95,7 +97,8 @@ fn succeeds(dir: &Path, (command, shown): &(String, String)) {
     assert_eq!(code, Some(0), "{command}");
 }
 
-/// Runs a Cargo command, and asserts that it fails and prints what the README shows. The time limit allows for a clean build.
+/// Runs a Cargo command, and asserts that it fails and prints what the README shows. The time limit allows
+/// for a clean build.
 fn cargo_fails(shell: &mut Program, command: &str, shown: &str) {
     let output = shell.limit(Duration::from_secs(1_800)).output();
     let code = compare(command, &output, &format!("…\n{shown}…")).unwrap_or_else(|why| panic!("{why}"));

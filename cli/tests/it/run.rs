@@ -1,8 +1,8 @@
 //! What a run prints and writes.
 //!
-//! `SHORT` is `run raft --seed 7 --ops 150 --sim-time 4s`. `report` runs a command with `--json`, and `again` extracts the printed
-//! command that repeats a run. With `--swarm`, the seed also chooses the cluster, workload and faults. A long trace keeps only excerpts,
-//! with `left_out` lines in the gaps.
+//! `SHORT` is `run raft --seed 7 --ops 150 --sim-time 4s`. `report` runs a command with `--json`, and `again`
+//! extracts the printed command that repeats a run. With `--swarm`, the seed also chooses the cluster,
+//! workload and faults. A long trace keeps only excerpts, with `left_out` lines in the gaps.
 use std::{fs, mem::discriminant, path::Path};
 
 use insta::assert_snapshot;
@@ -221,7 +221,8 @@ fn a_long_run_is_written_in_stretches() {
     assert_causal_order_matches(&dir, &trace, whole.as_bytes());
 }
 
-/// The leader and the crashed nodes are known after omitted steps. At every fifth gap, both traces are truncated and compared.
+/// The leader and the crashed nodes are known after omitted steps. At every fifth gap, both traces are
+/// truncated and compared.
 fn assert_roles_match_after_gaps(excerpts: &str, whole: &str) {
     let roles = |trace: &[&str]| Film::read(trace.concat().as_bytes()).expect("a trace").roles();
     let whole: Vec<&str> = whole.split_inclusive('\n').collect();
@@ -243,7 +244,8 @@ fn assert_roles_match_after_gaps(excerpts: &str, whole: &str) {
     assert!(gaps > 5, "{gaps} gaps");
 }
 
-/// A trace that lacks steps gives the same order of two steps as the whole trace, or says that it cannot know the order.
+/// A trace that lacks steps gives the same order of two steps as the whole trace, or says that it cannot know
+/// the order.
 fn assert_causal_order_matches(dir: &Path, excerpts: &[u8], whole: &[u8]) {
     let read = |trace| Causality::read(Reader::new(trace).expect("a header")).expect("steps");
     let part = read(excerpts);
@@ -355,7 +357,8 @@ fn a_quiet_cluster_loses_nothing() {
     assert_eq!(document["messages"]["duplicated"], 0);
     assert_eq!(document["counts"]["crashes"], 0);
     assert_eq!(document["operations"]["unknown"], 0);
-    // The final liveness phase keeps only a quorum connected; if the leader is not in it, there is a second election.
+    // The final liveness phase keeps only a quorum connected; if the leader is not in it, there is a second
+    // election.
     assert!((1..=2).contains(&document["elections"]["won"].as_u64().expect("a count")));
 }
 

@@ -1,10 +1,11 @@
 //! A setting gives the same run whether it comes from a flag, `--set`, `measure --over` or a scenario file.
 //!
-//! The setting `safety` is the duration of the phase with faults. After it the simulator heals the faults, and `liveness.operations`
-//! calls must then succeed within `liveness.within`. `report` runs a command with `--json`.
+//! The setting `safety` is the duration of the phase with faults. After it the simulator heals the faults,
+//! and `liveness.operations` calls must then succeed within `liveness.within`. `report` runs a command with
+//! `--json`.
 //!
-//! `exits` and `prints` run a `synod` command line and assert the exit code that follows it: 0 for success, 2 for bad input, 3
-//! for no verdict.
+//! `exits` and `prints` run a `synod` command line and assert the exit code that follows it: 0 for success, 2
+//! for bad input, 3 for no verdict.
 use std::path::Path;
 
 use insta::assert_snapshot;
@@ -81,7 +82,8 @@ proptest! {
         let again = mixed["command"].as_str().and_then(|it| it.strip_prefix("synod ")).expect("a command");
         prop_assert_eq!(&report(&dir, &format!("{again} --files none"))["trace_hash"], &flags["trace_hash"]);
 
-        // A measurement prints no hash. Its rate depends on the number of calls and on the nanosecond at which the run ends.
+        // A measurement prints no hash. Its rate depends on the number of calls and on the nanosecond at
+        // which the run ends.
         let mut others = settings.to_vec();
         let (name, value) = others.remove(varied);
         let line = format!("measure {algorithm} --seeds 1..2 --over {name}={value} --columns calls_per_s --format csv");
@@ -93,8 +95,8 @@ proptest! {
     }
 }
 
-/// After the heal, ten calls must take effect within twenty seconds: one client that thinks for long between its few calls would
-/// make a healthy cluster fail.
+/// After the heal, ten calls must take effect within twenty seconds: one client that thinks for long between
+/// its few calls would make a healthy cluster fail.
 #[test]
 #[ignore = "slow"]
 fn slow_clients_are_no_violation_of_liveness() {

@@ -1,10 +1,11 @@
-//! `synod sweep` and `synod doctor`: what they print and write, and what is refused. (What becomes of a violation is tested in the
-//! crate `tests`, with bugs that no algorithm here has.)
+//! `synod sweep` and `synod doctor`: what they print and write, and what is refused. (What becomes of a
+//! violation is tested in the crate `tests`, with bugs that no algorithm here has.)
 //!
-//! A sweep simulates a range of seeds, and its tally is the report that sums them up. A part is one `--shard` of it. The tally's
-//! `sometimes` has the coverage counters of named situations.
+//! A sweep simulates a range of seeds, and its tally is the report that sums them up. A part is one `--shard`
+//! of it. The tally's `sometimes` has the coverage counters of named situations.
 //!
-//! `exits`, `prints` and `stderr_of` run a `synod` command line and assert the exit code that follows it: 0 for success, 2 for bad input.
+//! `exits`, `prints` and `stderr_of` run a `synod` command line and assert the exit code that follows it: 0
+//! for success, 2 for bad input.
 use std::fs;
 
 use insta::assert_snapshot;
@@ -194,7 +195,8 @@ fn the_trace_of_a_run_that_holds_has_no_counterexample() {
     assert_snapshot!(stderr_of(&dir, "shrink cut.jsonl", 2), @"error: cut.jsonl: line 2644, the last one of the trace, is cut off: the run was ended while it was recorded. Record it again, or delete that line to keep the steps before it");
 }
 
-/// A sweep applies a scenario and settings to each run. An invalid configuration is reported, and no seed is skipped silently.
+/// A sweep applies a scenario and settings to each run. An invalid configuration is reported, and no seed is
+/// skipped silently.
 #[test]
 #[ignore = "slow"]
 fn a_sweep_turns_the_settings_of_the_nodes() {
@@ -205,7 +207,8 @@ fn a_sweep_turns_the_settings_of_the_nodes() {
         ["update_waited_for_an_earlier_one", "several_titles_at_once"]
             .map(|situation| tally["sometimes"][situation].as_u64().expect("it is counted") > 0)
     };
-    // Updates wait for earlier ones only with operation-based replication. Titles cannot conflict if the only data type is the vote counter.
+    // Updates wait for earlier ones only with operation-based replication. Titles cannot conflict if the only
+    // data type is the vote counter.
     assert_eq!(swept("--set node.replication=op"), [true, true]);
     assert_eq!(swept("--set node.replication=state"), [false, true]);
     assert_eq!(swept("--set node.replication=op --set node.type=votes"), [true, false]);

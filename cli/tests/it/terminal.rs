@@ -1,7 +1,7 @@
 //! The messages and exit codes for the mistakes of a new user.
 //!
-//! A verb is a subcommand, and `SHORT` is the command line of a short Raft run. Exit code 2 is a usage error, 10 a failure of the
-//! environment and 130 an interrupt.
+//! A verb is a subcommand, and `SHORT` is the command line of a short Raft run. Exit code 2 is a usage error,
+//! 10 a failure of the environment and 130 an interrupt.
 use std::{
     fs::{self, File},
     io,
@@ -22,7 +22,8 @@ fn with_a_run(test: &str) -> PathBuf {
     dir
 }
 
-/// Asserts that each line is a usage error with no raw message of a parser or of the system, and returns a transcript.
+/// Asserts that each line is a usage error with no raw message of a parser or of the system, and returns a
+/// transcript.
 fn explanations(dir: &Path, lines: &[&str]) -> String {
     let errors = usage_errors(dir, lines);
     for cryptic in ["invalid digit", "-- -", "os error", "unrecognized subcommand 'raft'"] {
@@ -214,7 +215,8 @@ fn a_flag_that_a_verb_does_not_have_leads_to_the_one_that_was_meant() {
     "#);
 }
 
-/// The first screen has what happened, the verdict, the files and what to type next. The rest needs --verbose.
+/// The first screen has what happened, the verdict, the files and what to type next. The rest needs
+/// --verbose.
 #[test]
 #[ignore = "slow"]
 fn the_first_screen_is_one() {
@@ -240,7 +242,8 @@ fn the_first_screen_is_one() {
     assert!(!verbose.contains("NodeId("), "{verbose}");
 }
 
-/// Three-phase commit assumes timely messages, so the report of a violation names the faults that broke that assumption.
+/// Three-phase commit assumes timely messages, so the report of a violation names the faults that broke that
+/// assumption.
 #[test]
 #[ignore = "slow"]
 fn a_violation_beyond_the_promise_says_so() {
@@ -303,7 +306,8 @@ fn ctrl_c_leaves_no_folder() {
     assert_eq!(fs::read_dir(&dir).expect("a folder").count(), 0, "a folder is left");
 }
 
-/// A sweep ignores SIGHUP if it was started with that signal ignored, as by `nohup`. Otherwise SIGHUP interrupts it, as Ctrl-C does.
+/// A sweep ignores SIGHUP if it was started with that signal ignored, as by `nohup`. Otherwise SIGHUP
+/// interrupts it, as Ctrl-C does.
 #[cfg(unix)]
 #[test]
 #[ignore = "slow"]
@@ -312,8 +316,9 @@ fn what_nohup_starts_outlives_its_terminal() {
 
     use synod_tests_child::Program;
 
-    // The tests may run under `nohup` themselves, and a shell cannot undo an ignored signal. A handler can: children of a process that
-    // handles a signal get its default action. The test moves to a process of its own, so that the handler affects no other test.
+    // The tests may run under `nohup` themselves, and a shell cannot undo an ignored signal. A handler can:
+    // children of a process that handles a signal get its default action. The test moves to a process of its
+    // own, so that the handler affects no other test.
     const ALONE: &str = "NOHUP_TEST_IS_ALONE";
     if env::var_os(ALONE).is_none() {
         let output =

@@ -1,7 +1,7 @@
 //! `synod trace`: what happened before what in a recorded run.
 //!
-//! `SHORT` is the command line of a short Raft run. A step is one line of its trace, and its `place` is the node or client where it
-//! happened.
+//! `SHORT` is the command line of a short Raft run. A step is one line of its trace, and its `place` is the
+//! node or client where it happened.
 use std::collections::BTreeMap;
 
 use insta::assert_snapshot;
@@ -48,7 +48,8 @@ fn two_steps_are_ordered_by_messages_or_concurrent() {
     assert_valid_for_shiviz(&stdout(&synod(&dir, "trace o/trace.jsonl --to shiviz")));
 }
 
-/// What ShiViz demands: the own counters of a host are 1, 2, 3, …, and no clock counts an event that is not there.
+/// What ShiViz demands: the own counters of a host are 1, 2, 3, …, and no clock counts an event that is not
+/// there.
 fn assert_valid_for_shiviz(log: &str) {
     let lines: Vec<&str> = log.lines().collect();
     let mut hosts: BTreeMap<&str, u64> = BTreeMap::new();

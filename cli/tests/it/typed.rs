@@ -1,6 +1,7 @@
 //! The follow-up commands that a sweep and a run print all work.
 //!
-//! `exits` and `prints` run a `synod` command line and assert the exit code that follows it: 1 for a violation, 3 for no verdict.
+//! `exits` and `prints` run a `synod` command line and assert the exit code that follows it: 1 for a
+//! violation, 3 for no verdict.
 use insta::assert_snapshot;
 use synod_lab::{ALGORITHMS, Counterexample, counterexample::Schedule, node_knobs};
 use synod_protocol::Violation;
@@ -9,8 +10,8 @@ use synod_tests_child::{Program, lines_labelled};
 
 use crate::{exits, folder, has, prints, read_file, stderr, stdout};
 
-/// Three-phase commit is not made for partitions: the sweep says which seed fails before it shrinks, and every command that it
-/// prints works.
+/// Three-phase commit is not made for partitions: the sweep says which seed fails before it shrinks, and
+/// every command that it prints works.
 #[test]
 #[ignore = "slow"]
 #[cfg(unix)]
@@ -42,7 +43,8 @@ fn what_is_printed_can_be_typed() {
     assert!(test.contains(&format!("Found by `{}`", printed[0])), "{}", &test[..400]);
 }
 
-/// No cluster answers within a millisecond. This failure depends on timing, so it shrinks to a timed run and not to a list of actions.
+/// No cluster answers within a millisecond. This failure depends on timing, so it shrinks to a timed run and
+/// not to a list of actions.
 #[test]
 fn a_run_that_needs_its_times_is_shrunk_from_its_trace() {
     let dir = folder("from-a-trace");
@@ -51,7 +53,8 @@ fn a_run_that_needs_its_times_is_shrunk_from_its_trace() {
     has(&prints(&dir, "shrink o/trace.jsonl", 1), "fails in a timed run");
 }
 
-/// The name `2pc` begins with a digit, so the generated regression test needs a prefix to be a Rust identifier.
+/// The name `2pc` begins with a digit, so the generated regression test needs a prefix to be a Rust
+/// identifier.
 #[test]
 fn a_test_has_a_name_that_rust_takes() {
     let two_phase = ALGORITHMS.iter().find(|entry| entry.name() == "2pc").expect("it is registered");
@@ -66,8 +69,8 @@ fn a_test_has_a_name_that_rust_takes() {
     has(&text, "\nfn in_2pc_ac1__agreement_seed_6() {");
 }
 
-/// A sweep lists the random node settings of a failing seed (`listed`). Applying those lines as `--set` does (`defaults_with_overrides`)
-/// gives the same settings.
+/// A sweep lists the random node settings of a failing seed (`listed`). Applying those lines as `--set` does
+/// (`defaults_with_overrides`) gives the same settings.
 #[test]
 fn the_settings_of_nodes_are_listed_as_they_can_be_typed() {
     let mut all = String::new();

@@ -1,7 +1,7 @@
 //! The algorithms that this program knows: those of this repository, or those that a user's `main` names.
 //!
-//! An `Entry` has the type-erased functions with which the subcommands run one algorithm. A `Listing` is the entry of a built-in
-//! algorithm, with metadata such as its aliases.
+//! An `Entry` has the type-erased functions with which the subcommands run one algorithm. A `Listing` is the
+//! entry of a built-in algorithm, with metadata such as its aliases.
 use std::sync::OnceLock;
 
 use synod_lab_core::{Entry, Listing};
@@ -57,7 +57,8 @@ pub(crate) fn listing(name: &str) -> Option<&'static Listing> {
     listings().iter().find(|listing| listing.entry.name() == name)
 }
 
-/// Returns whether this is an algorithm of this repository, in a program that was built with only some of them.
+/// Returns whether this is an algorithm of this repository, in a program that was built with only some of
+/// them.
 pub(crate) fn is_left_out(name: &str) -> bool {
     let is_ours = |name: &str| REPOSITORY.get().is_some_and(|repository| repository.names.contains(&name));
     is_ours(name) && listing(name).is_none() && all().iter().all(|entry| listing(entry.name()).is_some())

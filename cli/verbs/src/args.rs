@@ -1,5 +1,5 @@
-//! Defines the subcommands, the options of `sweep`, `doctor` and `check`, and the parsers that options share. An `Entry` is a registered
-//! algorithm, and `LiarArgs` has the options for Byzantine nodes.
+//! Defines the subcommands, the options of `sweep`, `doctor` and `check`, and the parsers that options share.
+//! An `Entry` is a registered algorithm, and `LiarArgs` has the options for Byzantine nodes.
 use std::{ops::RangeInclusive, path::PathBuf, time::Duration};
 
 use clap::{
@@ -164,7 +164,8 @@ pub(crate) struct SweepArgs {
     #[arg(long, value_name = "N", default_value_t = 60, value_parser = integer_in::<u32>(0..=86_400), allow_negative_numbers = true)]
     pub shrink_seconds: u32,
 
-    /// Directory for the counterexamples and the report [default: synod-out/sweep-ALGORITHM, without a report]
+    /// Directory for the counterexamples and the report [default: synod-out/sweep-ALGORITHM, without a
+    /// report]
     #[arg(long, value_name = "DIR")]
     pub out: Option<PathBuf>,
 
@@ -183,8 +184,8 @@ pub(crate) struct SweepArgs {
 #[derive(Debug, Args)]
 #[command(after_help = exit::HELP)]
 pub(crate) struct DoctorArgs {
-    /// Run each seed four times and compare the runs: twice in this process, once in a new process, and once with
-    /// another implementation of the simulator's event queue
+    /// Run each seed four times and compare the runs: twice in this process, once in a new process, and once
+    /// with another implementation of the simulator's event queue
     #[arg(long, required = true)]
     pub determinism: bool,
 
@@ -243,20 +244,22 @@ pub(crate) struct CheckArgs {
     #[arg(long, value_name = "N", value_parser = integer_in::<u32>(1..=9), allow_negative_numbers = true)]
     pub nodes: Option<u32>,
 
-    /// Override the scope's limits: crashes=1,drops=1,duplicates=1,timers=4,requests=2,retries=1. `timers` counts the
-    /// timers that fire. Even with drops=0, a message may stay undelivered. With wipes=1, one crash may lose the whole disk
+    /// Override the scope's limits: crashes=1,drops=1,duplicates=1,timers=4,requests=2,retries=1. `timers`
+    /// counts the timers that fire. Even with drops=0, a message may stay undelivered. With wipes=1, one
+    /// crash may lose the whole disk
     #[arg(long, value_name = "LIST", value_parser = budget)]
     pub budget: Option<String>,
 
     #[command(flatten)]
     pub liars: LiarArgs,
 
-    /// Search strategy: bfs finds the shortest counterexample, dfs uses stateright, simulation takes random walks
-    /// [default: bfs, interleaved with random walks]
+    /// Search strategy: bfs finds the shortest counterexample, dfs uses stateright, simulation takes random
+    /// walks [default: bfs, interleaved with random walks]
     #[arg(long, value_name = "ENGINE", value_parser = ["bfs", "dfs", "simulation"])]
     pub engine: Option<String>,
 
-    /// Check that the healed cluster answers its calls, finishes its work and converges, from every quiescent state
+    /// Check that the healed cluster answers its calls, finishes its work and converges, from every quiescent
+    /// state
     #[arg(long, conflicts_with_all = ["explore", "symmetry"])]
     pub can_recover: bool,
 
@@ -288,8 +291,8 @@ pub(crate) struct CheckArgs {
     #[arg(long, value_name = "D", value_parser = time_limit, allow_hyphen_values = true)]
     pub timeout: Option<Duration>,
 
-    /// Stop when the process uses this much memory, such as 512MB [default: 8GiB, but on Linux at most a third of what
-    /// the machine, the container and ulimit allow]
+    /// Stop when the process uses this much memory, such as 512MB [default: 8GiB, but on Linux at most a
+    /// third of what the machine, the container and ulimit allow]
     #[arg(long, value_name = "B", value_parser = bytes, conflicts_with = "explore")]
     pub memory: Option<usize>,
 
@@ -319,7 +322,8 @@ pub(crate) fn node(text: &str) -> Result<NodeId, String> {
     number.parse().map(NodeId).map_err(|_| "write 1 or n1".into())
 }
 
-/// Parses a whole number in this range. clap's own parser would say "invalid digit found in string" of anything else.
+/// Parses a whole number in this range. clap's own parser would say "invalid digit found in string" of
+/// anything else.
 pub(crate) fn integer_in<T: TryFrom<u64> + Clone + Send + Sync + 'static>(
     range: RangeInclusive<u64>,
 ) -> impl TypedValueParser<Value = T> {
@@ -351,7 +355,8 @@ fn seeds(text: &str) -> Result<Seeds, String> {
     }
 }
 
-/// Checks the parts of a budget that replace those of the scope. It stays text, because only the algorithm knows the scope.
+/// Checks the parts of a budget that replace those of the scope. It stays text, because only the algorithm
+/// knows the scope.
 fn budget(text: &str) -> Result<String, String> {
     let why = match split_wipes(text).and_then(|(others, _)| Budget::default().with(&others)) {
         Ok(_) => return Ok(text.to_owned()),
@@ -451,7 +456,8 @@ fn parse_simulator_setting(text: &str) -> Result<Setting, String> {
     Ok(Setting((name.to_owned(), value.to_owned())))
 }
 
-/// Parses a setting of the simulator or of the nodes. Those of the nodes are checked later, because only the algorithm knows them.
+/// Parses a setting of the simulator or of the nodes. Those of the nodes are checked later, because only the
+/// algorithm knows them.
 fn parse_run_setting(text: &str) -> Result<Setting, String> {
     match text.split_once('=') {
         Some((name, value)) if name.trim().starts_with(node_knobs::PREFIX) => {

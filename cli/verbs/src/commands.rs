@@ -125,7 +125,8 @@ pub(crate) fn algorithm_in(path: &Path) -> Result<&'static Entry, Failure> {
         .ok_or_else(|| usage(format!("it is a run of {name}, which this program does not know")))
 }
 
-/// Signals within this time count as one: `timeout` signals its child, and then the group that the child is in.
+/// Signals within this time count as one: `timeout` signals its child, and then the group that the child is
+/// in.
 const ONE_SIGNAL: Duration = Duration::from_secs(1);
 
 /// Makes Ctrl-C remove unfinished files and exit.

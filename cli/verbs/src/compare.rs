@@ -1,7 +1,8 @@
 //! `synod compare`: the algorithms that replicate the key–value store, side by side.
 //!
-//! All algorithms get the same load, links, disks and crash, so that only the algorithms make a difference. The page has nothing
-//! but virtual times and counts. So it is the same on every machine, and a test compares it with the one in docs/.
+//! All algorithms get the same load, links, disks and crash, so that only the algorithms make a difference.
+//! The page has nothing but virtual times and counts. So it is the same on every machine, and a test compares
+//! it with the one in docs/.
 use std::{ops::ControlFlow, path::PathBuf, sync::atomic::AtomicBool, thread};
 
 use clap::Args;

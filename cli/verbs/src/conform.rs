@@ -34,8 +34,8 @@ const OF_TRACES: [&str; 3] = ["steps", "specs", "export"];
 #[derive(Debug, Args)]
 #[command(after_help = format!("{EXAMPLES}\n\n{}", exit::HELP))]
 pub(crate) struct ConformArgs {
-    /// The recorded run: a trace.jsonl from `synod run` or `synod merge`, optionally after the ALGORITHM whose spec to use.
-    /// With --spec, one log in JSON Lines for each process, or - for stdin
+    /// The recorded run: a trace.jsonl from `synod run` or `synod merge`, optionally after the ALGORITHM
+    /// whose spec to use. With --spec, one log in JSON Lines for each process, or - for stdin
     #[arg(value_name = "TRACE", required = true)]
     pub operands: Vec<PathBuf>,
 
@@ -63,18 +63,18 @@ pub(crate) struct ConformArgs {
     #[arg(long, value_name = "ACTIONS", value_delimiter = ',', requires = "spec", conflicts_with_all = OF_TRACES)]
     pub unlogged: Vec<String>,
 
-    /// With --spec: give up when more than N states of the spec fit the log at one line. The limit of a search
-    /// through several logs grows with N [default: 10000]
+    /// With --spec: give up when more than N states of the spec fit the log at one line. The limit of a
+    /// search through several logs grows with N [default: 10000]
     #[arg(long, value_name = "N", requires = "spec", conflicts_with_all = OF_TRACES)]
     pub max_states: Option<NonZeroUsize>,
 
-    /// With --spec: compare the members that are named like parameters and variables, let objects leave out fields, and
-    /// skip plain text. --member, --own and --nodes imply it
+    /// With --spec: compare the members that are named like parameters and variables, let objects leave out
+    /// fields, and skip plain text. --member, --own and --nodes imply it
     #[arg(long, requires = "spec", conflicts_with_all = OF_TRACES)]
     pub partial: bool,
 
-    /// With --spec: the role of a member: action, node, time, args, state, arg:NAME, var:NAME, json or ignore. Both sides
-    /// may be nested, as in fields.from=arg:m.from. Vote:term=ignore applies to one action
+    /// With --spec: the role of a member: action, node, time, args, state, arg:NAME, var:NAME, json or
+    /// ignore. Both sides may be nested, as in fields.from=arg:m.from. Vote:term=ignore applies to one action
     #[arg(long, value_name = "PATH=ROLE", requires = "spec", conflicts_with_all = OF_TRACES)]
     pub member: Vec<String>,
 
@@ -94,7 +94,8 @@ pub(crate) struct ConformArgs {
     #[arg(long, value_name = "NAMES", value_delimiter = ',', requires = "spec", conflicts_with_all = OF_TRACES)]
     pub nodes: Vec<String>,
 
-    /// With --spec: trust that the logs' clocks differ by at most this, such as 50ms [default: no clock is trusted]
+    /// With --spec: trust that the logs' clocks differ by at most this, such as 50ms [default: no clock is
+    /// trusted]
     #[arg(long, value_name = "D", value_parser = args::time_limit, requires = "spec", conflicts_with_all = OF_TRACES)]
     pub clock_skew: Option<Duration>,
 

@@ -1,4 +1,5 @@
-//! Adapts the examples in the help, which are written for `synod` and Raft, to a program with other algorithms.
+//! Adapts the examples in the help, which are written for `synod` and Raft, to a program with other
+//! algorithms.
 
 /// Returns a subcommand's help with its examples rewritten for this program and algorithm.
 pub(crate) fn with(help: &str, program: &str, algorithm: &str) -> String {

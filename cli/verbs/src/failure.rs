@@ -27,7 +27,8 @@ impl Failure {
         Failure { exit: Exit::Internal, error: error.into() }
     }
 
-    /// Classifies a file error: a malformed file is a usage error, and an unreadable one is an environment error.
+    /// Classifies a file error: a malformed file is a usage error, and an unreadable one is an environment
+    /// error.
     pub(crate) fn of_file(path: &Path) -> impl Fn(ReplayFileError) -> Failure {
         move |error| {
             let is_unreadable = matches!(&error, ReplayFileError::Read { source, .. } if source.kind() != io::ErrorKind::InvalidData);

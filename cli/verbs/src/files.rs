@@ -10,8 +10,8 @@ use anyhow::{Context, Result};
 
 use crate::exit::Exit;
 
-/// A folder that is being filled. Its files get their names only when all of them are complete. If the folder is dropped before
-/// that, they are removed.
+/// A folder that is being filled. Its files get their names only when all of them are complete. If the folder
+/// is dropped before that, they are removed.
 #[derive(Debug)]
 pub(crate) struct Folder {
     path: PathBuf,

@@ -1,7 +1,8 @@
 //! `--html` and `--svg`: the HTML timeline (film) and the sequence diagram of a run. See `docs/stage.md`.
 //!
-//! `Shown` says how many steps of a trace a file shows. A film's origin is an embedded replay file, from which `synod play` repeats the
-//! run. `node` is the nodes' configuration, and `run.promise` the verdict on the clients' history.
+//! `Shown` says how many steps of a trace a file shows. A film's origin is an embedded replay file, from
+//! which `synod play` repeats the run. `node` is the nodes' configuration, and `run.promise` the verdict on
+//! the clients' history.
 use std::{
     fs::{self, File},
     io::{self, BufRead, BufWriter, Read, Write},
@@ -26,8 +27,8 @@ use synod_telemetry::trace_file::{Header, TraceFileError};
 
 use crate::{algorithms, exit::Exit, failure::Failure};
 
-/// The largest trace, in bytes, that a timeline shows in full: some hundred thousand steps. A longer run is excerpted, unless the user asks
-/// for all steps.
+/// The largest trace, in bytes, that a timeline shows in full: some hundred thousand steps. A longer run is
+/// excerpted, unless the user asks for all steps.
 const MAX_TRACE_BYTES: usize = 40_000_000;
 
 /// This many bytes of a trace are compared with a new run. `synod run` writes a shorter trace in full.
@@ -65,8 +66,8 @@ fn replayable(config: &Config, node: &Json) -> Counterexample {
     Counterexample::without_violation("a simulated run", config.nodes, node.clone(), schedule)
 }
 
-/// Reads a recorded run. If this program knows the algorithm, the timeline also shows algorithm-specific data, such as the roles of the
-/// nodes.
+/// Reads a recorded run. If this program knows the algorithm, the timeline also shows algorithm-specific
+/// data, such as the roles of the nodes.
 pub(crate) fn read(trace: impl BufRead) -> Result<Film, TraceFileError> {
     Film::interpreted(trace, |header| (algorithms::find(&header.algorithm)?.subject.interpreter)(header))
 }
@@ -80,8 +81,9 @@ pub(crate) fn of_trace(film: Film, trace: impl BufRead, page: &Path) -> Result<E
 
 /// Finds out what a recorded run violates, which a trace does not say.
 ///
-/// The header of a simulated run has its whole configuration, so the run can be repeated and checked. If the new run has other steps, the
-/// trace was written by other code, and the timeline gets neither a verdict nor a link to the debugger.
+/// The header of a simulated run has its whole configuration, so the run can be repeated and checked. If the
+/// new run has other steps, the trace was written by other code, and the timeline gets neither a verdict nor
+/// a link to the debugger.
 fn with_verdict(film: Film, trace: impl BufRead) -> Film {
     let header = film.header();
     let run = algorithms::find(&header.algorithm).and_then(|entry| {
@@ -100,7 +102,8 @@ fn with_verdict(film: Film, trace: impl BufRead) -> Film {
     }
 }
 
-/// Returns whether the first megabytes of a run have the steps that the trace has under the same numbers. A trace may leave steps out.
+/// Returns whether the first megabytes of a run have the steps that the trace has under the same numbers. A
+/// trace may leave steps out.
 fn begins_alike(subject: &Subject, run: &Counterexample, trace: impl BufRead) -> bool {
     let mut buffer = vec![0; COMPARED_BYTES];
     let mut rest = &mut buffer[..];
@@ -220,7 +223,8 @@ pub(crate) fn write(film: &Film, page: &Path) -> Result<Shown, Failure> {
     written(page, |out| film.write(out))
 }
 
-/// Writes a file under a temporary name, and renames it when it is finished, so that there is never half a file.
+/// Writes a file under a temporary name, and renames it when it is finished, so that there is never half a
+/// file.
 fn written<T>(page: &Path, write: impl Fn(&mut BufWriter<File>) -> io::Result<T>) -> Result<T, Failure> {
     check(page)?;
     let partial = partial(page);

@@ -1,9 +1,10 @@
-//! The subcommands of `synod`, for any set of algorithms: the command line, and what is printed. `synod-lab-core` does the work.
+//! The subcommands of `synod`, for any set of algorithms: the command line, and what is printed.
+//! `synod-lab-core` does the work.
 //!
 //! This crate depends on no algorithm's lab crate, so an edit to an algorithm does not compile it again.
 //!
-//! `suggestions` replaces clap's errors for common mistakes, and `mapreduce::hadoop_options` translates Hadoop's one-dash options
-//! before clap sees them.
+//! `suggestions` replaces clap's errors for common mistakes, and `mapreduce::hadoop_options` translates
+//! Hadoop's one-dash options before clap sees them.
 use std::{
     any::Any,
     env,
@@ -60,7 +61,8 @@ pub fn main_of(listings: &[Listing], repository: Repository) -> ExitCode {
     ended.unwrap_or(Exit::Internal.into())
 }
 
-/// Parses the command line, and runs it with these algorithms. Exits as `synod` does: `synod --help` has the codes.
+/// Parses the command line, and runs it with these algorithms. Exits as `synod` does: `synod --help` has the
+/// codes.
 pub fn main(entries: &[Entry], repository: Repository) -> ExitCode {
     // `synod maelstrom` starts each traced node through this program.
     #[cfg(feature = "algorithms")]
@@ -69,7 +71,8 @@ pub fn main(entries: &[Entry], repository: Repository) -> ExitCode {
     #[cfg(feature = "algorithms")]
     synod_mapreduce_files::work_if_asked(synod_mapreduce_files::JOBS);
     algorithms::register(entries, repository);
-    // `synod` knows only the algorithms of this repository, so another program prints commands that start itself.
+    // `synod` knows only the algorithms of this repository, so another program prints commands that start
+    // itself.
     if let Some(path) =
         env::args().next().filter(|path| Path::new(path).file_stem() != Some("synod".as_ref()))
     {
@@ -106,7 +109,8 @@ fn exit_code() -> ExitCode {
     execute(arguments).into()
 }
 
-/// Returns the cause if the panic came from a failed `println!`, for instance on a full disk. Such a panic is not a bug.
+/// Returns the cause if the panic came from a failed `println!`, for instance on a full disk. Such a panic is
+/// not a bug.
 fn println_error(payload: &(dyn Any + Send)) -> Option<&str> {
     payload.downcast_ref::<String>()?.strip_prefix("failed printing to ")
 }
@@ -193,7 +197,8 @@ fn command() -> Command {
     let Some(first) = all.first().filter(|_| all.iter().all(|entry| entry.name() != "raft")) else {
         return Cli::command();
     };
-    // The examples show only the file name, as the `Usage` line does, because a long path would crowd out their explanations.
+    // The examples show only the file name, as the `Usage` line does, because a long path would crowd out
+    // their explanations.
     let program =
         Path::new(program().trim_end_matches(['"', '\''])).file_name().unwrap_or_default().to_string_lossy();
     Cli::command().mut_subcommands(|verb| {

@@ -1,7 +1,8 @@
 //! `synod lin`: checks recorded histories.
 //!
-//! A file holds single operations, which are checked for linearizability or a weaker model, or transactions, which are checked for an
-//! isolation level. It gets a `Judgement` (the result) or a `Refusal` (why it was not checked). A `Tally` counts its calls by outcome.
+//! A file holds single operations, which are checked for linearizability or a weaker model, or transactions,
+//! which are checked for an isolation level. It gets a `Judgement` (the result) or a `Refusal` (why it was
+//! not checked). A `Tally` counts its calls by outcome.
 mod compat;
 pub(crate) mod consistency;
 mod details;
@@ -142,7 +143,8 @@ enum CheckedHistory {
     Transactions(transactions::Judgement),
 }
 
-/// Checks the files one after the other, since each check uses all cores. Text output is printed as soon as a file is done.
+/// Checks the files one after the other, since each check uses all cores. Text output is printed as soon as a
+/// file is done.
 fn check_files(args: &LinArgs) -> Vec<FileResult> {
     let template = "{bar:30} {pos} of {len} histories, {msg}, eta {eta}";
     let bar =
@@ -169,7 +171,8 @@ fn check_files(args: &LinArgs) -> Vec<FileResult> {
     result
 }
 
-/// Returns the limits for one file. The timeout starts now, and covers parsing, the verdict, the explanation and the hints.
+/// Returns the limits for one file. The timeout starts now, and covers parsing, the verdict, the explanation
+/// and the hints.
 fn bounds(args: &LinArgs) -> Options {
     // The default is 8 GiB, or less on a machine with little memory.
     let mut options =
@@ -203,8 +206,8 @@ fn check_text(
     options: &Options,
     notes: &mut Notes,
 ) -> Result<CheckedHistory, Refusal> {
-    // An etcd log looks like a log of an older Jepsen. In the first, a failed `cas` found another value; in the second, it says nothing
-    // about the register.
+    // An etcd log looks like a log of an older Jepsen. In the first, a failed `cas` found another value; in
+    // the second, it says nothing about the register.
     notes.is_guessed = args.format.is_none() && Format::of(text) == Format::Etcd && has_failed_swap(text);
     if let Some(what) = other_file(text) {
         return Err(Refusal::Unsuitable(what));
@@ -258,7 +261,8 @@ fn other_file(text: &str) -> Option<&'static str> {
     }
 }
 
-/// Returns whether the file may hold transactions. It cannot if the user named a data type or a format that only single operations have.
+/// Returns whether the file may hold transactions. It cannot if the user named a data type or a format that
+/// only single operations have.
 fn may_be_transactions(args: &LinArgs) -> bool {
     args.model.is_none() && matches!(args.format, None | Some(Format::Jsonl | Format::Jepsen))
 }
@@ -290,7 +294,8 @@ fn check_transactions(
 }
 
 impl FileResult {
-    /// Prints the verdict, and only then looks for a hint and for weaker models, so that the user does not wait for these.
+    /// Prints the verdict, and only then looks for a hint and for weaker models, so that the user does not
+    /// wait for these.
     fn print_verdict(&mut self, args: &LinArgs, options: &Options) {
         let path = self.path.display();
         let text = match &self.judgement {
@@ -303,7 +308,8 @@ impl FileResult {
         };
         // The path comes first, so that editors recognise it in a list of messages.
         print!("{path}: {text}");
-        // An error is ignored here: if stdout cannot be written, printing the rest of the line fails, too, and reports it.
+        // An error is ignored here: if stdout cannot be written, printing the rest of the line fails, too,
+        // and reports it.
         let _ = stdout().flush();
         print!("{}", self.hints_and_weaker_models(args, options));
         if let Ok(CheckedHistory::Operations(found)) = &self.judgement {

@@ -1,4 +1,5 @@
-//! The subcommands of real nodes. `synod-runtime` does their work; here are their options, and what they print.
+//! The subcommands of real nodes. `synod-runtime` does their work; here are their options, and what they
+//! print.
 use std::{
     ffi::OsString,
     path::{Path, PathBuf},
@@ -100,8 +101,8 @@ impl ConfigArg {
 /// The options for exporting and recording the steps of nodes.
 #[derive(Clone, Debug, Args)]
 struct TelemetryArgs {
-    /// Export spans and metrics to this OTLP endpoint: http://127.0.0.1:4317 for gRPC, http://127.0.0.1:4318 for
-    /// HTTP [default: OTEL_EXPORTER_OTLP_ENDPOINT, or http://localhost:4317]
+    /// Export spans and metrics to this OTLP endpoint: http://127.0.0.1:4317 for gRPC, http://127.0.0.1:4318
+    /// for HTTP [default: OTEL_EXPORTER_OTLP_ENDPOINT, or http://localhost:4317]
     #[arg(long, value_name = "ENDPOINT")]
     otlp: Option<Option<String>>,
 
@@ -109,7 +110,8 @@ struct TelemetryArgs {
     #[arg(long, value_name = "DETAIL", value_parser = ["messages", "all"], default_value = "all", requires = "otlp")]
     otlp_detail: String,
 
-    /// Record every step, including requests and values, in this directory for `synod trace` and `synod conform`
+    /// Record every step, including requests and values, in this directory for `synod trace` and
+    /// `synod conform`
     #[arg(long, value_name = "DIR")]
     record: Option<PathBuf>,
 }
@@ -140,8 +142,8 @@ fn settings(entry: &Entry, config: &Config, source_name: &str) -> Result<Json, F
     settings_from(entry.real.node, entry, config, stored.filter(|_| join::is_possible(entry)), source_name)
 }
 
-/// Applies the config's settings to `default(nodes)`, the algorithm's node configuration, and validates the result.
-/// `first_members` are those of a Raft cluster that exists already.
+/// Applies the config's settings to `default(nodes)`, the algorithm's node configuration, and validates the
+/// result. `first_members` are those of a Raft cluster that exists already.
 fn settings_from(
     default: fn(u32) -> Json,
     entry: &Entry,
@@ -178,15 +180,16 @@ fn settings_from(
             node_knobs::apply(&entry.subject, default(nodes), nodes, set).map_err(|error| error.describe(""))
         }
     };
-    // Any real node may lose its disk, so the settings for rejoining are on by default. They are dropped if they conflict with the
-    // config, as for a chain whose master is also a server.
+    // Any real node may lose its disk, so the settings for rejoining are on by default. They are dropped if
+    // they conflict with the config, as for a chain whose master is also a server.
     let for_lost_disks =
         disks::settings(entry, nodes).into_iter().map(|(name, value)| prefixed(&(name, value.to_string())));
     let applied = apply(&for_lost_disks.chain(set.clone()).collect::<Vec<_>>()).or_else(|_| apply(&set));
     applied.map_err(refused)
 }
 
-/// Joins `lease.length` and `lease.drift` into one value if `lease` is off by default, because it then has no fields to set.
+/// Joins `lease.length` and `lease.drift` into one value if `lease` is off by default, because it then has no
+/// fields to set.
 fn with_whole_options(settings: &[(String, String)], defaults: &Json) -> Vec<(String, String)> {
     let mut options = serde_json::Map::new();
     let mut others = Vec::new();

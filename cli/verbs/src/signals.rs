@@ -1,7 +1,8 @@
 //! Handles Ctrl-C and the other termination signals.
 use std::io;
 
-/// Calls the handler on each Ctrl-C, on SIGTERM, with which a batch system ends a job, and when the terminal is closed.
+/// Calls the handler on each Ctrl-C, on SIGTERM, with which a batch system ends a job, and when the terminal
+/// is closed.
 ///
 /// # Errors
 /// The handler cannot be installed. A signal then ends the program at once.
@@ -23,8 +24,8 @@ pub(crate) fn on_each(mut handler: impl FnMut() + Send + 'static) -> io::Result<
     Ok(())
 }
 
-/// Returns whether SIGHUP is ignored, as under `nohup`. A handler would undo that. A child inherits ignored signals, so the test is whether
-/// a shell survives the signal.
+/// Returns whether SIGHUP is ignored, as under `nohup`. A handler would undo that. A child inherits ignored
+/// signals, so the test is whether a shell survives the signal.
 #[cfg(unix)]
 fn outlives_its_terminal() -> bool {
     use std::process::{Command, Stdio};

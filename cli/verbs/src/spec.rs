@@ -55,23 +55,24 @@ tla/*/expected.toml lists the expected results.";
 #[derive(Debug, Args)]
 #[command(after_help = format!("{EXAMPLES}\n\n{}", exit::HELP))]
 pub(crate) struct SpecArgs {
-    /// A .tla file, an algorithm, or the name of a directory in tla/, such as atomic-commit [default: all of Synod's
-    /// specs]
+    /// A .tla file, an algorithm, or the name of a directory in tla/, such as atomic-commit [default: all of
+    /// Synod's specs]
     #[arg(value_name = "ALGORITHM|FILE", value_hint = clap::ValueHint::AnyPath)]
     pub algorithm: Option<String>,
 
-    /// Check only the models of this name, such as small or wit_two_leaders. With a .tla file, also the path of a
-    /// cfg
+    /// Check only the models of this name, such as small or wit_two_leaders. With a .tla file, also the path
+    /// of a cfg
     #[arg(long, value_name = "NAME")]
     pub cfg: Vec<String>,
 
-    /// The model checker: tla-checker is built in; tlc needs Java, and the path of tla2tools.jar in TLA2TOOLS_JAR
-    /// [default: tla-checker, and tlc for a model that tla-checker does not support or that proves large]
+    /// The model checker: tla-checker is built in; tlc needs Java, and the path of tla2tools.jar in
+    /// TLA2TOOLS_JAR [default: tla-checker, and tlc for a model that tla-checker does not support or that
+    /// proves large]
     #[arg(long, value_name = "ENGINE", value_parser = ["tla-checker", "tlc"])]
     pub engine: Option<String>,
 
-    /// Memory limit of the built-in engine for one model, such as 512MB or 4GiB [default: 1GiB, but on Linux at most a
-    /// third of what the machine, the container and ulimit allow]
+    /// Memory limit of the built-in engine for one model, such as 512MB or 4GiB [default: 1GiB, but on Linux
+    /// at most a third of what the machine, the container and ulimit allow]
     #[arg(long, value_name = "B", value_parser = crate::args::bytes)]
     pub memory: Option<usize>,
 
@@ -83,8 +84,8 @@ pub(crate) struct SpecArgs {
     #[arg(long, value_name = "HOW", default_value = "test", value_parser = ["test", "ci", "asked"])]
     pub up_to: String,
 
-    /// Read the specs from this directory, so that edits need no rebuild [default: tla/ at the root of a checkout,
-    /// otherwise the built-in specs]
+    /// Read the specs from this directory, so that edits need no rebuild [default: tla/ at the root of a
+    /// checkout, otherwise the built-in specs]
     #[arg(long, value_name = "FOLDER")]
     pub specs: Option<PathBuf>,
 
@@ -100,8 +101,8 @@ pub(crate) struct SpecArgs {
     #[arg(long, value_name = "FILE")]
     pub svg: Option<PathBuf>,
 
-    /// Make small wrong edits of the actions, one at a time, and list those that break no property. Exit code 1: there
-    /// is such an edit, and no My.harmless.toml excuses it (docs/specs.md)
+    /// Make small wrong edits of the actions, one at a time, and list those that break no property. Exit code
+    /// 1: there is such an edit, and no My.harmless.toml excuses it (docs/specs.md)
     #[arg(long, conflicts_with_all = ["engine", "story", "html", "svg"])]
     pub mutate: bool,
 
@@ -109,20 +110,23 @@ pub(crate) struct SpecArgs {
     #[arg(long, value_name = "D", default_value = "30s", requires = "mutate", value_parser = crate::args::time_limit)]
     pub timeout: Duration,
 
-    /// With --mutate: try only the mutants whose `FILE: NAME` contains this text, such as `Put:`. May be repeated
+    /// With --mutate: try only the mutants whose `FILE: NAME` contains this text, such as `Put:`. May be
+    /// repeated
     #[arg(long, value_name = "TEXT", requires = "mutate")]
     pub only: Vec<String>,
 
-    /// Write paths that take every transition as *.itf.json, and check no property. With --counterexample, check the
-    /// model and write only that path (docs/conform.md)
+    /// Write paths that take every transition as *.itf.json, and check no property. With --counterexample,
+    /// check the model and write only that path (docs/conform.md)
     #[arg(long, value_name = "FOLDER", group = "walks", conflicts_with_all = ["mutate", "engine", "specs", "html", "svg"])]
     pub traces: Option<PathBuf>,
 
-    /// Check the safety properties along random walks, and not in all states. Exit code 3: they found no violation
+    /// Check the safety properties along random walks, and not in all states. Exit code 3: they found no
+    /// violation
     #[arg(long, group = "walks", conflicts_with_all = ["mutate", "engine", "specs", "action", "timeout", "only"])]
     pub simulate: bool,
 
-    /// With --traces or --simulate: limit on the steps of all paths together. A model that needs more is sampled
+    /// With --traces or --simulate: limit on the steps of all paths together. A model that needs more is
+    /// sampled
     #[arg(long, value_name = "N", default_value = "200000", requires = "walks", value_parser = integer_in::<usize>(2..=1_000_000_000), allow_negative_numbers = true)]
     pub max_steps: usize,
 
@@ -134,7 +138,8 @@ pub(crate) struct SpecArgs {
     #[arg(long, value_name = "N", default_value = "0", requires = "walks", value_parser = integer_in::<u64>(0..=u64::MAX), allow_negative_numbers = true)]
     pub seed: u64,
 
-    /// With --traces: name the steps of the traces after this definition, and not after one that wraps it. May be repeated
+    /// With --traces: name the steps of the traces after this definition, and not after one that wraps it.
+    /// May be repeated
     #[arg(long, value_name = "NAME", requires = "traces")]
     pub action: Vec<String>,
 

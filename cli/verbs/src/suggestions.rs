@@ -20,7 +20,8 @@ use crate::{algorithms, args::Cli};
 /// A program has these subcommands only with the feature `nodes`.
 const VERBS_OF_NODES: [&str; 8] = ["node", "cluster", "kv", "call", "admin", "torture", "certs", "merge"];
 
-/// Explains what is wrong with these arguments and what to type instead, where clap would only report an unknown argument.
+/// Explains what is wrong with these arguments and what to type instead, where clap would only report an
+/// unknown argument.
 pub(crate) fn instead(words: &[String]) -> Option<String> {
     if cfg!(not(unix)) && words.first().is_some_and(|word| word == "torture") {
         return Some("`torture` needs the signals of Unix; run it in WSL".to_owned());
@@ -130,7 +131,8 @@ pub(crate) fn instead_of(error: &clap::Error, words: &[String]) -> Option<String
     lacks_algorithm.then(|| without_algorithm(verb, flags)).flatten()
 }
 
-/// Pairs flags of other tools with the flags that stand for them here. Of several, the first one that the subcommand has is suggested.
+/// Pairs flags of other tools with the flags that stand for them here. Of several, the first one that the
+/// subcommand has is suggested.
 const OTHER_NAMES: [(&[&str], &[&str]); 7] = [
     (&["--duration", "--time", "--timeout", "--length"], &["--sim-time", "--timeout"]),
     (&["--runs", "--count", "--iterations"], &["--seeds"]),
@@ -148,7 +150,8 @@ pub(crate) fn name_the_flag(error: &mut clap::Error, words: &[String]) {
     else {
         return;
     };
-    // Clap advises to pass the unknown flag as a value, behind `--`. No subcommand takes such a value, so this advice is removed.
+    // Clap advises to pass the unknown flag as a value, behind `--`. No subcommand takes such a value, so
+    // this advice is removed.
     if let Some(ContextValue::StyledStrs(mut tips)) = error.remove(ContextKind::Suggested) {
         tips.retain(|tip| !tip.to_string().contains("as a value"));
         if !tips.is_empty() {

@@ -1,7 +1,7 @@
 //! Expands wildcards in file arguments, which the shells of Windows leave to the program.
 //!
-//! Other arguments stay as they are, such as the pattern in `--skip WARN*`. Quotes cannot tell the two kinds apart, because PowerShell
-//! removes them before it starts a program.
+//! Other arguments stay as they are, such as the pattern in `--skip WARN*`. Quotes cannot tell the two kinds
+//! apart, because PowerShell removes them before it starts a program.
 use std::{
     env,
     ffi::{OsStr, OsString},

@@ -1,7 +1,8 @@
 //! The questions about a net's behaviour, and which method answers each.
 use crate::{Condition, GoesOn, Net, coverability, extended::Rules, liveness, search};
 
-/// The results of analysing a net. Every verdict is exact, and one that the work did not reach is `None` or `Unknown`.
+/// The results of analysing a net. Every verdict is exact, and one that the work did not reach is `None` or
+/// `Unknown`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Analysis {
     /// Says whether the counts are of the whole net, or of a part of its markings.
@@ -37,7 +38,8 @@ pub enum End {
     Complete,
     /// The net is unbounded, and its coverability graph was built.
     Covered,
-    /// The caller stopped the work, or the net is unbounded and has extensions that rule out a coverability graph.
+    /// The caller stopped the work, or the net is unbounded and has extensions that rule out a coverability
+    /// graph.
     Stopped,
     /// A place got 2³² tokens, or the search found 2³¹ markings.
     Overflow,
@@ -74,7 +76,8 @@ pub enum Bound {
     Unbounded,
 }
 
-/// After `prefix`, `cycle` can fire for ever. Each round adds tokens to `places`, and leaves no place with fewer.
+/// After `prefix`, `cycle` can fire for ever. Each round adds tokens to `places`, and leaves no place with
+/// fewer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Pump {
     /// The transitions to fire from the initial marking, as indices into [`Net::transitions`].
@@ -85,7 +88,8 @@ pub struct Pump {
     pub places: Vec<usize>,
 }
 
-/// Explores the markings breadth first, and builds the coverability graph if the net turns out to be unbounded.
+/// Explores the markings breadth first, and builds the coverability graph if the net turns out to be
+/// unbounded.
 pub fn analyse(net: &Net, conditions: &[Condition], should_continue: GoesOn<'_>) -> Analysis {
     analyse_with(net, &Rules::default(), conditions, should_continue)
 }

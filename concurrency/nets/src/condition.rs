@@ -11,7 +11,8 @@ impl Condition {
     /// Reads comparisons with `<`, `<=`, `=`, `>=` or `>`, separated by commas. A sum alone means `>= 1`.
     ///
     /// # Errors
-    /// Fails if the text names no place of this net or several at once, or compares with something other than a whole number.
+    /// Fails if the text names no place of this net or several at once, or compares with something other than
+    /// a whole number.
     pub fn parse(net: &Net, text: &str) -> Result<Condition, String> {
         let names = net.places.iter().map(|place| place.name.clone()).zip(0..).collect();
         Names { names, ids: Vec::new() }.condition(net, text)
@@ -30,7 +31,8 @@ impl Condition {
     }
 }
 
-/// The words that stand for places, each with its place. A reference place gives its place a further id and name.
+/// The words that stand for places, each with its place. A reference place gives its place a further id and
+/// name.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Names {
     pub names: Vec<(String, usize)>,
@@ -78,7 +80,8 @@ impl Names {
         Ok(Condition(comparisons))
     }
 
-    /// Returns the place that a text with one of these signs names as a whole. It is refused if the signs also make sense as operators.
+    /// Returns the place that a text with one of these signs names as a whole. It is refused if the signs
+    /// also make sense as operators.
     fn whole(
         &self,
         text: &str,

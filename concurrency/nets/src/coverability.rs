@@ -1,13 +1,14 @@
 //! The coverability graph of Karp and Miller (1969), for unbounded nets.
 //!
-//! When a marking covers one of its ancestors, the places that grew get ω: arbitrarily many tokens. Equal markings are merged, and
-//! no other marking is pruned. The graph decides bounds, dead transitions and conditions that ask for at least some tokens. It
-//! decides neither reachability nor liveness.
+//! When a marking covers one of its ancestors, the places that grew get ω: arbitrarily many tokens. Equal
+//! markings are merged, and no other marking is pruned. The graph decides bounds, dead transitions and
+//! conditions that ask for at least some tokens. It decides neither reachability nor liveness.
 use crate::{Analysis, Bound, Condition, End, GoesOn, Net, Reachability, markings::Markings};
 
 const OMEGA: u64 = u64::MAX;
 
-/// Adds the graph's verdicts to the analysis. If the caller stops the work, the part that was built still shows what is coverable.
+/// Adds the graph's verdicts to the analysis. If the caller stops the work, the part that was built still
+/// shows what is coverable.
 pub(crate) fn decide(
     net: &Net,
     conditions: &[Condition],
@@ -71,8 +72,8 @@ pub(crate) fn decide(
             *answer = if is_covered { Reachability::Reachable(None) } else { Reachability::Unreachable };
         }
     }
-    // A marking of the graph stands for markings that agree with it on the places without ω. If those places alone always enable a
-    // transition, no such marking is a deadlock.
+    // A marking of the graph stands for markings that agree with it on the places without ω. If those places
+    // alone always enable a transition, no such marking is a deadlock.
     let is_never_stuck = |number: usize| {
         let min: Vec<_> = markings.get(number).iter().map(|it| if *it == OMEGA { 0 } else { *it }).collect();
         net.transitions.iter().any(|transition| transition.is_enabled(&min))

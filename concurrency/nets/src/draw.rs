@@ -20,8 +20,9 @@ const INHIBITOR: &str = "<style>.inhibitor{marker-end:url(#ring)}</style>\n\
     orient=\"auto\"><circle cx=\"5\" cy=\"5\" r=\"4\" fill=\"#fff\" stroke=\"#667\"/></marker>\n";
 
 impl Net {
-    /// Draws the net with this marking, and fills the transitions that the marking enables. An arc in both directions is one dashed
-    /// line. The nodes keep the positions of the file if all have different ones, and otherwise stand in layers.
+    /// Draws the net with this marking, and fills the transitions that the marking enables. An arc in both
+    /// directions is one dashed line. The nodes keep the positions of the file if all have different ones,
+    /// and otherwise stand in layers.
     pub fn to_svg(&self, marking: &[u64]) -> String {
         self.draw(&Rules::default(), marking)
     }
@@ -59,7 +60,8 @@ impl Net {
             // An arc that goes back or skips a layer bends, so that it passes beside the nodes on its way.
             let is_direct = b.1 > a.1 && b.1 - a.1 <= LAYER_HEIGHT;
             let bend = if is_direct { 0.0 } else { bend };
-            // An inhibitor arc often runs beside an ordinary arc between the same nodes, and would hide behind it.
+            // An inhibitor arc often runs beside an ordinary arc between the same nodes, and would hide
+            // behind it.
             let bend = if class == "arc inhibitor" { bend + 0.15 } else { bend };
             let via = ((a.0 + b.0) / 2.0 + bend * (b.1 - a.1), (a.1 + b.1) / 2.0 - bend * (b.0 - a.0));
             let a = border(a, via, from < places);
@@ -134,7 +136,8 @@ impl Net {
         rounded.windows(2).all(|two| two[0] != two[1]).then_some(points)
     }
 
-    /// Starts with the marked places. A transition follows the last of its inputs, and a place the first transition that fills it.
+    /// Starts with the marked places. A transition follows the last of its inputs, and a place the first
+    /// transition that fills it.
     fn layers(&self, arcs: &[Line], widths: &[f64]) -> Vec<Point> {
         let mut neighbours = vec![Vec::new(); widths.len()];
         let mut inputs = vec![0.0; widths.len()];

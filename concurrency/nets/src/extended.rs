@@ -1,10 +1,12 @@
 //! Nets with inhibitor arcs, capacities and priorities.
 //!
-//! All three only forbid firings of the underlying net, so its place invariants still hold. But more tokens can now disable a
-//! transition. A marking that covers an ancestor therefore proves nothing by itself, and the coverability graph is unsound.
+//! All three only forbid firings of the underlying net, so its place invariants still hold. But more tokens
+//! can now disable a transition. A marking that covers an ancestor therefore proves nothing by itself, and
+//! the coverability graph is unsound.
 use crate::{Analysis, Arc, Condition, GoesOn, Net, analysis, condition::Names};
 
-/// A net as a file describes it: with the rules that forbid firings, and with both the id and the name of each place.
+/// A net as a file describes it: with the rules that forbid firings, and with both the id and the name of
+/// each place.
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub struct ExtendedNet {
@@ -25,7 +27,8 @@ impl ExtendedNet {
         self.rules.kinds()
     }
 
-    /// Reads a condition as [`Condition::parse`] does. A place goes by its name or its id; `name:x` and `id:x` say which is meant.
+    /// Reads a condition as [`Condition::parse`] does. A place goes by its name or its id; `name:x` and
+    /// `id:x` say which is meant.
     ///
     /// # Errors
     /// Fails if the text is not a condition, or a word in it fits several places.
@@ -33,13 +36,14 @@ impl ExtendedNet {
         self.names.condition(&self.net, text)
     }
 
-    /// Does what [`analyse`](crate::analyse) does. It builds no coverability graph for a net with extensions, so the analysis of such
-    /// a net ends with [`End::Stopped`](crate::End::Stopped) if it is unbounded.
+    /// Does what [`analyse`](crate::analyse) does. It builds no coverability graph for a net with extensions,
+    /// so the analysis of such a net ends with [`End::Stopped`](crate::End::Stopped) if it is unbounded.
     pub fn analyse(&self, conditions: &[Condition], should_continue: GoesOn<'_>) -> Analysis {
         analysis::analyse_with(&self.net, &self.rules, conditions, should_continue)
     }
 
-    /// Draws the net as [`Net::to_svg`] does. An inhibitor arc ends in a circle, and capacities and priorities follow the names.
+    /// Draws the net as [`Net::to_svg`] does. An inhibitor arc ends in a circle, and capacities and
+    /// priorities follow the names.
     pub fn to_svg(&self, marking: &[u64]) -> String {
         self.net.draw(&self.rules, marking)
     }
@@ -52,9 +56,11 @@ pub(crate) struct Rules {
     pub inhibitors: Vec<(usize, Arc)>,
     /// Each place with the most tokens that a firing may leave in it.
     pub capacities: Vec<(usize, u32)>,
-    /// The priority of each transition, or nothing if all are equal. Only the highest among the enabled transitions fire.
+    /// The priority of each transition, or nothing if all are equal. Only the highest among the enabled
+    /// transitions fire.
     pub priorities: Vec<u32>,
-    /// For each transition, the places that must have fewer tokens than a number. Inhibitor arcs and capacities both come to that.
+    /// For each transition, the places that must have fewer tokens than a number. Inhibitor arcs and
+    /// capacities both come to that.
     limits: Vec<Vec<(usize, u64)>>,
 }
 
@@ -115,8 +121,9 @@ impl Rules {
         move |t| has_concession(t) && self.priorities.get(t) == highest
     }
 
-    /// Returns whether a sequence that has fired once can fire for ever, if each round adds tokens to these places and takes none from
-    /// others. The new tokens must neither reach a limit of the sequence nor enable a transition that has priority over a part of it.
+    /// Returns whether a sequence that has fired once can fire for ever, if each round adds tokens to these
+    /// places and takes none from others. The new tokens must neither reach a limit of the sequence nor
+    /// enable a transition that has priority over a part of it.
     pub(crate) fn can_repeat(&self, net: &Net, cycle: &[usize], growing: &[usize]) -> bool {
         let mut limits = cycle.iter().filter_map(|t| self.limits.get(*t)).flatten();
         let lowest = cycle.iter().filter_map(|t| self.priorities.get(*t)).min();

@@ -1,7 +1,8 @@
 //! The minimal non-negative invariants of a net, by Farkas's algorithm.
 //!
-//! The algorithm starts with the rows of the incidence matrix, and eliminates one column after the other: it replaces the rows that
-//! are not zero there by the positive combinations of two that are. The number of rows can grow exponentially.
+//! The algorithm starts with the rows of the incidence matrix, and eliminates one column after the other: it
+//! replaces the rows that are not zero there by the positive combinations of two that are. The number of rows
+//! can grow exponentially.
 use crate::{GoesOn, Net};
 
 /// Places or transitions, in ascending order, each with its positive factor.
@@ -16,7 +17,8 @@ pub enum NoInvariants {
     Overflow,
 }
 
-/// Returns the weighted sums of places whose tokens no firing changes. Each has a minimal set of places, and together they generate all.
+/// Returns the weighted sums of places whose tokens no firing changes. Each has a minimal set of places, and
+/// together they generate all.
 ///
 /// # Errors
 /// See [`NoInvariants`].
@@ -110,7 +112,8 @@ fn cheapest_column(rows: &[Row], columns: usize) -> Option<usize> {
     (0..columns).filter(|column| signs[*column] != [0, 0]).min_by_key(|column| added(signs[*column]))
 }
 
-/// Returns the least positive combination in which the positive entry of `a` and the negative entry of `b` cancel.
+/// Returns the least positive combination in which the positive entry of `a` and the negative entry of `b`
+/// cancel.
 fn combine(a: &Row, positive: i64, b: &Row, negative: i64) -> Option<Row> {
     let common = gcd(positive, negative.checked_neg()?);
     let times_a = -negative / common;

@@ -1,8 +1,8 @@
 //! Place/transition Petri nets with weights.
 //!
-//! [`Net::from_pnml`] reads a net, and [`analyse`] explores its markings for deadlocks, bounds, liveness and the [`Condition`]s
-//! that it is given. [`place_invariants`] and [`transition_invariants`] need no search. [`replay`] fires the events of a recorded
-//! run of two-phase commit on [`models::two_phase_commit`].
+//! [`Net::from_pnml`] reads a net, and [`analyse`] explores its markings for deadlocks, bounds, liveness and
+//! the [`Condition`]s that it is given. [`place_invariants`] and [`transition_invariants`] need no search.
+//! [`replay`] fires the events of a recorded run of two-phase commit on [`models::two_phase_commit`].
 //!
 //! [`ExtendedNet`] reads and analyses nets that may also have inhibitor arcs, capacities and priorities.
 //!
@@ -31,7 +31,8 @@ pub use invariants::{Invariant, NoInvariants, place_invariants, transition_invar
 pub use net::{Arc, Net, Place, Transition};
 pub use replay::{Misfit, Replay, replay};
 
-/// Long work calls this often, with the number of states and of bytes that it holds. The work stops when the answer is `false`.
+/// Long work calls this often, with the number of states and of bytes that it holds. The work stops when the
+/// answer is `false`.
 pub type GoesOn<'a> = &'a mut dyn FnMut(usize, usize) -> bool;
 
 /// A mistake in a file.

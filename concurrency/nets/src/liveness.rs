@@ -1,7 +1,8 @@
 //! Liveness of a bounded net.
 //!
-//! Every firing sequence can be extended into a bottom component of the reachability graph: a strongly connected component that no
-//! firing leaves. A net is therefore live exactly if each bottom component enables every transition somewhere.
+//! Every firing sequence can be extended into a bottom component of the reachability graph: a strongly
+//! connected component that no firing leaves. A net is therefore live exactly if each bottom component
+//! enables every transition somewhere.
 use crate::{End, GoesOn, Net, Witness, extended::Rules, search::Graph};
 
 const UNVISITED: u32 = 0;

@@ -6,8 +6,8 @@ pub(crate) struct Markings {
     /// The words of one marking.
     words: usize,
     packed: Vec<u64>,
-    /// A hash table with linear probing, at most half full. An entry has the upper half of a marking's hash above the marking's
-    /// number, which saves a cache miss for nearly every other marking on the way.
+    /// A hash table with linear probing, at most half full. An entry has the upper half of a marking's hash
+    /// above the marking's number, which saves a cache miss for nearly every other marking on the way.
     table: Vec<u64>,
 }
 
@@ -29,7 +29,8 @@ impl Markings {
         self.packed.len() / self.words
     }
 
-    /// Returns the memory use, including room to grow: a vector is then copied, and the table is held beside one of twice its size.
+    /// Returns the memory use, including room to grow: a vector is then copied, and the table is held beside
+    /// one of twice its size.
     pub(crate) fn bytes(&self) -> usize {
         8 * (2 * self.packed.len() + 3 * self.table.len())
     }

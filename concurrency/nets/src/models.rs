@@ -1,7 +1,8 @@
 //! Nets of any size.
 use crate::Net;
 
-/// The dining philosophers, who take their forks in either order, as in the Model Checking Contest. The net has 3ⁿ markings.
+/// The dining philosophers, who take their forks in either order, as in the Model Checking Contest. The net
+/// has 3ⁿ markings.
 pub fn philosophers(count: usize) -> Net {
     let mut net = Net::new(&format!("{count} philosophers"));
     let forks: Vec<_> = (1..=count).map(|i| net.place(&format!("fork_{i}"), 1)).collect();
@@ -34,7 +35,8 @@ pub fn kanban(cards: u32) -> Net {
         net.transition(&format!("ok_{i}"), &[machine], &[done]);
         (free, machine, done)
     });
-    // Each cell is a tuple of places: 0 has its free cards, 1 the parts in its machine, and 2 its finished parts.
+    // Each cell is a tuple of places: 0 has its free cards, 1 the parts in its machine, and 2 its finished
+    // parts.
     net.transition("enter", &[a.0], &[a.1]);
     net.transition("fork", &[a.2, b.0, c.0], &[a.0, b.1, c.1]);
     net.transition("join", &[b.2, c.2, d.0], &[b.0, c.0, d.1]);
@@ -44,9 +46,9 @@ pub fn kanban(cards: u32) -> Net {
 
 /// One transaction of two-phase commit with presumed abort.
 ///
-/// A transition has the name of a `CommitEvent` of `synod-atomic-commit`, then the vote or decision, then the participant's number.
-/// Transitions for the same event differ after a slash. Messages can be repeated and late, so a transition reads the place that
-/// stands for a message, and leaves the token there.
+/// A transition has the name of a `CommitEvent` of `synod-atomic-commit`, then the vote or decision, then the
+/// participant's number. Transitions for the same event differ after a slash. Messages can be repeated and
+/// late, so a transition reads the place that stands for a message, and leaves the token there.
 pub fn two_phase_commit(participants: usize) -> Net {
     let mut net = Net::new("two-phase commit");
     let idle = net.place("idle", 1);

@@ -80,7 +80,8 @@ impl Net {
 }
 
 impl Transition {
-    /// Says whether each input place has at least its arc's weight. Panics if the marking lacks a place that is looked at.
+    /// Says whether each input place has at least its arc's weight. Panics if the marking lacks a place that
+    /// is looked at.
     #[inline]
     pub fn is_enabled(&self, marking: &[u64]) -> bool {
         self.inputs.iter().all(|arc| marking[arc.place] >= u64::from(arc.weight))
@@ -96,7 +97,8 @@ impl Transition {
         is_enabled
     }
 
-    /// Returns the places whose tokens a firing changes, each with the change: a column of the incidence matrix.
+    /// Returns the places whose tokens a firing changes, each with the change: a column of the incidence
+    /// matrix.
     pub fn effect(&self) -> Vec<(usize, i64)> {
         let mut effect: Vec<_> = self.inputs.iter().map(|arc| (arc.place, -i64::from(arc.weight))).collect();
         for arc in &self.outputs {

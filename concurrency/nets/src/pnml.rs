@@ -1,7 +1,8 @@
-//! Reads and writes PNML (ISO/IEC 15909-2), in the grammar `ptnet`. It also reads inhibitor arcs, and the dialect of [`pipe`].
+//! Reads and writes PNML (ISO/IEC 15909-2), in the grammar `ptnet`. It also reads inhibitor arcs, and the
+//! dialect of [`pipe`].
 //!
-//! The reader refuses every element and attribute that it does not know. An extension such as a reset arc or a delay changes the
-//! firing rule, so a reader that skipped it would give verdicts about another net.
+//! The reader refuses every element and attribute that it does not know. An extension such as a reset arc or
+//! a delay changes the firing rule, so a reader that skipped it would give verdicts about another net.
 mod pipe;
 mod xml;
 
@@ -28,12 +29,12 @@ const REFUSED: [(&str, &[&str]); 2] = [
 ];
 
 impl Net {
-    /// Reads a PNML document with one place/transition net. Places and transitions get their `<name>` if all these names differ,
-    /// and otherwise their `id`.
+    /// Reads a PNML document with one place/transition net. Places and transitions get their `<name>` if all
+    /// these names differ, and otherwise their `id`.
     ///
     /// # Errors
-    /// Fails if the text is not such a document. The error names a coloured or timed net as such. A net with inhibitor arcs, capacities or
-    /// priorities needs [`ExtendedNet::from_pnml`].
+    /// Fails if the text is not such a document. The error names a coloured or timed net as such. A net with
+    /// inhibitor arcs, capacities or priorities needs [`ExtendedNet::from_pnml`].
     pub fn from_pnml(text: &str) -> Result<Net, ReadError> {
         let (extended, line) = read(text)?;
         if extended.rules.is_plain() {
@@ -81,7 +82,8 @@ impl Net {
 }
 
 impl ExtendedNet {
-    /// Reads what [`Net::from_pnml`] reads, and also inhibitor arcs, and the capacities and priorities of PIPE.
+    /// Reads what [`Net::from_pnml`] reads, and also inhibitor arcs, and the capacities and priorities of
+    /// PIPE.
     ///
     /// # Errors
     /// Fails if the text is not such a document. The error names a coloured or timed net as such.
@@ -248,7 +250,8 @@ impl<'a> Reader<'a> {
         self.pipe.is_some() && texts.all(|it| it.text().is_some_and(|text| text.trim().is_empty()))
     }
 
-    /// Reads a label with a number. The default is also the least value: no token in a place, and weight 1 for an arc.
+    /// Reads a label with a number. The default is also the least value: no token in a place, and weight 1
+    /// for an arc.
     fn number(&mut self, node: Node<'a, 'a>, label: &str, default: u32) -> Result<u32, ReadError> {
         let mut labels = node.children().filter(|child| tag(*child) == label);
         let Some(element) = labels.next() else { return Ok(default) };

@@ -1,7 +1,8 @@
-//! Token replay: fires the events of a recorded run of two-phase commit on a net, with one marking for each transaction.
+//! Token replay: fires the events of a recorded run of two-phase commit on a net, with one marking for each
+//! transaction.
 //!
-//! A node notes an event before its record is durable, and sends nothing until it is. A crash that loses the record therefore undoes
-//! the step and all later steps of that node, and the replay leaves their events out.
+//! A node notes an event before its record is durable, and sends nothing until it is. A crash that loses the
+//! record therefore undoes the step and all later steps of that node, and the replay leaves their events out.
 use std::{collections::HashMap, io::BufRead};
 
 use serde_json::Value;
@@ -23,7 +24,8 @@ pub struct Replay {
     pub undone: u64,
     /// The first event that the net does not allow.
     pub misfit: Option<Misfit>,
-    /// The line at which the reading ended early: the trace leaves steps out there, or the caller stopped the work.
+    /// The line at which the reading ended early: the trace leaves steps out there, or the caller stopped the
+    /// work.
     pub unread_from: Option<usize>,
 }
 

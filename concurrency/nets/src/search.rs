@@ -1,18 +1,20 @@
 //! The breadth-first search of the reachable markings.
 //!
-//! A *pump* is a firing sequence that can repeat for ever and adds tokens each time, which proves the net unbounded. `Rules` holds the
-//! net's inhibitor arcs, capacities and priorities. `should_continue` gets the numbers of markings and of bytes, and stops the search by
-//! returning `false`.
+//! A *pump* is a firing sequence that can repeat for ever and adds tokens each time, which proves the net
+//! unbounded. `Rules` holds the net's inhibitor arcs, capacities and priorities. `should_continue` gets the
+//! numbers of markings and of bytes, and stops the search by returning `false`.
 use crate::{
     Analysis, Bound, Condition, End, GoesOn, Net, Pump, Reachability, Witness, extended::Rules,
     markings::Markings,
 };
 
-/// The search of an unbounded net would never end. It goes on to this many markings, because they may hold a deadlock or a witness.
+/// The search of an unbounded net would never end. It goes on to this many markings, because they may hold a
+/// deadlock or a witness.
 const MARKINGS_IF_UNBOUNDED: usize = 50_000;
 
-/// The search may compare this many markings with their ancestors, and one more for each marking that it finds. The test for a
-/// pump therefore misses none in a small net, and takes a fixed share of the time in a large one.
+/// The search may compare this many markings with their ancestors, and one more for each marking that it
+/// finds. The test for a pump therefore misses none in a small net, and takes a fixed share of the time in a
+/// large one.
 const FREE_COMPARISONS: isize = 100_000;
 
 /// The reachability graph. Marking 0 is the initial one.
@@ -25,7 +27,8 @@ pub(crate) struct Graph {
     pub starts: Vec<usize>,
 }
 
-/// Fills in all that the explored markings show. The end is [`End::Covered`] if the coverability graph has to show the rest.
+/// Fills in all that the explored markings show. The end is [`End::Covered`] if the coverability graph has to
+/// show the rest.
 pub(crate) fn search(
     net: &Net,
     rules: &Rules,
@@ -176,8 +179,8 @@ impl Graph {
         Witness { firings, marking }
     }
 
-    /// Looks for an ancestor that this marking covers. The two differ, so the firings between them can repeat for ever, unless
-    /// the rules forbid that.
+    /// Looks for an ancestor that this marking covers. The two differ, so the firings between them can repeat
+    /// for ever, unless the rules forbid that.
     fn pump(&self, net: &Net, rules: &Rules, last: usize, comparisons: &mut isize) -> Option<Pump> {
         let mut later = vec![0; net.places.len()];
         let mut earlier = vec![0; net.places.len()];

@@ -1,17 +1,22 @@
 //! Early bisimilarity, as a game that is solved on the fly (Liu and Smolka 1998).
 //!
-//! In a pair of states, either side may make a move, and the other must answer with the same label. In the weak game, the answer may
-//! have silent moves before and after it, and the answer to a silent move may be no move at all.
+//! In a pair of states, either side may make a move, and the other must answer with the same label. In the
+//! weak game, the answer may have silent moves before and after it, and the answer to a silent move may be no
+//! move at all.
 //!
-//! 1. Every pair counts as bisimilar until one of its challenges has only answers that lead to pairs which differ.
-//! 2. A challenge relies on one answer at a time, and looks for another when that one fails. Most pairs are thus never visited.
-//! 3. When no pair is left to visit, the pairs that do not differ form a bisimulation, up to a renaming of fresh names.
+//! 1. Every pair counts as bisimilar until one of its challenges has only answers that lead to pairs which
+//!    differ.
+//! 2. A challenge relies on one answer at a time, and looks for another when that one fails. Most pairs are
+//!    thus never visited.
+//! 3. When no pair is left to visit, the pairs that do not differ form a bisimulation, up to a renaming of
+//!    fresh names.
 //!
-//! Pairs are visited breadth first, so a difference can show even if the processes have infinitely many states.
+//! Pairs are visited breadth first, so a difference can show even if the processes have infinitely many
+//! states.
 //!
-//! States, labels and lists of names are interned as `u32` numbers. A label is its kind, its channel and its names. Names below `FRESH`
-//! are constants, those in `FRESH..PRIVATE` were exchanged with the environment, and the rest are restricted. An `Instance` is a state
-//! with the names that its fresh names stand for.
+//! States, labels and lists of names are interned as `u32` numbers. A label is its kind, its channel and its
+//! names. Names below `FRESH` are constants, those in `FRESH..PRIVATE` were exchanged with the environment,
+//! and the rest are restricted. An `Instance` is a state with the names that its fresh names stand for.
 use std::collections::HashSet;
 
 use crate::{
@@ -157,7 +162,8 @@ impl Game<'_> {
         Ok(())
     }
 
-    /// Finds an answer to a challenge. Without one its pair differs, and the challenges that relied on that pair need new answers.
+    /// Finds an answer to a challenge. Without one its pair differs, and the challenges that relied on that
+    /// pair need new answers.
     fn settle(&mut self, challenge: u32) -> Result<(), Stop> {
         let mut open = vec![challenge];
         while let Some(number) = open.pop() {
@@ -229,7 +235,8 @@ impl Game<'_> {
         Ok(Answer::Lost { answers, best })
     }
 
-    /// Returns the labels of a state's moves, within a pair that has this many fresh names. An input also receives the other side's names.
+    /// Returns the labels of a state's moves, within a pair that has this many fresh names. An input also
+    /// receives the other side's names.
     fn labels(&mut self, from: Instance, fresh: u32) -> Result<Vec<u32>, Stop> {
         let names = self.space.lists.get(from.names).clone();
         let mut labels = Vec::new();
@@ -253,7 +260,8 @@ impl Game<'_> {
     fn after(&mut self, from: Instance, label: u32, fresh: u32) -> Result<Vec<Instance>, Stop> {
         let edges = self.space.edges(from.state)?;
         let lists = &mut self.space.lists;
-        // The state calls the pair's name `names[i]` its i-th fresh name. The names that are new to it come after those that it has.
+        // The state calls the pair's name `names[i]` its i-th fresh name. The names that are new to it come
+        // after those that it has.
         let mut names = lists.get(from.names).to_vec();
         let own = if label == self.silent {
             label
@@ -304,7 +312,8 @@ impl Game<'_> {
         (number, names)
     }
 
-    /// Plays the winning challenges from the first pair on. Each answer leads to a pair that was lost earlier, so the play ends.
+    /// Plays the winning challenges from the first pair on. Each answer leads to a pair that was lost
+    /// earlier, so the play ends.
     fn play(&mut self) -> Result<Difference, Stop> {
         let mut pair = 0;
         let mut names = Names::default();

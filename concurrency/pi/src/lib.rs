@@ -1,7 +1,8 @@
-//! The polyadic π-calculus with sum, match, mismatch, restriction and guarded recursion, in the early semantics.
+//! The polyadic π-calculus with sum, match, mismatch, restriction and guarded recursion, in the early
+//! semantics.
 //!
-//! [`Program::parse`] reads definitions of agents. [`step`] follows chosen moves, [`explore`] searches for a deadlock, and
-//! [`compare`] decides strong or weak early bisimilarity.
+//! [`Program::parse`] reads definitions of agents. [`step`] follows chosen moves, [`explore`] searches for a
+//! deadlock, and [`compare`] decides strong or weak early bisimilarity.
 #![warn(missing_docs)]
 use std::fmt;
 
@@ -17,7 +18,8 @@ pub use bisimulation::{Comparison, Difference, Equivalence, Round, Side, compare
 pub use program::{Process, Program};
 pub use walk::{Exploration, Restricted, Step, Walk, explore, explore_restricted, step};
 
-/// Long work calls this often, with the number of states and of bytes that it holds. The work stops when the answer is `false`.
+/// Long work calls this often, with the number of states and of bytes that it holds. The work stops when the
+/// answer is `false`.
 pub type GoesOn<'a> = &'a mut dyn FnMut(usize, usize) -> bool;
 
 /// The maximum number of parallel components in one state. Recursion under `|` passes any such limit.

@@ -14,7 +14,8 @@ use crate::{
     program::{Agent, Binders, Node, NodeId, Operand, Term},
 };
 
-/// Terms are read, unfolded and printed by recursion, so their depth needs a limit. Calls that no prefix guards count too.
+/// Terms are read, unfolded and printed by recursion, so their depth needs a limit. Calls that no prefix
+/// guards count too.
 const MAX_DEPTH: usize = 200;
 const MAX_VARIABLES: usize = 1000;
 const UNDEFINED: NodeId = NodeId::MAX;
@@ -23,7 +24,8 @@ impl Program {
     /// Reads definitions of agents.
     ///
     /// # Errors
-    /// Fails if the text breaks the grammar, calls an agent wrongly, or has a recursion that no prefix guards.
+    /// Fails if the text breaks the grammar, calls an agent wrongly, or has a recursion that no prefix
+    /// guards.
     pub fn parse(text: &str) -> Result<Program, SyntaxError> {
         let mut parser = Parser::new(Program::default(), text);
         parser.definition()?;
@@ -320,7 +322,8 @@ impl<'a> Parser<'a> {
     }
 }
 
-/// Returns how deep a term unfolds until prefixes stop it, if that is at most `max`. `depths` has the known results, and otherwise 0.
+/// Returns how deep a term unfolds until prefixes stop it, if that is at most `max`. `depths` has the known
+/// results, and otherwise 0.
 fn unguarded_depth(program: &Program, node: NodeId, max: usize, depths: &mut [usize]) -> Option<usize> {
     if depths[node] == 0 {
         let children = match &program.nodes[node].term {

@@ -1,7 +1,7 @@
 //! The syntax tree.
 //!
-//! The tree never changes while a process runs. A variable is a slot of an environment, numbered by how many variables are bound
-//! around it, so no substitution takes place and none can capture a name.
+//! The tree never changes while a process runs. A variable is a slot of an environment, numbered by how many
+//! variables are bound around it, so no substitution takes place and none can capture a name.
 
 /// Definitions of agents, and the processes that were read with them.
 #[derive(Clone, Debug, Default)]
@@ -28,7 +28,8 @@ pub(crate) struct Agent {
 #[derive(Clone, Debug)]
 pub(crate) struct Node {
     pub term: Term,
-    /// The slots that the term uses and does not bind. A state keeps only their values, so it forgets every name that is dead.
+    /// The slots that the term uses and does not bind. A state keeps only their values, so it forgets every
+    /// name that is dead.
     pub free: Vec<usize>,
     /// The agent whose body this is.
     pub body_of: Option<usize>,
@@ -91,8 +92,8 @@ impl Program {
         closed.max_by_key(|agent| agent.body).map(|agent| &*agent.name)
     }
 
-    /// Describes what a reader of textbooks would take for another process: a channel named `tau`, and a restriction of a name that an
-    /// agent below it uses as a constant.
+    /// Describes what a reader of textbooks would take for another process: a channel named `tau`, and a
+    /// restriction of a name that an agent below it uses as a constant.
     pub fn warnings(&self, processes: &[Process]) -> Vec<String> {
         let has =
             |constants: &[u32], name: &str| constants.iter().any(|it| self.globals[*it as usize] == name);

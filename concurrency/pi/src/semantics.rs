@@ -1,9 +1,10 @@
 //! The early transitions of one state.
 //!
-//! A state is a parallel composition of components, with all restrictions moved to the top. A component is a prefix or a sum of the
-//! syntax tree, with the values of its free variables. The normal form has no `0`, no match and no unused restriction; it sorts the
-//! components, and numbers the names in the order of their use. States that differ only in those respects then mostly coincide, and
-//! a process with a bounded number of components has finitely many.
+//! A state is a parallel composition of components, with all restrictions moved to the top. A component is a
+//! prefix or a sum of the syntax tree, with the values of its free variables. The normal form has no `0`, no
+//! match and no unused restriction; it sorts the components, and numbers the names in the order of their use.
+//! States that differ only in those respects then mostly coincide, and a process with a bounded number of
+//! components has finitely many.
 use std::rc::Rc;
 
 use crate::{
@@ -18,8 +19,9 @@ pub(crate) const FRESH: Name = 1 << 30;
 /// The first of the restricted names.
 pub(crate) const PRIVATE: Name = 2 << 30;
 
-/// A label is one of these, followed by the channel and the names unless it is silent. In an output, `PRIVATE + i` is the i-th name
-/// that leaves its scope. That name, like a new name that an input receives, then follows the fresh names of the state.
+/// A label is one of these, followed by the channel and the names unless it is silent. In an output,
+/// `PRIVATE + i` is the i-th name that leaves its scope. That name, like a new name that an input receives,
+/// then follows the fresh names of the state.
 pub(crate) const SILENT: u32 = 0;
 pub(crate) const INPUT: u32 = 1;
 pub(crate) const OUTPUT: u32 = 2;
@@ -31,7 +33,8 @@ pub(crate) type Component = Rc<[u32]>;
 pub(crate) struct Normal {
     /// The components, one after the other.
     pub words: Vec<u32>,
-    /// The names that the state's fresh names had before they were renumbered, and those of its private names.
+    /// The names that the state's fresh names had before they were renumbered, and those of its private
+    /// names.
     pub fresh: Vec<Name>,
     pub private: Vec<Name>,
 }
@@ -112,13 +115,15 @@ impl<'p> Stepper<'p> {
         Ok(moves)
     }
 
-    /// Returns whether the state has no prefix left. A sum such as `0 + [a=b]P` is a component, but it equals `0`.
+    /// Returns whether the state has no prefix left. A sum such as `0 + [a=b]P` is a component, but it equals
+    /// `0`.
     pub(crate) fn has_ended(&mut self, state: &[u32]) -> bool {
         self.offers(&components(self.program, state), false).is_ok_and(|offers| offers.is_empty())
     }
 
-    /// Returns the ready prefixes and the communications of these parallel components. `is_top` says that they are the whole state. A
-    /// prefix on a private channel is then not offered alone, because the environment does not know the channel.
+    /// Returns the ready prefixes and the communications of these parallel components. `is_top` says that
+    /// they are the whole state. A prefix on a private channel is then not offered alone, because the
+    /// environment does not know the channel.
     fn offers(&mut self, components: &[Component], is_top: bool) -> Result<Vec<Offer>, Stop> {
         // Each offer comes with its component, and with its kind, arity and channel.
         let mut local = Vec::new();
@@ -264,7 +269,8 @@ impl<'p> Stepper<'p> {
     }
 }
 
-/// Returns the label of an output to the environment, and turns the private names that it sends into fresh ones.
+/// Returns the label of an output to the environment, and turns the private names that it sends into fresh
+/// ones.
 fn extrude(message: &[Name], fresh: u32, components: &mut [Component]) -> Vec<u32> {
     let mut label = vec![OUTPUT];
     let mut revealed = Vec::new();
@@ -288,8 +294,8 @@ pub(crate) fn number_of(name: Name, names: &mut Vec<Name>) -> u32 {
     }) as u32
 }
 
-/// Returns all that an input can receive. New names are all alike, so a tuple uses them in ascending order. Tuples with new names come
-/// first, because they make the clearest examples.
+/// Returns all that an input can receive. New names are all alike, so a tuple uses them in ascending order.
+/// Tuples with new names come first, because they make the clearest examples.
 pub(crate) fn tuples(globals: &[Name], fresh: u32, arity: usize) -> Result<Vec<Vec<Name>>, Stop> {
     let mut tuples = vec![Vec::new()];
     for _ in 0..arity {
@@ -320,7 +326,8 @@ pub(crate) fn components(program: &Program, mut state: &[u32]) -> Vec<Component>
 
 fn normal(mut components: Vec<Component>) -> Normal {
     let mut state = Normal { words: Vec::new(), fresh: Vec::new(), private: Vec::new() };
-    // The order of two components with the same node may depend on their names, so the other components number the names first.
+    // The order of two components with the same node may depend on their names, so the other components
+    // number the names first.
     sort(&mut components, &state);
     for (at, component) in components.iter().enumerate() {
         let is_like = |other: usize| components.get(other).is_some_and(|other| other[0] == component[0]);

@@ -1,8 +1,8 @@
 //! Prints labels and states in the syntax of the files.
 //!
-//! Names are numbers: constants lie below `FRESH`, names exchanged with the environment in `FRESH..PRIVATE`, and restricted names above.
-//! A label is its kind, its channel and its names. A state is a list of parallel components, each a syntax node followed by the values of
-//! its free variables.
+//! Names are numbers: constants lie below `FRESH`, names exchanged with the environment in `FRESH..PRIVATE`,
+//! and restricted names above. A label is its kind, its channel and its names. A state is a list of parallel
+//! components, each a syntax node followed by the values of its free variables.
 use crate::{
     Program,
     program::{Binders, NodeId, Operand, Term},
@@ -44,7 +44,8 @@ impl Names {
         output(&message.iter().map(|name| self.name(program, *name)).collect::<Vec<_>>())
     }
 
-    /// Shows a component that is the body of an agent as a call, with `_` for an argument that the agent does not use.
+    /// Shows a component that is the body of an agent as a call, with `_` for an argument that the agent does
+    /// not use.
     pub(crate) fn state(&self, program: &Program, state: &[u32]) -> String {
         let components = components(program, state);
         let mut parts = Vec::new();
@@ -90,7 +91,8 @@ impl Names {
     }
 }
 
-/// A sum or a parallel composition needs parentheses within a prefix, and gets them within each other for clarity.
+/// A sum or a parallel composition needs parentheses within a prefix, and gets them within each other for
+/// clarity.
 #[derive(Clone, Copy, PartialEq)]
 enum Within {
     Nothing,

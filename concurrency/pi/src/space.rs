@@ -1,7 +1,8 @@
 //! The states that were found, and their transitions, which are computed once and on demand.
 //!
-//! Every state numbers its fresh names from 0. A transition therefore says which names of its source, or which new ones, the names
-//! of its target stand for. This is a history-dependent automaton (Montanari and Pistore).
+//! Every state numbers its fresh names from 0. A transition therefore says which names of its source, or
+//! which new ones, the names of its target stand for. This is a history-dependent automaton (Montanari and
+//! Pistore).
 use std::{collections::HashMap, rc::Rc};
 
 use crate::{
@@ -99,7 +100,8 @@ impl<'a> Space<'a> {
         Ok(self.edges[state as usize].insert(edges.into()).clone())
     }
 
-    /// Asks the caller whether to go on. The pairs of a comparison count as states if they are more than the states.
+    /// Asks the caller whether to go on. The pairs of a comparison count as states if they are more than the
+    /// states.
     pub(crate) fn check_limits(&mut self, pairs: usize) -> Result<(), Stop> {
         let states = self.states.len().max(pairs);
         let bytes = self.bytes + self.states.bytes + self.lists.bytes;

@@ -1,7 +1,8 @@
 //! Follows the moves of one process: those that the user chooses, or the shortest path to a deadlock.
 //!
-//! `Space` caches the states and their moves, and state 0 is the start. A label is a list of its kind, its channel and its names. Names
-//! from `FRESH` on were exchanged with the environment, and those from `PRIVATE` on are restricted.
+//! `Space` caches the states and their moves, and state 0 is the start. A label is a list of its kind, its
+//! channel and its names. Names from `FRESH` on were exchanged with the environment, and those from `PRIVATE`
+//! on are restricted.
 use std::collections::{BTreeSet, HashMap};
 
 use crate::{
@@ -14,7 +15,8 @@ use crate::{
 /// A move, and the process after it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Step {
-    /// `t`, `a(x)`, `'a<x>`, or `'a<^_1>` for a private name that leaves its scope. `_1`, `_2` and so on are new names.
+    /// `t`, `a(x)`, `'a<x>`, or `'a<^_1>` for a private name that leaves its scope. `_1`, `_2` and so on are
+    /// new names.
     pub label: String,
     /// For a silent move in which two components communicate, the output.
     pub message: Option<String>,
@@ -52,13 +54,15 @@ pub struct Exploration {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Restricted {
-    /// The free names on which the process can send to the environment or receive from it, in alphabetical order.
+    /// The free names on which the process can send to the environment or receive from it, in alphabetical
+    /// order.
     pub open_channels: Vec<String>,
     /// A shortest path to a state that is a deadlock once those channels are restricted.
     pub deadlock: Option<Walk>,
 }
 
-/// Takes the moves with these indices in [`Walk::next`], one after the other. The walk ends early at an index that does not exist.
+/// Takes the moves with these indices in [`Walk::next`], one after the other. The walk ends early at an index
+/// that does not exist.
 ///
 /// # Errors
 /// Fails if a state is too large.
@@ -66,12 +70,14 @@ pub fn step(program: &Program, process: Process, choices: &[usize]) -> Result<Wa
     walk(program, process, &|taken, _| choices.get(taken).copied())
 }
 
-/// Explores all states, breadth first, with an environment that may send and receive on every name that it knows.
+/// Explores all states, breadth first, with an environment that may send and receive on every name that it
+/// knows.
 pub fn explore(program: &Program, process: Process, should_continue: GoesOn<'_>) -> Exploration {
     explore_in(&mut Space::new(program, &[process], should_continue), process)
 }
 
-/// Does what [`explore`] does. If that finds all states and no deadlock, it also finds out whether the environment is the reason.
+/// Does what [`explore`] does. If that finds all states and no deadlock, it also finds out whether the
+/// environment is the reason.
 pub fn explore_restricted(
     program: &Program,
     process: Process,
@@ -83,7 +89,8 @@ pub fn explore_restricted(
     (found, is_free.then(|| restrict(&mut space, process).ok()).flatten())
 }
 
-/// A restriction of all open channels leaves exactly the silent moves. The space has them already, so no move is computed again.
+/// A restriction of all open channels leaves exactly the silent moves. The space has them already, so no move
+/// is computed again.
 fn restrict(space: &mut Space<'_>, process: Process) -> Result<Restricted, Stop> {
     let program = space.program;
     let mut channels = BTreeSet::new();
@@ -200,7 +207,8 @@ fn walk(program: &Program, process: Process, choose: Choose<'_>) -> Result<Walk,
     }
 }
 
-/// A private name keeps its spelling from state to state. A new one is spelt like its variable, with a number if that is taken.
+/// A private name keeps its spelling from state to state. A new one is spelt like its variable, with a number
+/// if that is taken.
 fn arrive(program: &Program, before: &Names, opened: &[&str], state: Normal) -> Position {
     let mut names = Names { private: Vec::new(), ..before.clone() };
     names.fresh = state.fresh.iter().map(|name| before.fresh[(name - FRESH) as usize].clone()).collect();

@@ -1,9 +1,11 @@
-//! One test for each rule of OTP's supervisor. `scripts/compare-erlang` compares the same rules with Erlang itself.
+//! One test for each rule of OTP's supervisor. `scripts/compare-erlang` compares the same rules with Erlang
+//! itself.
 //!
-//! `flat(strategy, intensity)` is the supervisor n1 with the workers n2 to n5, and `with_parents` lists the parents of n2, n3 and so on.
-//! `send_command(tree, command, node)` makes a request. `log` delivers all signals, and lists the starts and the exits, each exit by its
-//! reason. `settle` also asserts that the tree is then at rest. `check` sends a command, settles and compares the log. `taken n4` means
-//! that a start failed because the old n4 still runs.
+//! `flat(strategy, intensity)` is the supervisor n1 with the workers n2 to n5, and `with_parents` lists the
+//! parents of n2, n3 and so on. `send_command(tree, command, node)` makes a request. `log` delivers all
+//! signals, and lists the starts and the exits, each exit by its reason. `settle` also asserts that the tree
+//! is then at rest. `check` sends a command, settles and compares the log. `taken n4` means that a start
+//! failed because the old n4 still runs.
 use std::time::Duration;
 
 use synod_concurrency::{
@@ -116,7 +118,8 @@ fn a_slow_child_is_killed_at_its_limit_and_brutal_kill_does_not_wait() {
     assert!(!tree.is_armed(4, Timer::Cleanup), "the new n4 would end the cleanup of the old one");
 }
 
-/// OTP's documentation warns of this: a supervisor with a time limit may be killed before its children have stopped.
+/// OTP's documentation warns of this: a supervisor with a time limit may be killed before its children have
+/// stopped.
 #[test]
 fn a_supervisor_that_is_killed_at_its_limit_leaves_an_orphan() {
     let mut config = Config::with_parents(&[1, 1, 2]);

@@ -1,7 +1,7 @@
 //! A tree for tests, and the log of its processes.
 //!
-//! `Cluster` runs the nodes of a supervision tree under the test's control, and `Watch` checks the invariants after each step. A *place*
-//! is a node's number.
+//! `Cluster` runs the nodes of a supervision tree under the test's control, and `Watch` checks the invariants
+//! after each step. A *place* is a node's number.
 use synod_concurrency::{Command, Config, Process, ProcessEvent, Request, Strategy, Watch, at_rest};
 use synod_protocol::by_hand::Cluster;
 

@@ -10,12 +10,12 @@ use super::{CrdtEvent, Document, Known, Record, Replica, process, watch::STRONG_
 
 const CAUSAL_CONSISTENCY: &str = "Causal Consistency";
 
-/// Comparing documents is expensive, so one with n updates is compared only after every n / 512 new ones. The total cost then stays
-/// linear in the length of the run.
+/// Comparing documents is expensive, so one with n updates is compared only after every n / 512 new ones. The
+/// total cost then stays linear in the length of the run.
 const COMPARISON_INTERVAL_DIVISOR: u64 = 512;
 
-/// Checks each replica against the updates that it has. Unlike [`Watch`](super::Watch), it needs no second replica that has the same
-/// updates at the same moment.
+/// Checks each replica against the updates that it has. Unlike [`Watch`](super::Watch), it needs no second
+/// replica that has the same updates at the same moment.
 ///
 /// | property | says |
 /// |---|---|
@@ -27,7 +27,8 @@ pub struct History<T> {
     made: BTreeMap<Dot, Known<T>>,
     /// The expected state of each replica, and the number of updates since it was last compared.
     expected: BTreeMap<NodeId, (Known<T>, u64)>,
-    /// The state of each replica at its last boot. No crash goes back further, so the next boot is checked from there.
+    /// The state of each replica at its last boot. No crash goes back further, so the next boot is checked
+    /// from there.
     booted: BTreeMap<NodeId, Known<T>>,
 }
 

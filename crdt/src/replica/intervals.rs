@@ -1,14 +1,15 @@
 //! Anti-entropy by states and deltas (Almeida, Shoker, Baquero 2018).
 //!
-//! A replica numbers its states: version n + 1 is version n joined with one delta. A member that has acknowledged version a is sent the
-//! delta-interval, the join of all deltas from a on, which brings it to the present version. An interval that begins later than the
-//! member's version would leave a gap: effects without their causes. So each interval begins at the acknowledged version (the paper's
-//! causal delta-merging condition). If the delta at that version is no longer kept, the whole state is sent.
+//! A replica numbers its states: version n + 1 is version n joined with one delta. A member that has
+//! acknowledged version a is sent the delta-interval, the join of all deltas from a on, which brings it to
+//! the present version. An interval that begins later than the member's version would leave a gap: effects
+//! without their causes. So each interval begins at the acknowledged version (the paper's causal
+//! delta-merging condition). If the delta at that version is no longer kept, the whole state is sent.
 //!
 //! Two rules keep what is sent in proportion to the updates:
 //!
-//! 1. A replica keeps only the [new part](Document::news_in) of an interval. Otherwise each update would travel back and forth inside later
-//!    intervals for as long as changes continue.
+//! 1. A replica keeps only the [new part](Document::news_in) of an interval. Otherwise each update would
+//!    travel back and forth inside later intervals for as long as changes continue.
 //! 2. A member that has not answered the whole state is sent empty intervals until it answers one.
 use alloc::collections::{BTreeMap, BTreeSet};
 

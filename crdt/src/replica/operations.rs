@@ -1,7 +1,8 @@
-//! Operation-based replication: each update is sent once to every member, and delivered after those that its author had seen.
+//! Operation-based replication: each update is sent once to every member, and delivered after those that its
+//! author had seen.
 //!
-//! Any replica that has an update resends it if it may have been lost. An update is kept until it is causally stable, that is until every
-//! member is known to have it.
+//! Any replica that has an update resends it if it may have been lost. An update is kept until it is causally
+//! stable, that is until every member is known to have it.
 use alloc::{format, vec::Vec};
 use core::iter;
 
@@ -55,8 +56,8 @@ impl<T: Document> Replica<T> {
         out.send(from, CrdtMessage::Has(self.disk.known.updates.clone()));
     }
 
-    /// Forgets the updates that every member has, and sends each member those that it may lack. Causes come first, so that the member can
-    /// deliver one update after the other, and needs no room to hold any back.
+    /// Forgets the updates that every member has, and sends each member those that it may lack. Causes come
+    /// first, so that the member can deliver one update after the other, and needs no room to hold any back.
     pub(super) fn send_updates(&mut self, out: &mut Effects<Self>) {
         let Exchange::Operations(operations) = &mut self.exchange else { return };
         if let Err(why) = operations.members.has(process(self.id), &self.disk.known.updates) {

@@ -5,7 +5,8 @@ use synod_protocol::{NodeId, Nodes, Observer, Place, Step, StepKind, Violation};
 
 use super::{Document, Replica};
 
-/// After each step, replicas that have the same updates are equal (strong eventual consistency, Shapiro et al. 2011).
+/// After each step, replicas that have the same updates are equal (strong eventual consistency, Shapiro et
+/// al. 2011).
 #[derive(Clone, Debug, Default)]
 pub struct Watch;
 

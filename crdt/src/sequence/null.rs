@@ -7,7 +7,8 @@ use serde::{
     ser::Impossible,
 };
 
-/// Returns whether a format such as JSON writes this value as `null`. The parts of a collection or a struct are not visited.
+/// Returns whether a format such as JSON writes this value as `null`. The parts of a collection or a struct
+/// are not visited.
 pub(super) fn is_null(value: &impl Serialize, is_human_readable: bool) -> bool {
     value.serialize(OnlyNull { is_human_readable }).is_ok()
 }

@@ -1,12 +1,15 @@
-//! The elements of a sequence from left to right, in a B-tree. Finding an index or the end of a subtree takes logarithmic time.
+//! The elements of a sequence from left to right, in a B-tree. Finding an index or the end of a subtree takes
+//! logarithmic time.
 //!
-//! *Subtree* and *depth* refer to the tree of elements that `sequence.rs` describes. The nodes of the B-tree are called *pages*.
+//! *Subtree* and *depth* refer to the tree of elements that `sequence.rs` describes. The nodes of the B-tree
+//! are called *pages*.
 use alloc::{collections::BTreeMap, vec::Vec};
 use core::iter;
 
 use super::{ElementId, Side};
 
-/// A page with more entries is split. Debug builds have small pages, so that short lists in tests have several levels.
+/// A page with more entries is split. Debug builds have small pages, so that short lists in tests have
+/// several levels.
 const PAGE: usize = if cfg!(debug_assertions) { 4 } else { 32 };
 
 #[derive(Clone, Debug, Default)]
@@ -98,9 +101,9 @@ impl Order {
 
     /// Returns the leftmost or rightmost element of the subtree of `id`.
     ///
-    /// The descendants to the right of an element have more right children on their paths than it has. The first element past them has
-    /// no more: it is an ancestor, or is reached by going only left from a sibling of the element or of an ancestor. The left side is
-    /// symmetric.
+    /// The descendants to the right of an element have more right children on their paths than it has. The
+    /// first element past them has no more: it is an ancestor, or is reached by going only left from a
+    /// sibling of the element or of an ancestor. The left side is symmetric.
     pub(super) fn outermost(&self, id: ElementId, side: Side) -> Option<ElementId> {
         let depth = self.depth(id)?.on(side);
         let past = self.search(self.find(Item::Element(id)), side, |entry| entry.depth.on(side) <= depth);
@@ -141,8 +144,8 @@ impl Order {
         self.update_upwards(Item::Element(id), |entry| entry.values -= 1);
     }
 
-    /// Finds the nearest wanted element on one side of a position. Without a position, the search starts at the opposite end. A page is
-    /// skipped unless its summary is wanted.
+    /// Finds the nearest wanted element on one side of a position. Without a position, the search starts at
+    /// the opposite end. A page is skipped unless its summary is wanted.
     fn search(
         &self,
         from: Option<Position>,

@@ -1,7 +1,8 @@
 //! The serialized form of an element.
 //!
-//! An element is its place and an optional value, which is `None` in a tombstone. JSON, CBOR and MessagePack write `Some(value)` as the
-//! bare value, so a value that is itself written as `null` would read back as a tombstone. Only such an element gets a third field:
+//! An element is its place and an optional value, which is `None` in a tombstone. JSON, CBOR and MessagePack
+//! write `Some(value)` as the bare value, so a value that is itself written as `null` would read back as a
+//! tombstone. Only such an element gets a third field:
 //!
 //! ```text
 //! {"place":…,"value":7}                    the value 7
@@ -9,8 +10,8 @@
 //! {"place":…,"value":null,"present":[]}    a value such as `None` or `()`
 //! ```
 //!
-//! The field is an empty tuple, because that takes no bytes in formats such as postcard. Those formats cannot have an optional field,
-//! and need none, since they write each `Some`.
+//! The field is an empty tuple, because that takes no bytes in formats such as postcard. Those formats cannot
+//! have an optional field, and need none, since they write each `Some`.
 use serde::{
     Deserialize, Deserializer, Serialize, Serializer,
     de::{Error, Visitor},
@@ -64,8 +65,9 @@ impl<'de, V: Deserialize<'de>> Deserialize<'de> for Element<V> {
     }
 }
 
-/// Announces only two fields to a binary format. Postcard reads as many fields as are announced, and would find an empty marker after
-/// every tombstone. A format that stores the number of fields still delivers the third.
+/// Announces only two fields to a binary format. Postcard reads as many fields as are announced, and would
+/// find an empty marker after every tombstone. A format that stores the number of fields still delivers the
+/// third.
 struct OptionalMarker<D>(D);
 
 impl<'de, D: Deserializer<'de>> Deserializer<'de> for OptionalMarker<D> {

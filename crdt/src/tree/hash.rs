@@ -1,6 +1,8 @@
-//! The hash of a tree: its moves, each with the place that its child had before, and then the place of each node.
+//! The hash of a tree: its moves, each with the place that its child had before, and then the place of each
+//! node.
 //!
-//! Recorded runs contain hashes of their messages. So the hash follows the paper's log, and ignores how the tree is indexed.
+//! Recorded runs contain hashes of their messages. So the hash follows the paper's log, and ignores how the
+//! tree is indexed.
 use core::hash::{Hash, Hasher};
 
 use synod_vector_clock::LamportStamp;

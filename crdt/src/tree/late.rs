@@ -1,12 +1,13 @@
 //! Fits a late move into the history of a tree, without repeating all moves after it.
 //!
-//! Compare the history without the late move (*old*) with the one that has it (*new*). A node is *displaced* at some time if it has
-//! different parents in the two. At first that is only the child of the late move.
+//! Compare the history without the late move (*old*) with the one that has it (*new*). A node is *displaced*
+//! at some time if it has different parents in the two. At first that is only the child of the late move.
 //!
 //! 1. A move is skipped if the path up from its new parent meets its child.
-//! 2. That path is the same in both histories up to the first displaced node. So the decision can differ only if the move's child is an
-//!    ancestor of a displaced node, in one of the histories.
-//! 3. These ancestors stay the same until one of them or a displaced node moves. So only that next move must be decided again.
+//! 2. That path is the same in both histories up to the first displaced node. So the decision can differ only
+//!    if the move's child is an ancestor of a displaced node, in one of the histories.
+//! 3. These ancestors stay the same until one of them or a displaced node moves. So only that next move must
+//!    be decided again.
 //! 4. Once no node is displaced, the histories agree from then on.
 use alloc::collections::BTreeMap;
 use core::ops::Bound::{Excluded, Included, Unbounded};
@@ -22,7 +23,8 @@ type Displaced<N> = BTreeMap<N, Option<N>>;
 pub(super) struct OverBudget;
 
 impl<N: Clone + Ord, L: Clone + Eq> MovableTree<N, L> {
-    /// Decides a move that was just logged, and the later moves that it can affect. Each visit to a node takes one from the budget.
+    /// Decides a move that was just logged, and the later moves that it can affect. Each visit to a node
+    /// takes one from the budget.
     pub(super) fn fit_in(&mut self, late: LamportStamp, budget: &mut u64) -> Result<(), OverBudget> {
         let mut displaced = Displaced::new();
         let mut next = Some(late);
@@ -51,7 +53,8 @@ impl<N: Clone + Ord, L: Clone + Eq> MovableTree<N, L> {
         now: LamportStamp,
         budget: &mut u64,
     ) -> Result<Option<LamportStamp>, OverBudget> {
-        // Above an old parent, the old path equals the new one up to the next displaced node, whose old parent is a start too.
+        // Above an old parent, the old path equals the new one up to the next displaced node, whose old
+        // parent is a start too.
         let starts = displaced.keys().chain(displaced.values().flatten());
         let mut first = None;
         for node in starts.flat_map(|start| self.path_until(start, Included(now))) {

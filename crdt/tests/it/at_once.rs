@@ -22,8 +22,8 @@ fn at_once<T: Lattice + Debug>(
     joined(&at_anna, &by_ben)
 }
 
-/// Does what [`at_once`] does, for a type that tags its data with dots, which are unique update IDs. Each closure gets the data and a
-/// fresh dot, and returns a delta.
+/// Does what [`at_once`] does, for a type that tags its data with dots, which are unique update IDs. Each
+/// closure gets the data and a fresh dot, and returns a delta.
 fn with_dots<S: DotStore + Debug>(
     start: Causal<S>,
     anna: impl FnOnce(&S, Dot) -> Causal<S>,

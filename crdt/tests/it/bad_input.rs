@@ -71,7 +71,8 @@ fn element(id: String, parent: &str) -> String {
     format!(r#"[[{id},{{"place":{{"parent":{parent},"side":"Right"}},"value":"a"}}]]"#)
 }
 
-/// If two devices share an ID, or one was rolled back, the first message with updates that it did not make reveals that.
+/// If two devices share an ID, or one was rolled back, the first message with updates that it did not make
+/// reveals that.
 #[test]
 fn one_number_used_twice() {
     let mut one: Causal<AddWinsSet<u8>> = Causal::default();
@@ -117,8 +118,8 @@ fn a_long_text_typed_in_one_go() {
     assert_eq!(text.len(), 20_000);
 }
 
-/// The context is the set of update IDs that a state has seen. If it lacked the ID of a stored element, the next update would reuse that
-/// ID and displace the element.
+/// The context is the set of update IDs that a state has seen. If it lacked the ID of a stored element, the
+/// next update would reuse that ID and displace the element.
 #[test]
 fn a_state_whose_context_was_altered() {
     let mut list: Causal<AddWinsSet<u8>> = Causal::default();

@@ -1,4 +1,5 @@
-//! An operation that only returns a delta changes nothing, so discarding its result must warn. Each call has its own expectation.
+//! An operation that only returns a delta changes nothing, so discarding its result must warn. Each call has
+//! its own expectation.
 #![deny(unfulfilled_lint_expectations)]
 use synod_crdt::{
     AddWinsSet, Causal, DisableWinsFlag, Dot, DotSet, EnableWinsFlag, LastWrite, MultiValueRegister,

@@ -1,7 +1,7 @@
 //! Large sets and maps: what a change costs, and that the index behind it changes nothing else.
 //!
-//! `ANNA` and `BEN` are replica IDs. A map indexes its values by dot (update ID), so that a join need not scan them. `check` runs random
-//! updates and merges, and tests the lattice laws.
+//! `ANNA` and `BEN` are replica IDs. A map indexes its values by dot (update ID), so that a join need not
+//! scan them. `check` runs random updates and merges, and tests the lattice laws.
 use std::cell::Cell;
 
 use proptest::prelude::*;
@@ -91,7 +91,8 @@ fn a_change_concerns_few_values() {
     assert_few_accesses([&mut anna, &mut ben], |pages, _| pages.update(1, |flags| flags.remove(&51)));
     assert_eq!(ben.read().get(&1).expect("a page").get(&51), None);
 
-    // To remove a long list takes a few steps for each of its elements, also if other lists were written to in between.
+    // To remove a long list takes a few steps for each of its elements, also if other lists were written to
+    // in between.
     let per_page = SIZE as usize / 50;
     for page in 2..5 {
         ACCESSES.set(0);
@@ -145,7 +146,8 @@ fn receiving_the_updates_of_others_asks_only_the_delta() {
     assert_eq!(ACCESSES.get(), 1);
 }
 
-/// The keys are purged long before their positions, because the large set makes the index expensive to rewrite.
+/// The keys are purged long before their positions, because the large set makes the index expensive to
+/// rewrite.
 #[test]
 fn keys_come_and_go_beside_a_large_value() {
     let mut sets: Causal<ObservedRemoveMap<u8, AddWinsSet<u8>>> = Causal::default();

@@ -1,8 +1,8 @@
-//! Tests of `board.news_in(part)`, which extracts what is new to `board` from a state or a delta, and of `board.joins_alike(a, b)`, which
-//! says whether joining `a` and joining `b` give the same result.
+//! Tests of `board.news_in(part)`, which extracts what is new to `board` from a state or a delta, and of
+//! `board.joins_alike(a, b)`, which says whether joining `a` and joining `b` give the same result.
 //!
-//! The board is the example document: a vote counter, topics with sets of tags, a title, a text and a tree of folders. `carry_out`
-//! applies a change, and returns its delta.
+//! The board is the example document: a vote counter, topics with sets of tags, a title, a text and a tree of
+//! folders. `carry_out` applies a change, and returns its delta.
 use synod_crdt::{
     Document, ProcessId,
     board::{Board, Change},
@@ -24,7 +24,8 @@ const CHANGES: [Change; 11] = [
     Change::Move { folder: 2, into: 1 },
 ];
 
-/// Each state and each delta of two replicas that take turns with the changes. One hears of the other after the fifth.
+/// Each state and each delta of two replicas that take turns with the changes. One hears of the other after
+/// the fifth.
 fn boards() -> Vec<Board> {
     let mut replicas = [Board::default(), Board::default()];
     let mut boards = vec![Board::default()];

@@ -1,8 +1,9 @@
 //! A reference model of each CRDT, for the property tests.
 //!
-//! `execute` applies an operation to the real type, and returns its delta. `expected` computes what `read` must return, from all updates
-//! of the `Run` and the indices of those that have `arrived` at a replica. `replaces` says whether an operation cancels an earlier one
-//! that it has seen, and `run.effective` lists the arrived updates that no arrived update cancels.
+//! `execute` applies an operation to the real type, and returns its delta. `expected` computes what `read`
+//! must return, from all updates of the `Run` and the indices of those that have `arrived` at a replica.
+//! `replaces` says whether an operation cancels an earlier one that it has seen, and `run.effective` lists
+//! the arrived updates that no arrived update cancels.
 use std::collections::{BTreeMap, BTreeSet};
 
 use synod_crdt::{
@@ -14,8 +15,8 @@ use crate::trial::{Modelled, Run, Update};
 
 const CANNOT_OVERFLOW: &str = "few updates";
 
-/// Returns the updates that a counter's value includes. A delta carries its replica's running total, so it implies that replica's earlier
-/// updates of the same total.
+/// Returns the updates that a counter's value includes. A delta carries its replica's running total, so it
+/// implies that replica's earlier updates of the same total.
 fn counted<'a, Op>(
     run: &'a Run<Op>,
     arrived: &'a BTreeSet<usize>,

@@ -1,8 +1,8 @@
 //! Registers in which the last writer wins: by the time of day, in maps, and with values that have no order.
 //!
-//! `check` runs random updates and merges on three replicas, and compares `read` with the reference model `expected`.
-//! `run.effective(arrived)` lists a replica's updates that are not overwritten or removed, and an update's `ended` lists those that it
-//! overwrote.
+//! `check` runs random updates and merges on three replicas, and compares `read` with the reference model
+//! `expected`. `run.effective(arrived)` lists a replica's updates that are not overwritten or removed, and an
+//! update's `ended` lists those that it overwrote.
 use std::collections::{BTreeMap, BTreeSet};
 
 use proptest::prelude::*;
@@ -101,7 +101,8 @@ impl Modelled for Causal<Settings> {
     }
 }
 
-/// Returns the expected timestamp of a write: its wall-clock time, or one more than that of the writes it replaced, whichever is later.
+/// Returns the expected timestamp of a write: its wall-clock time, or one more than that of the writes it
+/// replaced, whichever is later.
 fn time(run: &Run<Setting>, number: usize) -> u64 {
     let Setting::Write(_, _, time_of_day) = run.0[number].op else { return 0 };
     let read = run.0[number].ended.iter().map(|earlier| time(run, *earlier) + 1).max();

@@ -1,7 +1,8 @@
 //! Tests of state-based, delta-based and operation-based replication under loss, reordering and crashes.
 //!
-//! The board is the example document: a vote counter, topics with sets of tags, a title, a text and a tree of folders. `known()` is a
-//! server's board with its version vector, and `owes()` says whether another server may lack one of its updates.
+//! The board is the example document: a vote counter, topics with sets of tags, a title, a text and a tree of
+//! folders. `known()` is a server's board with its version vector, and `owes()` says whether another server
+//! may lack one of its updates.
 use insta::assert_snapshot;
 use proptest::{prelude::*, sample::Index};
 use synod_crdt::{
@@ -86,7 +87,8 @@ fn step() -> impl Strategy<Value = Step> {
 proptest! {
     #![proptest_config(ProptestConfig { cases: ProptestConfig::default().cases.div_ceil(4), failure_persistence: None, ..ProptestConfig::default() })]
 
-    /// Replicas alternate between concurrent changes and exchanges. All three modes of replication give the same board.
+    /// Replicas alternate between concurrent changes and exchanges. All three modes of replication give the
+    /// same board.
     #[test]
     #[ignore = "slow"]
     fn the_three_ways_agree(rounds in prop::collection::vec(prop::collection::vec((1..4u32, change()), 0..6), 1..5)) {
@@ -104,8 +106,9 @@ proptest! {
         }
     }
 
-    /// Messages are lost, repeated and reordered; slow disks lose what was not safe. All the while, replicas with the same updates are
-    /// equal ([`Watch`]). In the end all are, and every acknowledged change is there.
+    /// Messages are lost, repeated and reordered; slow disks lose what was not safe. All the while, replicas
+    /// with the same updates are equal ([`Watch`]). In the end all are, and every acknowledged change is
+    /// there.
     #[test]
     fn they_agree_after_any_storm(steps in prop::collection::vec(step(), 0..60), mode in 0..3usize, most_kept in 1..4usize) {
         let mut servers: Servers = Cluster::with(Config { most_kept, ..config(MODES[mode]) }, 3, |_| Ok(()));
@@ -152,7 +155,8 @@ proptest! {
         }
     }
 
-    /// No message, valid or not, causes a panic. Each step writes at most one record, and the disk agrees with memory.
+    /// No message, valid or not, causes a panic. Each step writes at most one record, and the disk agrees
+    /// with memory.
     #[test]
     fn a_replica_survives_whatever_comes(inputs in prop::collection::vec(any_input(), 0..30), mode in 0..3usize) {
         let config = Config { most_kept: 3, ..config(MODES[mode]) };
@@ -211,8 +215,8 @@ fn intervals(servers: &Servers, to: u32) -> Vec<Vec<(ProcessId, u64)>> {
     parts.collect()
 }
 
-/// Almeida, Shoker, Baquero 2018: what was acknowledged is not sent again, a lost interval is sent again with what came after it, and a
-/// replica that has forgotten its deltas sends everything.
+/// Almeida, Shoker, Baquero 2018: what was acknowledged is not sent again, a lost interval is sent again with
+/// what came after it, and a replica that has forgotten its deltas sends everything.
 #[test]
 fn a_delta_interval_begins_at_the_acknowledgement() {
     let mut servers = servers(Replication::Delta);
@@ -236,8 +240,8 @@ fn a_delta_interval_begins_at_the_acknowledgement() {
     assert!(start.updates < servers.node(3).known().updates);
 }
 
-/// Returns the bytes that are sent for this many letters. The servers take turns, and each letter is sent on before the next is typed. n3
-/// is down for the second half, during which n1 has forgotten its deltas.
+/// Returns the bytes that are sent for this many letters. The servers take turns, and each letter is sent on
+/// before the next is typed. n3 is down for the second half, during which n1 has forgotten its deltas.
 fn bytes_sent(letters: u64) -> usize {
     let mut servers = servers(Replication::Delta);
     for number in 0..letters {
@@ -271,8 +275,9 @@ fn what_is_sent_grows_in_proportion_to_the_changes() {
     assert!(many < few * 5, "{few} bytes for 20 letters, and {many} for 80");
 }
 
-/// Hands n3 the vote of n2 without the vote of n1, which n2 had seen. The message claims to contain `updates`, as pairs of replica and
-/// counter. n3 votes too, so that no other replica has the same updates, and only `History` can notice.
+/// Hands n3 the vote of n2 without the vote of n1, which n2 had seen. The message claims to contain
+/// `updates`, as pairs of replica and counter. n3 votes too, so that no other replica has the same updates,
+/// and only `History` can notice.
 fn deliver_without_cause(updates: &[(u64, u64)]) {
     let mut servers = servers(Replication::Delta);
     vote(&mut servers, 1, 1);
@@ -318,7 +323,8 @@ fn updates_are_kept_until_everybody_has_them() {
     settle(&mut servers);
 }
 
-/// A replica may hear that all others have an update before it has that itself. It forgets the update nevertheless.
+/// A replica may hear that all others have an update before it has that itself. It forgets the update
+/// nevertheless.
 #[test]
 fn an_update_that_comes_last_of_all_is_forgotten() {
     let mut servers = servers(Replication::Op);
@@ -330,8 +336,8 @@ fn an_update_that_comes_last_of_all_is_forgotten() {
     settle(&mut servers);
 }
 
-/// Two take turns, and each update needs the one before it. They are sent again in that order, so a member that was cut off for long gets
-/// them all, a message at a time, and needs no room for updates that wait.
+/// Two take turns, and each update needs the one before it. They are sent again in that order, so a member
+/// that was cut off for long gets them all, a message at a time, and needs no room for updates that wait.
 #[test]
 fn a_long_backlog_arrives_causes_first() {
     let config = Config { most_kept: 1, ..config(Replication::Op) };

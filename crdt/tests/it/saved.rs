@@ -51,10 +51,12 @@ fn each_type_opens_as_it_was_saved() {
     assert_eq!((seen.votes, seen.text.as_str(), seen.topics), (3, "x", vec![(1, vec![2])]));
 }
 
-/// Each line has a name, and a value in postcard and in the compact encoding of real nodes, as hexadecimal digits.
+/// Each line has a name, and a value in postcard and in the compact encoding of real nodes, as hexadecimal
+/// digits.
 const SAVED_BYTES: &str = include_str!("saved_bytes.tsv");
 
-/// Reads both forms of the value of this name. Also returns whether its compact form is written as it was saved; that of postcard must be.
+/// Reads both forms of the value of this name. Also returns whether its compact form is written as it was
+/// saved; that of postcard must be.
 fn open_bytes<T: Serialize + DeserializeOwned + PartialEq + Debug>(name: &str) -> (T, bool) {
     let mut lines = SAVED_BYTES.lines().filter_map(|line| line.strip_prefix(name)?.strip_prefix('\t'));
     let forms = lines.next().and_then(|forms| forms.split_once('\t')).expect("there is a sample");

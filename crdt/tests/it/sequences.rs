@@ -1,4 +1,5 @@
-//! The guarantees of sequences: all replicas agree on the order, and Fugue keeps a user's consecutive insertions together.
+//! The guarantees of sequences: all replicas agree on the order, and Fugue keeps a user's consecutive
+//! insertions together.
 use std::collections::BTreeSet;
 
 use proptest::{prelude::*, sample::Index};
@@ -49,7 +50,8 @@ fn text<R: Rule>(positions: &[Index], deleted: &[Index]) -> Sequence<u32, R> {
 proptest! {
     #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
 
-    /// Three people type at one place of a text at the same time, each in any direction. With Fugue, each user's text stays together.
+    /// Three people type at one place of a text at the same time, each in any direction. With Fugue, each
+    /// user's text stays together.
     #[test]
     fn fugue_keeps_together_what_was_typed_in_one_go(
         before in prop::collection::vec(any::<Index>(), 0..8),
@@ -67,7 +69,8 @@ proptest! {
             }
             all.join(&own);
         }
-        // Person n inserts the value 100 · n, and the original values are below 100. Each person must form one unbroken stretch.
+        // Person n inserts the value 100 · n, and the original values are below 100. Each person must form
+        // one unbroken stretch.
         let mut authors: Vec<u32> = all.iter().map(|value| value / 100).collect();
         prop_assert_eq!(authors.len(), start.len() + people.iter().map(Vec::len).sum::<usize>());
         authors.dedup();
@@ -75,8 +78,8 @@ proptest! {
         prop_assert_eq!(authors.len(), 3, "{:?}", all.iter().collect::<Vec<_>>());
     }
 
-    /// People type words anywhere, forwards or backwards, and sometimes hear of each other. Only a user who has seen a word can insert
-    /// letters into it.
+    /// People type words anywhere, forwards or backwards, and sometimes hear of each other. Only a user who
+    /// has seen a word can insert letters into it.
     #[test]
     fn nobody_tears_a_word_apart_without_having_seen_it(
         words in prop::collection::vec((0..4usize, 0..4usize, any::<Index>(), any::<bool>(), 2..4u8), 1..7),
@@ -110,8 +113,8 @@ proptest! {
         }
     }
 
-    /// Attiya et al. 2016, the strong list specification: whatever was read anywhere, at any time, fits into one order of all values; and
-    /// what is read is what was inserted and not deleted.
+    /// Attiya et al. 2016, the strong list specification: whatever was read anywhere, at any time, fits into
+    /// one order of all values; and what is read is what was inserted and not deleted.
     #[test]
     fn there_is_one_order_for_all(
         steps in prop::collection::vec((0..6u8, 0..3usize, any::<Index>()), 0..40),
@@ -121,8 +124,8 @@ proptest! {
     }
 }
 
-/// Each step is `(kind, replica, choice)`. Kinds 0 to 2 insert, 3 deletes, and the others join another replica. `choice` picks the
-/// position, or that replica.
+/// Each step is `(kind, replica, choice)`. Kinds 0 to 2 insert, 3 deletes, and the others join another
+/// replica. `choice` picks the position, or that replica.
 fn has_one_order<R: Rule>(steps: &[(u8, usize, Index)]) -> Result<(), TestCaseError> {
     let mut replicas: [Sequence<u32, R>; 3] = Default::default();
     // For each replica, the values that it knows to be inserted, and those that it knows to be deleted.
@@ -169,8 +172,8 @@ fn has_one_order<R: Rule>(steps: &[(u8, usize, Index)]) -> Result<(), TestCaseEr
     Ok(())
 }
 
-/// Three people edit a text of several pages, and hear of each other late and in any order. A copy that is read from a file recomputes its
-/// order.
+/// Three people edit a text of several pages, and hear of each other late and in any order. A copy that is
+/// read from a file recomputes its order.
 #[test]
 fn a_long_text_keeps_its_order() {
     let mut copies: [Fugue<usize>; 3] = Default::default();

@@ -53,8 +53,8 @@ impl PartialEq for Counted {
     }
 }
 
-/// Anna makes the even steps and Ben the odd ones. Then Anna receives Ben's deltas one by one, and lists the children of each node.
-/// `choose` returns the child and the parent for a step.
+/// Anna makes the even steps and Ben the odd ones. Then Anna receives Ben's deltas one by one, and lists the
+/// children of each node. `choose` returns the child and the parent for a step.
 #[track_caller]
 fn assert_about_linear(choose: fn(usize) -> (usize, usize)) {
     let [small, large] = [150, 1_500].map(|size| {

@@ -1,5 +1,5 @@
-//! The driver of the property tests. Three replicas of a CRDT make random updates, and exchange states and deltas in any order. After
-//! each step, the visible value is compared with a reference model.
+//! The driver of the property tests. Three replicas of a CRDT make random updates, and exchange states and
+//! deltas in any order. After each step, the visible value is compared with a reference model.
 use std::{collections::BTreeSet, fmt::Debug};
 
 use proptest::{prelude::*, sample::Index};
@@ -8,7 +8,8 @@ use synod_crdt::{Lattice, ProcessId};
 
 pub(crate) const REPLICAS: usize = 3;
 
-/// A CRDT with its reference model. `arrived` holds the indices, in the `Run`, of the updates that a replica has received.
+/// A CRDT with its reference model. `arrived` holds the indices, in the `Run`, of the updates that a replica
+/// has received.
 pub(crate) trait Modelled: Lattice + Debug + Serialize + DeserializeOwned {
     type Op: Clone + Debug;
     /// The visible value.
@@ -25,7 +26,8 @@ pub(crate) trait Modelled: Lattice + Debug + Serialize + DeserializeOwned {
     /// Returns the value that the type's definition gives for these updates.
     fn expected(run: &Run<Self::Op>, arrived: &BTreeSet<usize>) -> Self::Reading;
 
-    /// Whether a delta is invisible until those that it refers to have arrived. If so, `Step::Delta` is skipped.
+    /// Whether a delta is invisible until those that it refers to have arrived. If so, `Step::Delta` is
+    /// skipped.
     const DELTAS_NEED_THEIR_CAUSES: bool = false;
 }
 

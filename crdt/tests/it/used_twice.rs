@@ -1,7 +1,7 @@
 //! Two replicas share an ID, or one is restored from an older file. That gives an error, and nothing is lost.
 //!
-//! A dot identifies an update by its replica and a counter. Such replicas give one dot to two different updates, and `receive` must fail
-//! with `UsedTwice`.
+//! A dot identifies an update by its replica and a counter. Such replicas give one dot to two different
+//! updates, and `receive` must fail with `UsedTwice`.
 use std::fmt::Debug;
 
 use insta::assert_snapshot;
@@ -17,7 +17,8 @@ use crate::{ANNA, BEN};
 
 const GOOD: &str = "an update";
 
-/// Anna saves a file, makes a change, and sends it to Ben. Her program is killed, and goes on from the file with another change.
+/// Anna saves a file, makes a change, and sends it to Ben. Her program is killed, and goes on from the file
+/// with another change.
 #[track_caller]
 fn assert_reuse_is_detected<T: Lattice + Debug + Serialize + DeserializeOwned>(
     change: impl Fn(&mut T, &'static str),

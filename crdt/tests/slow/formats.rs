@@ -1,5 +1,6 @@
-//! Every serializable type of this crate and of `synod-vector-clock` survives JSON, an internally tagged message, postcard and the
-//! encoding of real nodes. The types are fields of a few large values, because each format is compiled again for each type of value.
+//! Every serializable type of this crate and of `synod-vector-clock` survives JSON, an internally tagged
+//! message, postcard and the encoding of real nodes. The types are fields of a few large values, because each
+//! format is compiled again for each type of value.
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt::Debug,
@@ -186,7 +187,8 @@ proptest! {
         states_and_deltas(&steps).iter().for_each(survives_binary);
     }
 
-    /// A matrix clock contains a `StabilityTracker`, a Lamport clock a `LamportStamp`, and a hybrid clock a `Timestamp`.
+    /// A matrix clock contains a `StabilityTracker`, a Lamport clock a `LamportStamp`, and a hybrid clock a
+    /// `Timestamp`.
     #[test]
     fn clocks_survive_each_format(steps in steps(values())) {
         let (mut sparse, mut dense) = (VectorClock::new(), VectorClock::<Dense>::default());

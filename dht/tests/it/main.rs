@@ -13,14 +13,16 @@ type Cluster = by_hand::Cluster<Chord, Watch>;
 /// The key whose point lies between n4 and n5 of [`five`].
 const X: u64 = 0;
 
-/// Returns five nodes with successor lists of length two, in the ring order n1, n4, n5, n2, n3. n4 and n5 have not joined yet.
+/// Returns five nodes with successor lists of length two, in the ring order n1, n4, n5, n2, n3. n4 and n5
+/// have not joined yet.
 fn five() -> Cluster {
     // These are the positions of n1 to n5, on a scale that puts `X` at 25.
     let ids = [10, 40, 50, 20, 30].map(|offset| point_of(X) + offset - 25).into();
     Cluster::with(Config { ids, ..Config::new(5, 2) }, 5, |_| Ok(()))
 }
 
-/// Runs a node's round to its end in a synchronous network: a timeout comes only when no message is on its way.
+/// Runs a node's round to its end in a synchronous network: a timeout comes only when no message is on its
+/// way.
 fn round(cluster: &mut Cluster, id: u32) {
     cluster.fire(id, Timer::Round);
     for _ in 0..20 {

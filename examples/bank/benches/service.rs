@@ -1,5 +1,6 @@
-//! Measures three embedded Raft nodes with default timeouts: how soon a commit wakes a waiting task, and how long a snapshot of 100 MB
-//! pauses the leader. Run it with `cargo bench -p synod-examples-bank --bench service`.
+//! Measures three embedded Raft nodes with default timeouts: how soon a commit wakes a waiting task, and how
+//! long a snapshot of 100 MB pauses the leader. Run it with
+//! `cargo bench -p synod-examples-bank --bench service`.
 use std::{error::Error, fs, hint::black_box, path::Path, sync::Mutex, thread, time::Instant};
 
 use synod::{

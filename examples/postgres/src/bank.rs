@@ -24,7 +24,8 @@ pub enum Refusal {
 pub struct Bank {
     config: Config,
     timeout: Duration,
-    /// A server has one namespace for prepared transactions, so each resource needs its own prefix. Coordinators may share it.
+    /// A server has one namespace for prepared transactions, so each resource needs its own prefix.
+    /// Coordinators may share it.
     prefix: String,
     session: Option<Session>,
 }
@@ -46,9 +47,11 @@ impl Bank {
         Ok(result)
     }
 
-    /// Runs a command that names a prepared transaction. Such commands take no parameters, and the name needs no escapes.
+    /// Runs a command that names a prepared transaction. Such commands take no parameters, and the name needs
+    /// no escapes.
     ///
-    /// The server may still execute the command after a timeout or a kill. The lock makes `in_doubt` wait for that.
+    /// The server may still execute the command after a timeout or a kill. The lock makes `in_doubt` wait for
+    /// that.
     fn run(&mut self, command: &str, txn: TxnId) -> Result<()> {
         self.with_session(|bank, session| {
             session.execute(&bank.advisory("lock_shared"))?;

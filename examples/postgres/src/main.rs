@@ -1,4 +1,5 @@
-//! Moves money between two PostgreSQL servers. `scripts/postgres-e2e` runs this program while it kills it and the servers.
+//! Moves money between two PostgreSQL servers. `scripts/postgres-e2e` runs this program while it kills it and
+//! the servers.
 use std::{path::PathBuf, time::Duration};
 
 use anyhow::{Context, Result};

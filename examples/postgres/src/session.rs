@@ -1,7 +1,7 @@
 //! A blocking connection to PostgreSQL, on which every call has a timeout.
 //!
-//! A frozen server enforces no `statement_timeout`, and its kernel still answers TCP. So the client must keep the time, which only the
-//! asynchronous driver can do.
+//! A frozen server enforces no `statement_timeout`, and its kernel still answers TCP. So the client must keep
+//! the time, which only the asynchronous driver can do.
 use std::time::Duration;
 
 use anyhow::{Context, Result};
@@ -22,7 +22,8 @@ impl Session {
         runtime.spawn(connection);
         let session = Session { client, runtime, timeout };
 
-        // A wait for a lock ends first, so that it is a refusal. The other limits free the locks of a client that has frozen or vanished.
+        // A wait for a lock ends first, so that it is a refusal. The other limits free the locks of a client
+        // that has frozen or vanished.
         let timeout_ms = timeout.as_millis();
         session.execute(&format!(
             "SET lock_timeout = {}; SET statement_timeout = {timeout_ms}; \

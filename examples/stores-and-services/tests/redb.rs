@@ -79,7 +79,8 @@ fn redb_survives_power_failures_kills_garbage_and_a_full_disk() {
     println!("{:?}", test.check(&Redb, 0..3).unwrap());
 }
 
-/// redb assumes that a sync makes all earlier writes durable, and that does not hold for the pages of a failed sync.
+/// redb assumes that a sync makes all earlier writes durable, and that does not hold for the pages of a
+/// failed sync.
 #[test]
 fn redb_trusts_pages_that_a_failed_sync_has_left_in_the_cache() {
     let failure = Tester { ops: 3, faults: vec![Fault::IoError] }.check(&Redb, 0..30).unwrap_err();

@@ -1,12 +1,13 @@
-//! A tokio service under turmoil: a register on a primary, with a backup that passes requests on. The planted bug lets the backup answer
-//! reads from its cache. Synod only records the clients' calls, and checks them.
+//! A tokio service under turmoil: a register on a primary, with a backup that passes requests on. The planted
+//! bug lets the backup answer reads from its cache. Synod only records the clients' calls, and checks them.
 use std::time::Duration;
 
 use synod_linearizability::{Op, Options, Output, Recorder, Rejection, Value};
 use tokio::time::timeout;
 use turmoil::net::UdpSocket;
 
-/// A request is the byte to write, or 0 for a read. The answer is the register's byte, and a lost message ends in a timeout.
+/// A request is the byte to write, or 0 for a read. The answer is the register's byte, and a lost message
+/// ends in a timeout.
 async fn ask(host: &str, request: u8) -> turmoil::Result<u8> {
     let (socket, mut answer) = (UdpSocket::bind("0.0.0.0:0").await?, [0]);
     socket.send_to(&[request], (host, 1)).await?;

@@ -25,7 +25,8 @@ impl Canvas {
         writeln!(self.shapes, "<path{} d=\"{path}\"/>", class_attribute(classes))
     }
 
-    /// Writes a text with the width that the layout has assumed, so that it also fits in a wider font, such as DejaVu.
+    /// Writes a text with the width that the layout has assumed, so that it also fits in a wider font, such
+    /// as DejaVu.
     pub(super) fn text(&mut self, classes: &str, x: i64, y: i64, text: &str) -> fmt::Result {
         // The names of lanes are larger than other texts, and have room to spare.
         let length = if classes.contains("name") {

@@ -170,7 +170,8 @@ impl Drawing<'_> {
         Ok(())
     }
 
-    /// Draws a band in the colour of its epoch. That of a leader is wide and strong, and that of a blocked node has a red frame.
+    /// Draws a band in the colour of its epoch. That of a leader is wide and strong, and that of a blocked
+    /// node has a red frame.
     fn band(&mut self, x: i64, (y, state): (i64, State), end: i64) -> fmt::Result {
         let Some(view) = state else { return self.canvas.path("bad down", format_args!("M{x} {y}V{end}")) };
         let hue = self.canvas.hue(view.epoch.map(|epoch| &*self.recording.names.texts[epoch as usize]));
@@ -189,7 +190,8 @@ impl Drawing<'_> {
         )
     }
 
-    /// Draws each snapshot as a line that crosses each lane right before the step in which that node records its state.
+    /// Draws each snapshot as a line that crosses each lane right before the step in which that node records
+    /// its state.
     fn snapshots(&mut self) -> fmt::Result {
         for line in &self.recording.snapshots.lines {
             let is_shown =
@@ -246,8 +248,8 @@ impl Drawing<'_> {
         Ok(())
     }
 
-    /// Writes the label of a message above the end of its arrow, and that of a timer beside its step. A long label reaches beyond the
-    /// receiver, so that it does not hide where the arrow comes from.
+    /// Writes the label of a message above the end of its arrow, and that of a timer beside its step. A long
+    /// label reaches beyond the receiver, so that it does not hide where the arrow comes from.
     fn label(&mut self, row: &Row, y: i64) -> fmt::Result {
         let ink = row.label.as_ref().map_or(Ink::Plain, |(ink, _)| *ink);
         for (line, number) in self.layout.label_lines(row).iter().rev().zip(0..) {
@@ -290,14 +292,16 @@ impl Drawing<'_> {
         arrow.origin.map_or(self.layout.top, |step| self.y(step))
     }
 
-    /// Returns where an arrow turns level. The longer it falls, the further it swings out, so that the arrows of one step part at once.
+    /// Returns where an arrow turns level. The longer it falls, the further it swings out, so that the arrows
+    /// of one step part at once.
     fn corner(&self, arrow: &Arrow, y: i64) -> i64 {
         let start = self.x(arrow.from);
         let swing = (10 + (y - self.start_y(arrow)) / 7).min(self.layout.pitch / 2);
         start + self.direction(arrow) * swing.min((self.end_of(arrow) - start).abs() - 14)
     }
 
-    /// Draws an arrow that falls from its sender's step to its own row, and runs level there, so that its label can be told from others.
+    /// Draws an arrow that falls from its sender's step to its own row, and runs level there, so that its
+    /// label can be told from others.
     fn arrow(&mut self, arrow: &Arrow, y: i64) -> fmt::Result {
         let (start, end, sign) = (self.x(arrow.from), self.end_of(arrow), self.direction(arrow));
         let start_y = self.start_y(arrow);

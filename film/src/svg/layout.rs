@@ -1,4 +1,5 @@
-//! Gives the lanes and the rows of a diagram their places, and breaks their texts into lines. Lengths are in pixels.
+//! Gives the lanes and the rows of a diagram their places, and breaks their texts into lines. Lengths are in
+//! pixels.
 use super::{
     rows::{Contents, Ink, Row, State},
     words::{role, width, wrapped},

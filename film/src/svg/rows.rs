@@ -1,4 +1,5 @@
-//! Chooses what a diagram shows of a range of steps, and in which words. Steps are named by their index in the recording.
+//! Chooses what a diagram shows of a range of steps, and in which words. Steps are named by their index in
+//! the recording.
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
     ops::Range,
@@ -190,7 +191,8 @@ impl<'a> Run<'a> {
         matches!(last_change, Some((_, None)))
     }
 
-    /// Returns the state that a step changes its node to. The first one is no change, because it stands above the lane.
+    /// Returns the state that a step changes its node to. The first one is no change, because it stands above
+    /// the lane.
     fn change(&self, step: usize) -> Option<State> {
         let changes = self.states.get(&self.recording.steps[step].lane?)?;
         changes.get(&step).copied().filter(|_| changes.keys().next() != Some(&step))
@@ -208,7 +210,8 @@ impl<'a> Run<'a> {
         clients.into_iter().chain(0..self.recording.nodes).map(|lane| (lane, first_state(lane))).collect()
     }
 
-    /// Returns the step at which a message ends, or else the one that sent it, if the diagram has one of them.
+    /// Returns the step at which a message ends, or else the one that sent it, if the diagram has one of
+    /// them.
     fn place_of(&self, packet: &Packet) -> Option<usize> {
         let steps = packet.end.map(|end| end as usize).into_iter().chain(origin(packet));
         steps
@@ -224,7 +227,8 @@ impl<'a> Run<'a> {
         let mut in_order: Vec<_> =
             packets.iter().enumerate().filter_map(|(index, it)| Some((origin(it)?, index, it))).collect();
         in_order.sort_by_key(|(origin, ..)| *origin);
-        // Going forwards finds the messages that follow from nothing but a timer, and those that the algorithm calls faint.
+        // Going forwards finds the messages that follow from nothing but a timer, and those that the
+        // algorithm calls faint.
         let mut heartbeats = BTreeSet::new();
         let mut handlers = BTreeSet::new();
         for &(origin, index, packet) in &in_order {
@@ -249,7 +253,8 @@ impl<'a> Run<'a> {
         heartbeats
     }
 
-    /// Returns the rows of a step: its own if it shows anything, and then those of the other messages that end there.
+    /// Returns the rows of a step: its own if it shows anything, and then those of the other messages that
+    /// end there.
     fn rows(&self, index: usize, violated: Option<&str>) -> Vec<Row> {
         let step = &self.recording.steps[index];
         let mut own = Row { step: index, lane: step.lane, change: self.change(index), ..Row::default() };
@@ -376,7 +381,8 @@ impl<'a> Run<'a> {
         let legend = if is_narrow { "The dashed line is " } else { "" };
         let mut notes: Vec<_> = begun.map(|line| (Ink::Snapshot, format!("{legend}{}", line.name))).collect();
         notes.extend(fault.map(|text| (Ink::Bad, text)));
-        // A caption usually tells of the new role in better words. A narrow diagram has room only for captions.
+        // A caption usually tells of the new role in better words. A narrow diagram has room only for
+        // captions.
         let is_told = is_narrow || (!captions.is_empty() && self.has_captions);
         notes.extend(captions.into_iter().map(|text| (Ink::Plain, text)));
         let role = self.change(index).flatten().map(|view| words::role(self.recording, view));

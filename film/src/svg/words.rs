@@ -52,7 +52,8 @@ pub(super) fn role(recording: &Recording, view: View) -> String {
     names.collect::<Vec<_>>().join(" · ").replace('_', " ")
 }
 
-/// Estimates the width of a text in pixels, a little above that in Helvetica of size 13, because it cannot be measured here.
+/// Estimates the width of a text in pixels, a little above that in Helvetica of size 13, because it cannot be
+/// measured here.
 pub(super) fn width(text: &str) -> i64 {
     let tenths = text.chars().map(|letter| match letter {
         'i' | 'j' | 'l' | 'f' | 't' | 'I' | ' ' | '.' | ',' | ':' | ';' | '[' | ']' | '/' | '\'' => 37,

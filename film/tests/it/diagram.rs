@@ -4,7 +4,8 @@ use synod_film::Film;
 
 use crate::{booted, film, node, ticks, trace};
 
-/// Returns the steps in which n1's timer sends a message to n2, and the message ends as `end` says. `first` is the number of the first.
+/// Returns the steps in which n1's timer sends a message to n2, and the message ends as `end` says. `first`
+/// is the number of the first.
 fn exchange(first: usize, name: &str, end: (Value, Value)) -> [(Value, Value); 3] {
     let sent = json!({ "sent": { "packet": first, "to": { "node": 2 }, "cause": first, "effect": 0 } });
     [(node(1), ticks("leader", json!([{ "Send": [2, name] }]))), (node(1), sent), end]

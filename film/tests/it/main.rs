@@ -4,10 +4,11 @@
 //!
 //! * `data[0]` is the header, `data[1]` the names, and `data[2]` the JSON values.
 //! * `data[3]` has the node states as `[value, role, epoch, rank]`. Rank 1 leads, and 3 waits.
-//! * `data[4]` has the steps as `[kind, delay, lane, packet, detail, view, effects, spec actions]`. Kind 0 is a gap, 16 a spec action,
-//!   and 17 its change to another lane. Lanes number the nodes from 0, and then the clients.
-//! * `data[5]` has the packets as `[from, to, value, name, sent, cause, end, outcome, original]`. Outcome 0 is in flight, 1 delivered,
-//!   and 3 lost to a partition.
+//! * `data[4]` has the steps as `[kind, delay, lane, packet, detail, view, effects, spec actions]`. Kind 0 is
+//!   a gap, 16 a spec action, and 17 its change to another lane. Lanes number the nodes from 0, and then the
+//!   clients.
+//! * `data[5]` has the packets as `[from, to, value, name, sent, cause, end, outcome, original]`. Outcome 0
+//!   is in flight, 1 delivered, and 3 lost to a partition.
 mod diagram;
 mod edited;
 mod rows;
@@ -157,7 +158,8 @@ fn a_run_without_a_network_has_arrows_too() {
     let data = document(&page(&film));
     let packets = data[5].as_array().expect("packets");
     let name = |packet: &Value| data[1][packet[3].as_u64().expect("a name") as usize].clone();
-    // For each packet, this lists its name, the steps in which it left and ended, and whether it was delivered.
+    // For each packet, this lists its name, the steps in which it left and ended, and whether it was
+    // delivered.
     let seen: Vec<Value> = packets.iter().map(|it| json!([name(it), it[4], it[6], it[7]])).collect();
     assert_eq!(json!(seen), json!([["Ask", 0, 1, 1], ["answer", 0, 0, 1], ["Never", 0, -1, 0]]));
 }

@@ -1,8 +1,9 @@
 //! Tests rows, captions, and the opening step of a lecture.
 //!
-//! A row is a node's log or other list, which the timeline draws as cells. `trace` builds a trace from `(node, step)` pairs, and
-//! `ticks(role, effects)` is a timer step. `document` decodes a page's JSON array: part 0 is the header, 6 the slots as `[cell, replaced
-//! cell, is lost]`, 7 the changes as `[step, lane, rows]`, 8 the captions, and 9 and 10 the labels of requests and responses. Each row is
+//! A row is a node's log or other list, which the timeline draws as cells. `trace` builds a trace from
+//! `(node, step)` pairs, and `ticks(role, effects)` is a timer step. `document` decodes a page's JSON array:
+//! part 0 is the header, 6 the slots as `[cell, replaced cell, is lost]`, 7 the changes as
+//! `[step, lane, rows]`, 8 the captions, and 9 and 10 the labels of requests and responses. Each row is
 //! `[name, omitted cells, slots]`.
 use serde_json::{Value, json};
 use synod_film::{
@@ -12,7 +13,8 @@ use synod_protocol::NodeId;
 
 use crate::{booted, document, film, node, page, ticks, trace};
 
-/// Reads a log from the field `log` of a view, in which each entry is a text and a term, or a ballot in quotation marks.
+/// Reads a log from the field `log` of a view, in which each entry is a text and a term, or a ballot in
+/// quotation marks.
 #[derive(Debug, Default)]
 struct Logs(Value);
 

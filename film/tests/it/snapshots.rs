@@ -1,6 +1,7 @@
 //! Snapshots as lines across the lanes, and messages that an algorithm names.
 //!
-//! `ticks(role, effects)` builds a timer step that leaves its node in that role, and `document` decodes the JSON data of a page.
+//! `ticks(role, effects)` builds a timer step that leaves its node in that role, and `document` decodes the
+//! JSON data of a page.
 use serde_json::{Value, json};
 use synod_film::{Film, InSnapshot, Interpretation, Interpreter, Look};
 
@@ -54,7 +55,8 @@ fn the_page_has_the_line_and_opens_at_its_end() {
     let document = document(&page(&film()));
     let head = &document[0];
     let names = &document[1];
-    // The line crosses n1 (lane 0) at step 6 and n2 at step 5, keeps the message of step 7, and ends at step 7.
+    // The line crosses n1 (lane 0) at step 6 and n2 at step 5, keeps the message of step 7, and ends at
+    // step 7.
     assert_eq!(head["snapshots"], json!([["snapshot 1", [[0, 6], [1, 5]], [7], 7]]));
     assert_eq!((&head["opens"], &head["why"]), (&json!(7), &json!("the line of snapshot 1")));
     // An entry has the index of a message's name and its arrow style, where 2 is `Look::Marker`.

@@ -1,4 +1,5 @@
-//! Rumours and SWIM in the lab. This crate lets the harnesses simulate, model-check, validate, measure and draw them.
+//! Rumours and SWIM in the lab. This crate lets the harnesses simulate, model-check, validate, measure and
+//! draw them.
 //!
 //! `held_to_spec` enables trace validation against its TLA+ spec, and `explored` enables model checking.
 // This lets the modules below refer to the lab's core as `crate::…`.
@@ -31,8 +32,8 @@ pub const SWIM: Listing = Listing::of(
 #[used]
 static HOT: &[fn()] = &[hot::explored::<Rumour>, hot::explored::<Swim>];
 
-/// Parses a workload whose only parameter is named `known`, a number up to `max`. `expected` describes the valid values for the error
-/// message.
+/// Parses a workload whose only parameter is named `known`, a number up to `max`. `expected` describes the
+/// valid values for the error message.
 fn only_setting(
     words: &load::WorkloadParams,
     known: &'static str,

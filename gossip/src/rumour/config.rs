@@ -29,14 +29,16 @@ pub struct Config {
     pub exchange: Exchange,
     /// A site loses interest in a rumour after `k` useless cycles.
     pub k: u32,
-    /// With feedback, a cycle is useless if the listeners knew the rumour. Without it, the site is *blind*: every cycle in which it
-    /// tells the rumour counts.
+    /// With feedback, a cycle is useless if the listeners knew the rumour. Without it, the site is *blind*:
+    /// every cycle in which it tells the rumour counts.
     pub feedback: bool,
-    /// With a coin, a site loses interest with probability 1/`k` after each useless cycle. Without one, it counts.
+    /// With a coin, a site loses interest with probability 1/`k` after each useless cycle. Without one, it
+    /// counts.
     pub coin: bool,
     /// The length of a cycle. Feedback should arrive within it.
     pub cycle: Duration,
-    /// The least number of cycles between two rounds of anti-entropy. 0 turns anti-entropy off, and then sites may differ for ever.
+    /// The least number of cycles between two rounds of anti-entropy. 0 turns anti-entropy off, and then
+    /// sites may differ for ever.
     pub anti_entropy_every: u32,
 }
 

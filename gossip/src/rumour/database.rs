@@ -12,7 +12,8 @@ pub type Key = u32;
 
 /// Orders the updates of one key.
 ///
-/// Deviation: the paper reads a clock. Here a write takes the next number after the version that its site holds, and the site breaks ties.
+/// Deviation: the paper reads a clock. Here a write takes the next number after the version that its site
+/// holds, and the site breaks ties.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Version {
     /// One above the number that the writing site held; 1 if it held none.

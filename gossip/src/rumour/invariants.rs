@@ -1,4 +1,5 @@
-//! The safety properties of a site, as checks of a run. Convergence is about the end of a run, so the lab checks that.
+//! The safety properties of a site, as checks of a run. Convergence is about the end of a run, so the lab
+//! checks that.
 use alloc::{collections::BTreeMap, format};
 
 use synod_protocol::{Effect, Input, NodeId, Nodes, Observer, Place, Step, StepKind, Violation};

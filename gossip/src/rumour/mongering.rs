@@ -1,8 +1,8 @@
 //! Rumour mongering (§1.4): how a site spreads an update, and when it stops.
 //!
-//! A cycle is one round of gossip. It is useless for a rumour if no receiver (listener) needed it; without `config.feedback`, every cycle
-//! in which it is sent counts as useless. The site stops after `k` such cycles in a row, or with `config.coin` with probability 1/`k`
-//! after each.
+//! A cycle is one round of gossip. It is useless for a rumour if no receiver (listener) needed it; without
+//! `config.feedback`, every cycle in which it is sent counts as useless. The site stops after `k` such cycles
+//! in a row, or with `config.coin` with probability 1/`k` after each.
 use alloc::vec::Vec;
 
 use synod_protocol::{Effects, NodeId};
@@ -12,8 +12,8 @@ use super::{Exchange, Key, Rumour, RumourEvent, RumourMessage, Update, Version};
 /// A site's state for one hot rumour. A crash loses this state, and anti-entropy then finishes the job.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Interest {
-    /// Whether the rumour arrived in this cycle. The paper's cycles are simultaneous: a site spreads what it knew when the cycle
-    /// began, and needed what it did not know then.
+    /// Whether the rumour arrived in this cycle. The paper's cycles are simultaneous: a site spreads what it
+    /// knew when the cycle began, and needed what it did not know then.
     is_fresh: bool,
     /// Whether some listener needed the rumour in this cycle; `None` if no listener has counted yet.
     was_needed: Option<bool>,
@@ -43,7 +43,8 @@ impl Rumour {
         }
     }
 
-    /// Evaluates the cycle that has ended. A useful cycle resets the counter, and a cycle without listeners leaves it alone.
+    /// Evaluates the cycle that has ended. A useful cycle resets the counter, and a cycle without listeners
+    /// leaves it alone.
     ///
     /// Spec: Rumour!LoseInterest
     fn lose_interest(&mut self, out: &mut Effects<Self>) {

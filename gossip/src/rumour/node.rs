@@ -19,14 +19,15 @@ pub struct Rumour {
 }
 
 impl Rumour {
-    /// Writes a value, or for `None` a tombstone (a death certificate). The record is durable before any message carries it, so no
-    /// version is used twice.
+    /// Writes a value, or for `None` a tombstone (a death certificate). The record is durable before any
+    /// message carries it, so no version is used twice.
     ///
     /// Spec: Rumour!Write
     fn write(&mut self, key: Key, value: Option<i64>, out: &mut Effects<Self>) {
         let number = self.database.get(key).map_or(0, |item| item.version.number).saturating_add(1);
         let update = Update { key, item: Item { version: Version { number, site: self.id }, value } };
-        // The update is newer than the stored item, unless the version number has saturated. Only a forged message can cause that.
+        // The update is newer than the stored item, unless the version number has saturated. Only a forged
+        // message can cause that.
         if self.database.lacks(&update) {
             out.note(RumourEvent::Wrote { update });
             self.database.write(update, out);

@@ -22,7 +22,8 @@ pub struct Config {
     pub round_trip: Duration,
     /// How many others it asks.
     pub k: u32,
-    /// A suspicion lasts at least `alpha` × ⌈log₁₀ n⌉ periods in a group of n. 0 gives the basic protocol, without suspicion.
+    /// A suspicion lasts at least `alpha` × ⌈log₁₀ n⌉ periods in a group of n. 0 gives the basic protocol,
+    /// without suspicion.
     pub alpha: u32,
     /// Whether a suspicion lasts up to six times as long while few members share it.
     pub lifeguard: bool,

@@ -1,6 +1,8 @@
-//! Infection-style dissemination (§4.1): updates travel on the packets that the failure detector sends anyway.
+//! Infection-style dissemination (§4.1): updates travel on the packets that the failure detector sends
+//! anyway.
 //!
-//! `news` holds the queued updates, each with the number of times that it was sent. An update is retired after `lambda` × ⌈log₂ n⌉ sends.
+//! `news` holds the queued updates, each with the number of times that it was sent. An update is retired
+//! after `lambda` × ⌈log₂ n⌉ sends.
 use alloc::{vec, vec::Vec};
 
 use synod_protocol::{Effects, NodeId};
@@ -26,14 +28,16 @@ impl Swim {
 
     /// Returns the updates for a packet.
     ///
-    /// Gossip ends after a while and may miss a member, so two updates do not depend on it. Each packet has the sender's own status, and
-    /// tells the receiver of any accusation against it (Lifeguard's buddy system). One exchange thus clears a live member.
+    /// Gossip ends after a while and may miss a member, so two updates do not depend on it. Each packet has
+    /// the sender's own status, and tells the receiver of any accusation against it (Lifeguard's buddy
+    /// system). One exchange thus clears a live member.
     pub(super) fn piggyback(&mut self, to: NodeId) -> Vec<Update> {
         let mut updates = vec![self.update_on(self.id)];
         if matches!(self.status(to).state, State::Suspect | State::Failed) {
             updates.push(self.update_on(to));
         }
-        // The updates that were sent least often go first, so that fresh news overtakes those that are already on their way.
+        // The updates that were sent least often go first, so that fresh news overtakes those that are
+        // already on their way.
         let mut queue: Vec<_> = self.news.values().copied().collect();
         queue.sort_by_key(|(sent, _)| *sent);
         let times = self.config.lambda.saturating_mul((self.members.size() - 1).max(1).ilog2() + 1);
@@ -49,8 +53,8 @@ impl Swim {
         updates
     }
 
-    /// Returns what this member believes about another, or about itself. A suspicion names one of its real accusers, because hearsay
-    /// must not count as a confirmation.
+    /// Returns what this member believes about another, or about itself. A suspicion names one of its real
+    /// accusers, because hearsay must not count as a confirmation.
     pub(super) fn update_on(&self, member: NodeId) -> Update {
         let accuser = self.suspicions.get(&member).and_then(|suspicion| suspicion.accusers.first());
         Update { member, status: self.status(member), by: accuser.copied().unwrap_or(self.id) }

@@ -1,7 +1,8 @@
-//! The properties of SWIM, as checks of a run. Accuracy is not one of them: a slow member may rightly be declared failed.
+//! The properties of SWIM, as checks of a run. Accuracy is not one of them: a slow member may rightly be
+//! declared failed.
 //!
-//! A `Status` is what one member believes (holds) about another. Statuses are ordered by incarnation number, and then by state: unknown,
-//! alive, suspect, failed, left. A member is listed while it is alive or suspect.
+//! A `Status` is what one member believes (holds) about another. Statuses are ordered by incarnation number,
+//! and then by state: unknown, alive, suspect, failed, left. A member is listed while it is alive or suspect.
 use alloc::{collections::BTreeMap, format, string::String, vec::Vec};
 
 use synod_protocol::{Effect, Input, NodeId, Nodes, Observer, Place, Step, StepKind, Violation};
@@ -10,7 +11,8 @@ use super::{State, Status, Swim, SwimEvent};
 
 /// While a member is up, the status that it holds of another never falls.
 pub const STATUSES_ONLY_RISE: &str = "Statuses Only Rise";
-/// After a packet, a member holds the status of each update in it, or a greater one. For itself, that means a refutation.
+/// After a packet, a member holds the status of each update in it, or a greater one. For itself, that means a
+/// refutation.
 pub const NO_UPDATE_IS_LOST: &str = "No Update Is Lost";
 /// No node holds a higher incarnation of a member than the member itself, even after its restart.
 pub const INCARNATIONS_ARE_OWNED: &str = "Incarnations Are Owned";
@@ -51,7 +53,8 @@ pub fn check_owner((id, node): (NodeId, &Swim), (member, owner): (NodeId, &Swim)
     ))
 }
 
-/// Explains what is wrong with the lists, which after the heal must have the live members as alive, and no others.
+/// Explains what is wrong with the lists, which after the heal must have the live members as alive, and no
+/// others.
 pub fn disagreement(nodes: Nodes<'_, Swim>) -> Option<String> {
     let is_member = |id: NodeId| nodes.get(id).is_some_and(|node| node.status(id).is_listed());
     nodes.iter().filter(|(id, _)| is_member(*id)).find_map(|(id, node)| {
@@ -67,7 +70,8 @@ pub fn disagreement(nodes: Nodes<'_, Swim>) -> Option<String> {
     })
 }
 
-/// Checks each step of a run. It looks only at the members that the step names, so a large group costs no more than a small one.
+/// Checks each step of a run. It looks only at the members that the step names, so a large group costs no
+/// more than a small one.
 #[derive(Clone, Debug, Default)]
 pub struct Watch {
     /// The statuses that each member was last seen to hold.

@@ -6,7 +6,8 @@ use synod_protocol::{Effects, NodeId};
 use super::{Body, Own, Swim, SwimEvent, SwimMessage};
 
 impl Swim {
-    /// Asks a random founder for its list. If that fails, [`reconnect`](Self::reconnect) tries all addresses in turn.
+    /// Asks a random founder for its list. If that fails, [`reconnect`](Self::reconnect) tries all addresses
+    /// in turn.
     pub(super) fn join(&mut self, out: &mut Effects<Self>) {
         let founder = NodeId(out.choose(self.config.founders) + 1);
         if founder != self.id {
@@ -14,9 +15,11 @@ impl Swim {
         }
     }
 
-    /// Sends the whole list. Failed members are not on it: after a partition, they are the asker's healthy neighbours.
+    /// Sends the whole list. Failed members are not on it: after a partition, they are the asker's healthy
+    /// neighbours.
     ///
-    /// A node that has left sends no list. It sends no probes, so its list keeps the dead. Besides, all members keep calling it.
+    /// A node that has left sends no list. It sends no probes, so its list keeps the dead. Besides, all
+    /// members keep calling it.
     pub(super) fn on_join(&mut self, from: NodeId, out: &mut Effects<Self>) {
         let mut updates = self.piggyback(from);
         if !self.own.has_left {
@@ -25,8 +28,9 @@ impl Swim {
         out.send(from, SwimMessage { body: Body::Members, updates });
     }
 
-    /// Calls the next address that is not on the list. No node probes a failed member, so the sides of a long partition would otherwise
-    /// never meet again. A member that has left is called too, because the news of its return may have been lost.
+    /// Calls the next address that is not on the list. No node probes a failed member, so the sides of a long
+    /// partition would otherwise never meet again. A member that has left is called too, because the news of
+    /// its return may have been lost.
     pub(super) fn reconnect(&mut self, out: &mut Effects<Self>) {
         let addresses = self.config.addresses;
         let last = self.last_called.0;
@@ -40,8 +44,8 @@ impl Swim {
         }
     }
 
-    /// Stops probing, and tells some members. The node still answers, so a member that has missed the news learns it from its next probe,
-    /// and does not suspect it.
+    /// Stops probing, and tells some members. The node still answers, so a member that has missed the news
+    /// learns it from its next probe, and does not suspect it.
     ///
     /// Spec: Swim!Leave
     pub(super) fn leave(&mut self, out: &mut Effects<Self>) {

@@ -22,8 +22,8 @@ pub enum State {
 
 /// One member's belief about another. The greater status wins, and the incarnation counts first.
 ///
-/// Deviation: in the paper, `Confirm` overrides every incarnation, and a process returns under a new name. Here a higher incarnation
-/// overrides it, so that a node can return under its own.
+/// Deviation: in the paper, `Confirm` overrides every incarnation, and a process returns under a new name.
+/// Here a higher incarnation overrides it, so that a node can return under its own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Status {
     /// Only the member itself raises its incarnation.
@@ -80,7 +80,8 @@ impl Durable for Own {
     }
 }
 
-/// The status of every other address. Failed members keep theirs, because a late update would otherwise list them again.
+/// The status of every other address. Failed members keep theirs, because a late update would otherwise list
+/// them again.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Members {
     /// The status of n1 comes first. The member's own place stays unknown.

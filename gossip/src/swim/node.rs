@@ -24,7 +24,8 @@ pub struct Swim {
     pub(super) periods: u64,
     /// The members that the current round has yet to probe.
     pub(super) unprobed: Vec<NodeId>,
-    /// The addresses that the current round has left out, because they were not listed. It takes them in if they join.
+    /// The addresses that the current round has left out, because they were not listed. It takes them in if
+    /// they join.
     pub(super) skipped: BTreeSet<NodeId>,
     /// This period's probe, until its ack arrives.
     pub(super) unanswered: Option<Unanswered>,
@@ -94,7 +95,8 @@ impl Node for Swim {
             news: BTreeMap::new(),
             last_called: id,
         };
-        // The founders are the initial members, and begin by listing each other as alive. Any other node has to join.
+        // The founders are the initial members, and begin by listing each other as alive. Any other node has
+        // to join.
         if id.0 <= config.founders {
             for founder in (1..=config.founders).map(NodeId).filter(|founder| *founder != id) {
                 member.members.set(founder, Own::default().status());

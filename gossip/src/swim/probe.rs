@@ -7,7 +7,8 @@ use synod_protocol::{Effects, NodeId};
 
 use super::{Body, Probe, State, Swim, SwimEvent, SwimMessage, Timer, Update};
 
-/// This many probes after a boot ask which members are gone, because one probe may go to such a member, or be lost.
+/// This many probes after a boot ask which members are gone, because one probe may go to such a member, or be
+/// lost.
 const FIRST_PROBES: u64 = 3;
 
 /// A probe that has no `Ack` yet.
@@ -22,7 +23,8 @@ impl Swim {
     /// Ends one protocol period and begins the next.
     pub(super) fn on_period(&mut self, out: &mut Effects<Self>) {
         let unanswered = self.unanswered.take();
-        // A node that has left gets no probes, so it would miss the refutations of its suspects, and must not declare them failed.
+        // A node that has left gets no probes, so it would miss the refutations of its suspects, and must not
+        // declare them failed.
         if self.own.has_left {
             return;
         }
@@ -39,7 +41,8 @@ impl Swim {
         }
     }
 
-    /// Picks a member that this round has not probed yet. Two probes of one member are thus fewer than 2n periods apart.
+    /// Picks a member that this round has not probed yet. Two probes of one member are thus fewer than 2n
+    /// periods apart.
     fn next_target(&mut self, out: &mut Effects<Self>) -> Option<NodeId> {
         while let Some(target) = take_any(&mut self.unprobed, out) {
             if self.members.lists(target) {
@@ -53,8 +56,9 @@ impl Swim {
         take_any(&mut self.unprobed, out)
     }
 
-    /// Gives a new or returning member a place in the running round (§4.3), which is random because each target is drawn. No member
-    /// gets a second place, or one that comes and goes could keep the round from ending.
+    /// Gives a new or returning member a place in the running round (§4.3), which is random because each
+    /// target is drawn. No member gets a second place, or one that comes and goes could keep the round from
+    /// ending.
     pub(super) fn add_to_round(&mut self, member: NodeId) {
         if self.members.lists(member) && self.skipped.remove(&member) {
             self.unprobed.push(member);
@@ -63,8 +67,9 @@ impl Swim {
 
     /// Answers a ping, and tells the sender of members that it still lists although they are gone.
     ///
-    /// A founder that restarts lists all founders again, and the gossip about the gone ones may be long over. So the acks of its
-    /// first probes name them all. If those acks are lost, it is corrected when it spreads its suspicion of such a member.
+    /// A founder that restarts lists all founders again, and the gossip about the gone ones may be long over.
+    /// So the acks of its first probes name them all. If those acks are lost, it is corrected when it spreads
+    /// its suspicion of such a member.
     pub(super) fn on_ping(
         &mut self,
         from: NodeId,

@@ -39,8 +39,8 @@ impl Swim {
         }
     }
 
-    /// Answers an accusation with the next incarnation. The record is durable before any packet carries it, so a restart cannot undo an
-    /// announced incarnation.
+    /// Answers an accusation with the next incarnation. The record is durable before any packet carries it,
+    /// so a restart cannot undo an announced incarnation.
     ///
     /// Spec: Swim!Refute
     fn refute(&mut self, accusation: Status, out: &mut Effects<Self>) {
@@ -81,11 +81,13 @@ impl Swim {
         self.suspicions.values_mut().for_each(|suspicion| suspicion.age += 1);
     }
 
-    /// Returns the periods that a suspicion lasts: max − (max − min) · log(C + 1) / log(K + 1), with C confirmations.
+    /// Returns the periods that a suspicion lasts: max − (max − min) · log(C + 1) / log(K + 1), with C
+    /// confirmations.
     fn timeout(&self, suspicion: &Suspicion) -> u64 {
         let others = self.members.size() - 1;
         let min = u64::from(self.config.alpha) * u64::from(others.max(1).ilog10() + 1);
-        // Neither the suspect nor its first accuser can confirm, so a small group expects fewer confirmations.
+        // Neither the suspect nor its first accuser can confirm, so a small group expects fewer
+        // confirmations.
         let expected = CONFIRMATIONS.min(others.saturating_sub(1) as usize);
         if !self.config.lifeguard || expected == 0 {
             return min;
@@ -105,7 +107,8 @@ impl Swim {
         self.spread(update);
     }
 
-    /// Counts an independent confirmation of a running suspicion. The first K are passed on, so that others can count them too.
+    /// Counts an independent confirmation of a running suspicion. The first K are passed on, so that others
+    /// can count them too.
     fn add_accuser(&mut self, member: NodeId, by: NodeId) {
         if self.config.lifeguard
             && let Some(suspicion) = self.suspicions.get_mut(&member)

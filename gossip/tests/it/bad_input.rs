@@ -1,4 +1,5 @@
-//! No sequence of messages makes a node panic, under any settings that are valid. The inputs are random, and biased towards extremes.
+//! No sequence of messages makes a node panic, under any settings that are valid. The inputs are random, and
+//! biased towards extremes.
 use synod_gossip::{rumour, swim};
 use synod_protocol::{Caller, ClientId, Input, Node, NodeId, by_hand::fuzz, mix64};
 

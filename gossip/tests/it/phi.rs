@@ -1,7 +1,7 @@
 //! The phi accrual detector (Hayashibara et al. 2004).
 //!
-//! `phi` takes the expected interval between heartbeats, the observed intervals, and the time since the last heartbeat. It returns the
-//! level of suspicion.
+//! `phi` takes the expected interval between heartbeats, the observed intervals, and the time since the last
+//! heartbeat. It returns the level of suspicion.
 use std::time::Duration;
 
 use synod_gossip::phi;
@@ -9,7 +9,8 @@ use synod_protocol::mix64;
 
 const SECOND: Duration = Duration::from_secs(1);
 
-/// At threshold Φ, a live process is suspected in a share 10^−Φ of its intervals, if they are distributed as the model assumes.
+/// At threshold Φ, a live process is suspected in a share 10^−Φ of its intervals, if they are distributed as
+/// the model assumes.
 #[test]
 fn a_threshold_bounds_the_false_alarms() {
     let uniform = |nth: u64| ((mix64(nth) >> 11) + 1) as f64 / (1u64 << 53) as f64;

@@ -1,4 +1,5 @@
-//! The claims of SWIM (Das et al. 2002) and Lifeguard (Dadgar et al. 2018), and bugs that other implementations had.
+//! The claims of SWIM (Das et al. 2002) and Lifeguard (Dadgar et al. 2018), and bugs that other
+//! implementations had.
 //!
 //! `choose_next` fixes a member's next random choices, such as the index of its probe target.
 use std::time::Duration;
@@ -195,7 +196,8 @@ fn a_failed_probe_says_nothing_against_a_later_incarnation() {
 fn independent_confirmations_shorten_a_suspicion() {
     let lasts = |lifeguard, accusers: &[u32]| {
         let mut group = group(Config { lifeguard, ..Config::new(100) });
-        // n1 probes the members in their order, so it does not get to the suspect, and adds no confirmation of its own.
+        // n1 probes the members in their order, so it does not get to the suspect, and adds no confirmation
+        // of its own.
         group.choose_next(1, &[0; 70]);
         accusers.iter().for_each(|by| send_update_to_n1(&mut group, *by, 100, (Suspect, 0)));
         (0..70).find(|_| {
@@ -275,7 +277,8 @@ fn a_node_that_has_left_teaches_a_newcomer_no_dead_member() {
     assert_eq!(group.node(3).group(), [NodeId(3)]);
 }
 
-/// The gossip about both failures is long over, so only the packets' own updates can tell the members that they are accused.
+/// The gossip about both failures is long over, so only the packets' own updates can tell the members that
+/// they are accused.
 #[test]
 fn members_that_have_declared_each_other_failed_meet_again() {
     let mut group = group(Config::new(2));

@@ -1,8 +1,8 @@
 //! Listing: the stored names, merged with the digits of the keys that stand for themselves.
 //!
-//! A key below `FIRST_HASH` (2⁶³, so up to 19 digits) has no stored name: its decimal digits are its name. The other keys are hashes of
-//! text names. `hashes` counts those keys, and `names` has the names that are known. `skipping(p)` iterates over a sorted map from the
-//! first key for which `p` is false.
+//! A key below `FIRST_HASH` (2⁶³, so up to 19 digits) has no stored name: its decimal digits are its name.
+//! The other keys are hashes of text names. `hashes` counts those keys, and `names` has the names that are
+//! known. `skipping(p)` iterates over a sorted map from the first key for which `p` is false.
 use alloc::{
     string::{String, ToString},
     vec::Vec,
@@ -12,8 +12,8 @@ use super::Store;
 use crate::{Key, Page, name::FIRST_HASH};
 
 impl Store {
-    /// Returns the names that begin with `prefix` and sort after `after`. Each source yields one name beyond the limit, to find out
-    /// whether more follow.
+    /// Returns the names that begin with `prefix` and sort after `after`. Each source yields one name beyond
+    /// the limit, to find out whether more follow.
     pub(super) fn list(&self, prefix: &str, after: Option<&str>, limit: u32) -> Page {
         let limit = if limit == 0 { Page::MOST_NAMES } else { Page::MOST_NAMES.min(limit as usize) };
         let is_before = |name: &str| name < prefix || after.is_some_and(|after| name <= after);

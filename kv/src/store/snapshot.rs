@@ -1,7 +1,7 @@
 //! How a store is copied, compared, written and read.
 //!
-//! None of this shows the pages, and a name appears only where there is one. A store without names thus reads, prints and hashes as a
-//! plain map does, which old data folders and pinned runs rely on.
+//! None of this shows the pages, and a name appears only where there is one. A store without names thus
+//! reads, prints and hashes as a plain map does, which old data folders and pinned runs rely on.
 use alloc::{collections::BTreeMap, sync::Arc, vec::Vec};
 use core::{
     fmt,
@@ -17,7 +17,8 @@ use serde::{
 use super::{Entry, Store, StoredValue};
 use crate::{Key, Name, Value, name::FIRST_HASH};
 
-/// A copy of the pairs of a store, by key. A key with a name comes twice: first with its name, and then with its value.
+/// A copy of the pairs of a store, by key. A key with a name comes twice: first with its name, and then with
+/// its value.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Snapshot(pub Arc<[(Key, Value)]>);
 

@@ -1,7 +1,7 @@
 //! Keys with names: against a plain map, in listings, in snapshots and in histories.
 //!
-//! The store maps each name to a numeric key: a plain decimal below 2⁶³ to itself, and any other text to a hash from 2⁶³ on. A hashed key
-//! that was written only by number counts as `unnamed` in a listing.
+//! The store maps each name to a numeric key: a plain decimal below 2⁶³ to itself, and any other text to a
+//! hash from 2⁶³ on. A hashed key that was written only by number counts as `unnamed` in a listing.
 use std::{
     collections::BTreeMap,
     hash::{BuildHasher, RandomState},

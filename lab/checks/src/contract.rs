@@ -1,7 +1,10 @@
-//! A test that the algorithms' lab crates share. It checks two promises that the trait `Node` asks of an algorithm:
+//! A test that the algorithms' lab crates share. It checks two promises that the trait `Node` asks of an
+//! algorithm:
 //!
-//! * Handlers are deterministic. `Checker` executes each step of a simulated run again, and compares the results.
-//! * Each action of the TLA+ spec writes at most one disk record, and does so before its messages and replies.
+//! * Handlers are deterministic. `Checker` executes each step of a simulated run again, and compares the
+//!   results.
+//! * Each action of the TLA+ spec writes at most one disk record, and does so before its messages and
+//!   replies.
 use synod_lab_core::Simulated;
 use synod_protocol::contract::Checker;
 use synod_simulator::Fault;

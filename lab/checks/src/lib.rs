@@ -1,4 +1,5 @@
-//! The shared tests that every algorithm's lab crate runs, and helpers that simulate runs for the crate's own tests.
+//! The shared tests that every algorithm's lab crate runs, and helpers that simulate runs for the crate's own
+//! tests.
 //!
 //! | module | job |
 //! |---|---|

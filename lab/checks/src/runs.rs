@@ -1,7 +1,8 @@
-//! Helpers with which the tests of an algorithm `A` simulate runs as `synod run` does, and inspect their steps or their outcome.
+//! Helpers with which the tests of an algorithm `A` simulate runs as `synod run` does, and inspect their
+//! steps or their outcome.
 //!
-//! A test builds a `config`, calls `run`, and asks `failure_of` whether an invariant, liveness or linearizability was violated.
-//! `failures_in_parallel` repeats such a check for many seeds.
+//! A test builds a `config`, calls `run`, and asks `failure_of` whether an invariant, liveness or
+//! linearizability was violated. `failures_in_parallel` repeats such a check for many seeds.
 use std::{num::NonZero, ops::ControlFlow, sync::atomic::AtomicBool, thread, time::Duration};
 
 use synod_lab_core::{
@@ -17,14 +18,17 @@ pub fn config<A: Simulated>(seed: u64, size: &RunDefaults, faults: &[Fault]) -> 
     config.nodes = size.nodes;
     config.clients = size.clients;
     config.operations = size.operations;
-    // Faults are injected for this long. A phase without new faults follows, in which the cluster must make progress.
+    // Faults are injected for this long. A phase without new faults follows, in which the cluster must make
+    // progress.
     config.safety = size.sim_time;
-    // Clients pause ("think") between calls for so long that, without faults, the calls fill four fifths of the time.
+    // Clients pause ("think") between calls for so long that, without faults, the calls fill four fifths of
+    // the time.
     let per_call = size.sim_time.mul_f64(0.8 * f64::from(size.clients) / size.operations as f64);
     // The call itself is allowed 20 ms. The range ends at twice the mean pause.
     let think = per_call.saturating_sub(Duration::from_millis(20)) * 2;
     config.client.think = Duration::ZERO..think.min(Duration::from_secs(10));
-    // The algorithm declares which node failures it tolerates, and whether its nodes can rejoin with an empty disk.
+    // The algorithm declares which node failures it tolerates, and whether its nodes can rejoin with an empty
+    // disk.
     config.tolerance = A::tolerance(size.nodes);
     config.process.may_wipe = A::FAULTS.contains(&Fault::Wipe);
     config

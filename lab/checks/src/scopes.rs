@@ -1,7 +1,9 @@
-//! Model-checks each scope in `scopes/` exhaustively. The number of states is pinned, so that a change of behaviour fails a test.
+//! Model-checks each scope in `scopes/` exhaustively. The number of states is pinned, so that a change of
+//! behaviour fails a test.
 //!
-//! A scope is a named, bounded configuration for the model checker. A file in `scopes/` is TOML, with the expected counts of each scope.
-//! Its `claims` are the coverage goals that the scope's description promises. A scope that is too large for a test has only those.
+//! A scope is a named, bounded configuration for the model checker. A file in `scopes/` is TOML, with the
+//! expected counts of each scope. Its `claims` are the coverage goals that the scope's description promises.
+//! A scope that is too large for a test has only those.
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
@@ -99,7 +101,8 @@ fn all_scopes_have_claims_or_none<A: Explored>(pinned: &BTreeMap<String, ScopeCo
     assert!(with.is_empty() || without.is_empty(), "{}: the scopes {without:?} have no `claims`", A::NAME);
 }
 
-/// Explores each scope that this text of a file in `scopes/` names, and compares the counts and goals. It belongs in a slow test.
+/// Explores each scope that this text of a file in `scopes/` names, and compares the counts and goals. It
+/// belongs in a slow test.
 pub fn scopes_are_as_pinned<A: Explored>(pinned: &str) {
     let pinned = parse_pinned_counts(A::NAME, pinned);
     all_scopes_have_claims_or_none::<A>(&pinned);
@@ -114,7 +117,8 @@ pub fn scopes_are_as_pinned<A: Explored>(pinned: &str) {
     assert!(mismatches.is_empty(), "{}", mismatches.join("\n"));
 }
 
-/// Compares the counts of the smallest scope. If even that is too large for a quick test, its first states must violate nothing.
+/// Compares the counts of the smallest scope. If even that is too large for a quick test, its first states
+/// must violate nothing.
 pub fn smallest_scope_holds<A: Explored>(pinned: &str) {
     let (scope, pinned) = smallest_scope(A::NAME, pinned);
     if pinned.states <= QUICK_STATES {
@@ -125,7 +129,8 @@ pub fn smallest_scope_holds<A: Explored>(pinned: &str) {
     }
 }
 
-/// Explores the smallest scope with stateright's own checker, which must find the states and goals that Synod's search found.
+/// Explores the smallest scope with stateright's own checker, which must find the states and goals that
+/// Synod's search found.
 pub fn stateright_finds_the_pinned_count<A: Explored>(pinned: &str) {
     let (scope, pinned) = smallest_scope(A::NAME, pinned);
     let found = explore_scope::<A>(&scope, &pinned, Engine::Dfs { symmetry: false }, None);

@@ -1,8 +1,9 @@
-//! Tests leader election on disks that are slower than the election timeout, and with a leader whose disk hangs.
+//! Tests leader election on disks that are slower than the election timeout, and with a leader whose disk
+//! hangs.
 //!
-//! The tests of a leader-based algorithm call `leads_on_slow_disks`. Each check simulates a few seeds, and counts the elections and the
-//! answers to clients in windows of time. The setting `disk.sync` is the time of a normal fsync, and `disk.slow_sync` that during a disk
-//! fault.
+//! The tests of a leader-based algorithm call `leads_on_slow_disks`. Each check simulates a few seeds, and
+//! counts the elections and the answers to clients in windows of time. The setting `disk.sync` is the time of
+//! a normal fsync, and `disk.slow_sync` that during a disk fault.
 use std::{ops::Range, time::Duration};
 
 use synod_lab_core::Simulated;
@@ -76,8 +77,8 @@ fn run_with_slow_disks<A: Simulated>(
     record_event_times::<A>(&config, election_event)
 }
 
-/// Checks that a leader is elected and stays on slow disks, and is replaced if its disk hangs. `election_event` is the name of the event
-/// with which a node begins an election.
+/// Checks that a leader is elected and stays on slow disks, and is replaced if its disk hangs.
+/// `election_event` is the name of the event with which a node begins an election.
 pub fn leads_on_slow_disks<A: Simulated>(election_event: &'static str) {
     a_leader_is_elected_on_slow_disks_and_stays::<A>(election_event);
     a_leader_stays_when_its_own_disk_or_all_disks_get_slow::<A>(election_event);
@@ -110,7 +111,8 @@ fn a_leader_stays_when_its_own_disk_or_all_disks_get_slow<A: Simulated>(election
     }
 }
 
-/// Issue 503 of hashicorp/raft: heartbeats that wait for no disk keep a leader in office that can write nothing.
+/// Issue 503 of hashicorp/raft: heartbeats that wait for no disk keep a leader in office that can write
+/// nothing.
 fn a_leader_whose_disk_hangs_is_replaced<A: Simulated>(election_event: &'static str) {
     for seed in 0..3 {
         let EventTimes { elections, answers, .. } =

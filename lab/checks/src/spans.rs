@@ -1,7 +1,8 @@
-//! Test helpers that build the OpenTelemetry spans of a simulated run, as `synod run` exports them, and check their names.
+//! Test helpers that build the OpenTelemetry spans of a simulated run, as `synod run` exports them, and check
+//! their names.
 //!
-//! Only summary traces are checked. These show one call or one event of the cluster, and link to their messages instead of containing
-//! them.
+//! Only summary traces are checked. These show one call or one event of the cluster, and link to their
+//! messages instead of containing them.
 use std::collections::BTreeSet;
 
 use synod_lab_core::{Fault, RunDefaults, Simulated};
@@ -20,12 +21,14 @@ pub fn spans<A: Simulated>(seed: u64, size: &RunDefaults, faults: &[Fault]) -> (
     (spans, outcome)
 }
 
-/// The number of characters that Jaeger shows of a span's name at depth three, on the screen of a small laptop.
+/// The number of characters that Jaeger shows of a span's name at depth three, on the screen of a small
+/// laptop.
 const MAX_NAME_CHARS: usize = 30;
 
-/// Checks that each `(parent, child)` pair of span names appears in some run of 5 nodes and 10 seconds with the default faults. Names are
-/// compared without digits, and a root's parent is `""`. The name of a child, up to any parenthesis or comma, must fit on the
-/// screen, unless it lists the victims of a fault or the reason of a leader that steps down.
+/// Checks that each `(parent, child)` pair of span names appears in some run of 5 nodes and 10 seconds with
+/// the default faults. Names are compared without digits, and a root's parent is `""`. The name of a child,
+/// up to any parenthesis or comma, must fit on the screen, unless it lists the victims of a fault or the
+/// reason of a leader that steps down.
 pub fn assert_has_spans<A: Simulated>(calls: u64, wanted: &[(&str, &str)]) {
     let mut name_pairs = BTreeSet::new();
     let nodes = 5;

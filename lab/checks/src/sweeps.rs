@@ -1,4 +1,5 @@
-//! Sweeps an algorithm, to check that it keeps its guarantees under the faults that it tolerates, and reaches its coverage goals.
+//! Sweeps an algorithm, to check that it keeps its guarantees under the faults that it tolerates, and reaches
+//! its coverage goals.
 //!
 //! A coverage goal (`sometimes`) is a situation that some seed should reach.
 use std::{collections::BTreeSet, env, sync::atomic::AtomicBool};
@@ -16,8 +17,8 @@ pub fn seeds() -> Option<u64> {
     env::var("SYNOD_SEEDS").ok().map(|seeds| seeds.parse().expect("SYNOD_SEEDS is a number"))
 }
 
-/// Returns the algorithm's table of functions, with stubs for those that shrink, replay and draw a violation. These tests never call
-/// them, and they would take longer to compile than the sweep takes to run.
+/// Returns the algorithm's table of functions, with stubs for those that shrink, replay and draw a violation.
+/// These tests never call them, and they would take longer to compile than the sweep takes to run.
 pub const fn without_reports<A: Simulated>() -> Subject {
     Subject {
         shrink_moves: |_| unreachable!(),
@@ -64,8 +65,9 @@ pub fn sweep_holds<A: Simulated>() {
     sweep_without_violation::<A>(seeds().unwrap_or(6), lost_disk_seeds);
 }
 
-/// Checks that a longer sweep finds no violation, reaches each coverage goal of [`Simulated::sometimes`], and checks each property in
-/// some seed. Each free setting of a built-in algorithm must also change node by node. It belongs in a slow test.
+/// Checks that a longer sweep finds no violation, reaches each coverage goal of [`Simulated::sometimes`], and
+/// checks each property in some seed. Each free setting of a built-in algorithm must also change node by
+/// node. It belongs in a slow test.
 pub fn sweep_reaches_every_goal<A: Simulated>() {
     let name = A::NAME;
     let lost_disk_seeds = 20;
@@ -100,8 +102,8 @@ fn each_free_setting_changes<A: Simulated>() {
     }
 }
 
-/// Sweeps under the faults that the algorithm tolerates, and returns what the runs covered. If it tolerates the loss of a disk
-/// (`Fault::Wipe`), `lost_disk_seeds` further seeds inject only that fault.
+/// Sweeps under the faults that the algorithm tolerates, and returns what the runs covered. If it tolerates
+/// the loss of a disk (`Fault::Wipe`), `lost_disk_seeds` further seeds inject only that fault.
 fn sweep_without_violation<A: Simulated>(seeds: u64, lost_disk_seeds: u64) -> (Goals, Coverage) {
     let name = A::NAME;
     let (tally, coverage) = run_sweep_with_coverage::<A>(seeds, A::FAULTS, &[]);

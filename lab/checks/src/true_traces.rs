@@ -1,6 +1,7 @@
 //! Compares the summary traces of simulated runs with the events of those runs.
 //!
-//! The span builder counts votes by following packets. These checks take the count from the candidate's own events instead.
+//! The span builder counts votes by following packets. These checks take the count from the candidate's own
+//! events instead.
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use synod_lab_core::{Fault, Simulated};
@@ -72,7 +73,8 @@ pub fn traced_runs<A: Simulated>(seeds: u64, calls: u64) -> impl Iterator<Item =
 /// Returns the voters whose votes a candidate counts in this step.
 type CountedVotes<N> = fn(&Step<'_, N>) -> Vec<NodeId>;
 
-/// Checks each winner, term, vote and count of these seeds, and that the elections stay the same if every step is left out.
+/// Checks each winner, term, vote and count of these seeds, and that the elections stay the same if every
+/// step is left out.
 pub fn traces_match_the_run<A: Simulated>(seeds: u64, calls: u64, counted_votes: CountedVotes<A::Node>) {
     let mut victories = 0;
     for TracedRun { recording, spans, header } in traced_runs::<A>(seeds, calls) {
@@ -213,7 +215,8 @@ fn shown_candidacies(spans: &Spans) -> Vec<Candidacy> {
     all
 }
 
-/// Follows each yes and no to the step that handled its request. That step must be the voter's, and must not say the opposite.
+/// Follows each yes and no to the step that handled its request. That step must be the voter's, and must not
+/// say the opposite.
 fn assert_replies_are_true(spans: &Spans, step: &dyn Fn(usize) -> Facts) {
     let all = || spans.traces.iter().flat_map(|trace| &trace.spans);
     let receivers: HashMap<_, _> =
@@ -236,7 +239,8 @@ fn assert_replies_are_true(spans: &Spans, step: &dyn Fn(usize) -> Facts) {
     }
 }
 
-/// Each title must name the previous winner. A refusal for a log, term or ballot must give the voter's higher number first.
+/// Each title must name the previous winner. A refusal for a log, term or ballot must give the voter's higher
+/// number first.
 fn assert_titles_and_refusals_are_true(spans: &Spans) {
     let mut previous = None;
     for (_, _, title) in spans.leaders() {

@@ -1,10 +1,12 @@
-//! Draws from a seed which nodes of a run are Byzantine (the liars), and how they misbehave. The shrinker also gets simpler plans here.
+//! Draws from a seed which nodes of a run are Byzantine (the liars), and how they misbehave. The shrinker
+//! also gets simpler plans here.
 //!
 //! The user's `liars.*` settings (`Lying`) become a plan (`Liars`) with two kinds of misbehaviour:
 //!
-//! 1. Twins: a liar runs as two copies with one identity, and so equivocates. Each `Split` lists the nodes that hear the second copy for
-//!    a period.
-//! 2. Mutations: a rule changes one in `one_in` of a liar's messages to some receivers, or composes new ones from earlier messages.
+//! 1. Twins: a liar runs as two copies with one identity, and so equivocates. Each `Split` lists the nodes
+//!    that hear the second copy for a period.
+//! 2. Mutations: a rule changes one in `one_in` of a liar's messages to some receivers, or composes new ones
+//!    from earlier messages.
 //!
 //! Lists from which a value is drawn repeat the values that should be more likely.
 use synod_protocol::{
@@ -24,7 +26,8 @@ pub(crate) use compat::{plan_in, with_plan, without_plan};
 /// The prefix of the settings for Byzantine nodes.
 pub const PREFIX: &str = "liars.";
 
-/// Gives the liars a random stream of their own, so that drawing them changes no other choice of the seed. `draw.rs` has the other keys.
+/// Gives the liars a random stream of their own, so that drawing them changes no other choice of the seed.
+/// `draw.rs` has the other keys.
 const LIARS_KEY: u64 = 1_054;
 
 /// The facts about an algorithm from which the lab draws its liars.
@@ -50,18 +53,20 @@ impl ByzantineModel {
         }
     }
 
-    /// Returns the nodes that may lie in a cluster of this size: those that the algorithm neither trusts nor exempts from faults
-    /// (`spared`).
+    /// Returns the nodes that may lie in a cluster of this size: those that the algorithm neither trusts nor
+    /// exempts from faults (`spared`).
     pub(crate) fn candidates(&self, nodes: u32, tolerance: &Tolerance) -> Vec<NodeId> {
         let trusted = (self.byzantine)(nodes).never_lie;
         (1..=nodes).map(NodeId).filter(|id| !trusted.contains(id) && !tolerance.spared.contains(id)).collect()
     }
 
-    /// Turns the `liars.` settings into a plan, and adapts the other faults to it. Without such settings, `seed_may_add_liars` lets
-    /// the seed add as many liars as the algorithm tolerates. Unsatisfiable settings stay set, and [`Config::check`] rejects them.
+    /// Turns the `liars.` settings into a plan, and adapts the other faults to it. Without such settings,
+    /// `seed_may_add_liars` lets the seed add as many liars as the algorithm tolerates. Unsatisfiable
+    /// settings stay set, and [`Config::check`] rejects them.
     pub(crate) fn plan(&self, config: &mut Config, seed_may_add_liars: bool) {
         let nodes = config.nodes;
-        // `Site::Swarm` selects the random streams from which a seed draws its configuration, as in swarm testing.
+        // `Site::Swarm` selects the random streams from which a seed draws its configuration, as in swarm
+        // testing.
         let draws = &mut Draws::new(config.seed, Site::Swarm, LIARS_KEY, 0);
         let tolerated = (self.byzantine)(nodes).tolerated;
         let mut settings = config.liars.clone();
@@ -91,14 +96,15 @@ impl ByzantineModel {
         // A wipe replaces a disk by an empty one. Runs with liars schedule none.
         let fault_schedules = &mut config.nemesis.strikes;
         fault_schedules.remove(&Fault::Wipe);
-        // With more liars than it tolerates, the algorithm owes no progress, so the liveness check is turned off.
+        // With more liars than it tolerates, the algorithm owes no progress, so the liveness check is turned
+        // off.
         if liars > tolerated {
             config.liveness.operations = 0;
         }
     }
 
-    /// Draws a plan from the settings; `None` if the cluster cannot have these liars. The model checker passes no `faults_end`, and gets
-    /// a plan that needs neither a clock nor a memory.
+    /// Draws a plan from the settings; `None` if the cluster cannot have these liars. The model checker
+    /// passes no `faults_end`, and gets a plan that needs neither a clock nor a memory.
     pub(crate) fn draw_plan(
         &self,
         settings: &Lying,
@@ -142,7 +148,8 @@ impl ByzantineModel {
             (None, None) => {}
         }
         for &liar in &liars[..mutating_liars] {
-            // A mutating liar may get only the rule `COMPOSE`: it then keeps every message, and builds new ones from their signed parts.
+            // A mutating liar may get only the rule `COMPOSE`: it then keeps every message, and builds new
+            // ones from their signed parts.
             if self.composes && is_timed && draws.chance(0.5) {
                 let rule = self.draw_mutation(liar, nodes, is_timed, draws);
                 let all = (1..=nodes).map(NodeId).filter(|id| *id != liar).collect();
@@ -157,12 +164,14 @@ impl ByzantineModel {
         Some(plan)
     }
 
-    /// Draws one rule for a liar. Unless `is_timed`, the rule is for the model checker: it applies every time and remembers no messages.
+    /// Draws one rule for a liar. Unless `is_timed`, the rule is for the model checker: it applies every time
+    /// and remembers no messages.
     fn draw_mutation(&self, liar: NodeId, nodes: u32, is_timed: bool, draws: &mut Draws) -> Mutation {
         use Change::{Decrement, Drop, Earlier, Flip, Increment, Repeat, Silence};
         // This change takes its data from the liar's earlier messages, of which it remembers this many.
         let earlier = Earlier { remembers: if is_timed { 12 } else { 0 } };
-        // `Silence` withholds the message. The others edit a part of it: a number, a flag (`Flip`), or a collection (`Drop`, `Repeat`).
+        // `Silence` withholds the message. The others edit a part of it: a number, a flag (`Flip`), or a
+        // collection (`Drop`, `Repeat`).
         let changes =
             [Silence, Increment, Increment, Decrement, Decrement, Flip, Drop, Repeat, earlier, earlier];
         let mut to: Vec<NodeId> = (1..=nodes).map(NodeId).filter(|id| *id != liar).collect();
@@ -177,7 +186,8 @@ impl ByzantineModel {
     }
 }
 
-/// Divides the time until `faults_end` into up to six periods, and draws for each the nodes that hear the twins' second copies.
+/// Divides the time until `faults_end` into up to six periods, and draws for each the nodes that hear the
+/// twins' second copies.
 fn draw_splits(plan: &Liars, faults_end: Time, draws: &mut Draws) -> Vec<Split> {
     let periods = [0, 1, 1, 2, 3, 6][draws.below(6) as usize];
     let mut ends: Vec<Time> = (0..periods)

@@ -1,9 +1,10 @@
 //! The happened-before relation of a recorded run (Lamport 1978).
 //!
-//! Two steps are ordered if they belong to one node or client, or if a chain of messages connects them. This module reads steps without
-//! their types, so it works on the trace of any algorithm.
+//! Two steps are ordered if they belong to one node or client, or if a chain of messages connects them. This
+//! module reads steps without their types, so it works on the trace of any algorithm.
 //!
-//! A `Place` is a node, a client or the network. Public functions take step numbers; private ones take indexes into the recorded events.
+//! A `Place` is a node, a client or the network. Public functions take step numbers; private ones take
+//! indexes into the recorded events.
 use std::{
     cmp::Ordering,
     collections::{BTreeMap, VecDeque},
@@ -35,7 +36,8 @@ pub struct Event {
     pub place: Place,
     /// What happened, in a few words.
     pub text: String,
-    /// The previous recorded event at the same node or client. Network events are not ordered among themselves.
+    /// The previous recorded event at the same node or client. Network events are not ordered among
+    /// themselves.
     previous: Option<usize>,
     /// The event that sent the message which arrives here.
     sent_by: Option<usize>,
@@ -43,8 +45,8 @@ pub struct Event {
     has_unknown_sender: bool,
 }
 
-/// How two steps are ordered. A path begins with the earlier one and ends with the later one; between them are the sending and the
-/// arrival of each message that leads there.
+/// How two steps are ordered. A path begins with the earlier one and ends with the later one; between them
+/// are the sending and the arrival of each message that leads there.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Order {
     /// The two steps are the same step.
@@ -159,8 +161,8 @@ impl Causality {
         first.place != Place::Network && end.is_some_and(has_gap)
     }
 
-    /// Finds the path with the fewest messages. The search goes back from the end, and a step to an earlier one at the same place
-    /// costs nothing.
+    /// Finds the path with the fewest messages. The search goes back from the end, and a step to an earlier
+    /// one at the same place costs nothing.
     fn path(&self, from: usize, to: usize) -> Option<(Vec<usize>, usize)> {
         let mut reached = BTreeMap::from([(to, PathToEnd { messages: 0, next: to })]);
         let mut queue = VecDeque::from([(to, 0)]);
@@ -187,8 +189,8 @@ impl Causality {
         None
     }
 
-    /// Returns the numbers of the first and the last step of the path, and of each pair of steps at which a message leads from one place to
-    /// another.
+    /// Returns the numbers of the first and the last step of the path, and of each pair of steps at which a
+    /// message leads from one place to another.
     fn path_steps(&self, from: usize, to: usize, reached: &BTreeMap<usize, PathToEnd>) -> Vec<usize> {
         let mut path = vec![from];
         let mut index = from;
@@ -204,8 +206,8 @@ impl Causality {
         path.into_iter().map(|event| self.events[event].number).collect()
     }
 
-    /// Writes a log in the default format of [ShiViz](https://bestchai.bitbucket.io/shiviz/). Each step of a node or client has one line
-    /// with its description and one with its vector clock.
+    /// Writes a log in the default format of [ShiViz](https://bestchai.bitbucket.io/shiviz/). Each step of a
+    /// node or client has one line with its description and one with its vector clock.
     ///
     /// # Errors
     /// Fails if the writer fails.
@@ -255,8 +257,9 @@ struct UntypedStep {
     fault_event: Json,
 }
 
-/// The kinds of step. Inputs are `{"Timer": timer}`, `{"Message": [sender, message]}` or `{"Request": [caller, request]}`. The effects that
-/// matter here are `{"Send": [receiver, message]}`, `{"Reply": [caller, answer]}` and `{"Event": event}`.
+/// The kinds of step. Inputs are `{"Timer": timer}`, `{"Message": [sender, message]}` or
+/// `{"Request": [caller, request]}`. The effects that matter here are `{"Send": [receiver, message]}`,
+/// `{"Reply": [caller, answer]}` and `{"Event": event}`.
 #[derive(Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum UntypedKind {

@@ -5,7 +5,8 @@ use synod_simulator::{Fault, Override};
 
 static PROGRAM: OnceLock<String> = OnceLock::new();
 
-/// Records the name under which this program was started. A program with algorithms of its own is not called `synod`.
+/// Records the name under which this program was started. A program with algorithms of its own is not called
+/// `synod`.
 pub fn started_as(program: &str) {
     // A process starts once, so the first call wins.
     let _ = PROGRAM.set(synod_cli_shell::quote_program(program));

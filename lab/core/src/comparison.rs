@@ -1,7 +1,8 @@
-//! Puts a load on an algorithm that replicates the key–value store, and measures it, so that several algorithms can be compared.
+//! Puts a load on an algorithm that replicates the key–value store, and measures it, so that several
+//! algorithms can be compared.
 //!
-//! This is the library behind `synod compare`. A [`Contestant`] is one such algorithm without its type. It is simulated under a [`Load`],
-//! which may crash one server, the [`Victim`].
+//! This is the library behind `synod compare`. A [`Contestant`] is one such algorithm without its type. It is
+//! simulated under a [`Load`], which may crash one server, the [`Victim`].
 use std::{
     cell::RefCell,
     collections::{BTreeMap, BTreeSet},
@@ -29,12 +30,12 @@ pub use measured::{Measured, by_piece};
 
 /// An algorithm that replicates the key–value store, and the servers whose crash is worth measuring.
 pub trait Replicates: Simulated<Node: Node<Request: From<Command>>> {
-    /// The servers to crash, one in each measurement, with their labels for the report. An algorithm that names none is left out of the
-    /// tables of load and crashes.
+    /// The servers to crash, one in each measurement, with their labels for the report. An algorithm that
+    /// names none is left out of the tables of load and crashes.
     const VICTIMS: &'static [(&'static str, Victim)];
 
-    /// Returns whether this event says that the reads answered after it were dirty: they had to wait until the server knew what another one
-    /// had committed (CRAQ §2.3). By default, all reads are clean.
+    /// Returns whether this event says that the reads answered after it were dirty: they had to wait until
+    /// the server knew what another one had committed (CRAQ §2.3). By default, all reads are clean.
     fn answers_dirty(_: &<Self::Node as Node>::Event) -> bool {
         false
     }
@@ -45,7 +46,8 @@ pub trait Replicates: Simulated<Node: Node<Request: From<Command>>> {
 pub enum Victim {
     /// The server that leads at the time of the crash.
     Favourite,
-    /// `First`, `Middle` and `Last` are places among the servers that hold data: the head, the middle and the tail of a chain.
+    /// `First`, `Middle` and `Last` are places among the servers that hold data: the head, the middle and the
+    /// tail of a chain.
     First,
     /// The middle of a chain.
     Middle,
@@ -65,7 +67,8 @@ pub struct Contestant {
 }
 
 impl Contestant {
-    /// Says whether the algorithm takes part in the tables of load and crashes, which need clusters of every size.
+    /// Says whether the algorithm takes part in the tables of load and crashes, which need clusters of every
+    /// size.
     pub fn is_in_all_tables(&self) -> bool {
         !self.victims.is_empty()
     }
@@ -103,7 +106,8 @@ pub struct Load {
 const SEED: u64 = 2014;
 
 fn measure<A: Replicates>(load: &Load) -> Measured {
-    // An algorithm's fault `tolerance` lists the nodes that never fail as `spared`. The cluster needs `load.servers` nodes besides them.
+    // An algorithm's fault `tolerance` lists the nodes that never fail as `spared`. The cluster needs
+    // `load.servers` nodes besides them.
     let spared_count = |nodes: u32| A::tolerance(nodes).spared.len() as u32;
     let nodes =
         (load.servers..).find(|&nodes| nodes - spared_count(nodes) == load.servers).unwrap_or(load.servers);
@@ -133,7 +137,8 @@ fn measure<A: Replicates>(load: &Load) -> Measured {
         bytes: traffic.bytes,
         ..Measured::default()
     };
-    // The guarantee `Objects` is linearizability. Its checker maps calls to operations, which tells reads from writes.
+    // The guarantee `Objects` is linearizability. Its checker maps calls to operations, which tells reads
+    // from writes.
     let Kind::Objects { operation, .. } = A::promise().kind else { return measured };
     for call in &outcome.calls {
         let Some((at, _)) = call.returned else { continue };
@@ -159,7 +164,8 @@ fn measure<A: Replicates>(load: &Load) -> Measured {
     measured
 }
 
-/// Draws a client's `nth` call. Every write becomes a put of a number, so that all objects have the same size.
+/// Draws a client's `nth` call. Every write becomes a put of a number, so that all objects have the same
+/// size.
 fn get_or_put(workload: &Workload, client: ClientId, nth: u64, draws: &mut Draws) -> Command {
     match workload.command(client, nth, || draws.bits()) {
         command @ Command::Get { .. } => command,
@@ -175,8 +181,8 @@ fn within(window: &Range<Duration>, at: Time) -> bool {
 }
 
 impl Load {
-    /// Configures the simulator with messages of about 1 ms and fsyncs of about 0.1 ms. The run ends with the window, and has no liveness
-    /// phase. `spared` lists the nodes that never fail.
+    /// Configures the simulator with messages of about 1 ms and fsyncs of about 0.1 ms. The run ends with the
+    /// window, and has no liveness phase. `spared` lists the nodes that never fail.
     fn config(&self, nodes: u32, spared: &[NodeId]) -> Config {
         let us = Duration::from_micros;
         let mut config = Config::new(SEED);

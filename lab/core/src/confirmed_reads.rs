@@ -1,12 +1,14 @@
-//! Checks that every answered read was confirmed, also in runs without the write that would make its answer outdated.
+//! Checks that every answered read was confirmed, also in runs without the write that would make its answer
+//! outdated.
 //!
-//! Without clocks, a server must ask a quorum to learn that it has not been replaced: a message that it sent *after* the read began must
-//! reach a quorum, and the replies must come back. A response based on older information is stale in some run, because a quorum without
-//! this server may have acknowledged writes meanwhile. A history shows that only if such a write hit the same object; this check needs no
-//! write.
+//! Without clocks, a server must ask a quorum to learn that it has not been replaced: a message that it sent
+//! *after* the read began must reach a quorum, and the replies must come back. A response based on older
+//! information is stale in some run, because a quorum without this server may have acknowledged writes
+//! meanwhile. A history shows that only if such a write hit the same object; this check needs no write.
 //!
-//! The check uses vector clocks (Mattern 1989), of which a message carries the one entry that matters: the latest step of the receiver that
-//! the sender had seen. So the node that answers must hear from each member of the quorum directly, and not through other nodes.
+//! The check uses vector clocks (Mattern 1989), of which a message carries the one entry that matters: the
+//! latest step of the receiver that the sender had seen. So the node that answers must hear from each member
+//! of the quorum directly, and not through other nodes.
 //!
 //! ```text
 //! step 10   a client begins a read at n1
@@ -35,8 +37,9 @@ impl<N: Node> Clone for ConfirmedReads<N> {
 impl<N: Node> Copy for ConfirmedReads<N> {}
 
 impl<N: Node> ConfirmedReads<N> {
-    /// Creates the check. `quorum` returns the quorum that must confirm a read before this node answers it; the node itself always does.
-    /// `None`: the node needs no confirmation, for example because it may hold a lease.
+    /// Creates the check. `quorum` returns the quorum that must confirm a read before this node answers it;
+    /// the node itself always does. `None`: the node needs no confirmation, for example because it may hold a
+    /// lease.
     pub const fn new(is_read: fn(&N::Request) -> bool, quorum: fn(&N) -> Option<Quorum>) -> Self {
         ConfirmedReads { is_read, quorum }
     }
@@ -45,7 +48,8 @@ impl<N: Node> ConfirmedReads<N> {
 /// The property that an unconfirmed answer to a read violates.
 pub const CONFIRMED_READS: &str = "Confirmed Reads";
 
-/// Monitors the reads of a run. It records nothing while no read is pending, because a message sent before a read cannot confirm it.
+/// Monitors the reads of a run. It records nothing while no read is pending, because a message sent before a
+/// read cannot confirm it.
 pub(crate) struct ReadQuorumCheck<N: Node> {
     reads: ConfirmedReads<N>,
     tracker: Tracker,
@@ -140,7 +144,8 @@ impl Tracker {
             .map(|(_, step)| *step)
     }
 
-    /// Notes a client's call, and opens it if it is a read. A retry keeps the step in which the read first began.
+    /// Notes a client's call, and opens it if it is a read. A retry keeps the step in which the read first
+    /// began.
     fn on_call(&mut self, step: u64, caller: Caller, is_read: &dyn Fn() -> bool) {
         if self.start_step(caller).is_none() {
             self.close_read(caller.client);
@@ -150,7 +155,8 @@ impl Tracker {
         }
     }
 
-    /// Ends a client's pending read. After the last one, the tracked messages are forgotten, because they cannot confirm a later read.
+    /// Ends a client's pending read. After the last one, the tracked messages are forgotten, because they
+    /// cannot confirm a later read.
     fn close_read(&mut self, client: ClientId) {
         if self.pending_reads.remove(&client).is_some() && self.pending_reads.is_empty() {
             self.unsent.iter_mut().for_each(VecDeque::clear);
@@ -166,7 +172,8 @@ impl Tracker {
         }
     }
 
-    /// Records what the node knows in the step that sends a message. The message carries nothing newer, however late it leaves.
+    /// Records what the node knows in the step that sends a message. The message carries nothing newer,
+    /// however late it leaves.
     fn on_queued(&mut self, id: NodeId, to: NodeId, send: EffectId) {
         let latest_from_addressee = entry_of(entry_of(&mut self.received, id), to);
         let has_seen = latest_from_addressee.sent_in;
@@ -186,7 +193,8 @@ impl Tracker {
         }
     }
 
-    /// Fails unless a quorum has shown node `id` that it saw a step of `id` after step `start_step`, in which the read began.
+    /// Fails unless a quorum has shown node `id` that it saw a step of `id` after step `start_step`, in which
+    /// the read began.
     fn check_quorum(
         &mut self,
         quorum: &Quorum,
@@ -264,7 +272,8 @@ impl<N: Node> Observer<N> for ReadQuorumCheck<N> {
             (StepKind::Dropped { packet, .. }, _) => {
                 self.tracker.in_flight.take(*packet);
             }
-            // A client that is redirected to another node repeats the same read there, so the read stays open.
+            // A client that is redirected to another node repeats the same read there, so the read stays
+            // open.
             (StepKind::Returned { caller, answer, .. }, _) if matches!(**answer, Answer::Done(_)) => {
                 self.tracker.close_read(caller.client);
             }

@@ -1,8 +1,9 @@
 //! Trace validation: maps the steps of a recorded run to the actions of a TLA+ spec.
 //!
-//! A trace spec is a TLA+ module that accepts, or follows, a list of actions if the spec allows them in that order. A run's actions are
-//! `(step number, action)` pairs. A node's view is the part of its state that traces record, and its records are its writes to disk. An
-//! early send is a message that leaves before those writes are synced.
+//! A trace spec is a TLA+ module that accepts, or follows, a list of actions if the spec allows them in that
+//! order. A run's actions are `(step number, action)` pairs. A node's view is the part of its state that
+//! traces record, and its records are its writes to disk. An early send is a message that leaves before those
+//! writes are synced.
 use std::{collections::BTreeSet, time::Duration};
 
 use serde_json::{Value as Json, json};
@@ -20,48 +21,57 @@ mod synchrony;
 
 /// An algorithm whose runs are validated against a TLA+ spec.
 ///
-/// Two methods are required: `actions` translates a step into the spec's actions, and `post` gives the node's state after that step.
+/// Two methods are required: `actions` translates a step into the spec's actions, and `post` gives the node's
+/// state after that step.
 ///
-/// The trace spec has the list of actions in its constant `Trace`, and its position in the variable `l`. Each of its steps takes the
-/// record `Trace[l]`. Two optional definitions keep its state small:
+/// The trace spec has the list of actions in its constant `Trace`, and its position in the variable `l`. Each
+/// of its steps takes the record `Trace[l]`. Two optional definitions keep its state small:
 ///
-/// - `OnlyReceived == TRUE` says that actions read `msgs` only for the field `m` of their record, so other messages may be dropped.
+/// - `OnlyReceived == TRUE` says that actions read `msgs` only for the field `m` of their record, so other
+///   messages may be dropped.
 /// - `Tidy` is an action that drops what no later record depends on.
 ///
-/// If a definition scans a whole log, `follow.cfg` can replace it with a faster equivalent, as it does with `LastChangeIn` for Raft.
+/// If a definition scans a whole log, `follow.cfg` can replace it with a faster equivalent, as it does with
+/// `LastChangeIn` for Raft.
 ///
-/// A rejection prints the variables of the failing conjunct first. Of a large function, it shows the entries whose keys are in the event.
+/// A rejection prints the variables of the failing conjunct first. Of a large function, it shows the entries
+/// whose keys are in the event.
 pub trait Conforms: Simulated {
-    /// The path of the spec below `tla/` or in the user's project, such as `raft/Raft`. Then `raft/RaftTrace.tla` with
-    /// `raft/RaftTrace.follow.cfg` validates a trace, and `raft/models/MCRaft.….cfg` are the spec's models.
+    /// The path of the spec below `tla/` or in the user's project, such as `raft/Raft`. Then
+    /// `raft/RaftTrace.tla` with `raft/RaftTrace.follow.cfg` validates a trace, and
+    /// `raft/models/MCRaft.….cfg` are the spec's models.
     const SPEC: &'static str;
 
     /// Whether the spec has a `Crash` action. Otherwise a crash shows only as the `Restart` that follows it.
     const TELLS_CRASHES: bool = false;
 
-    /// Whether the spec models unsynced records, as it must if early sends reveal them. Then the action `Sync` reports how many more
-    /// `records` are durable, and actions whose records a crash lost stay in the run.
+    /// Whether the spec models unsynced records, as it must if early sends reveal them. Then the action
+    /// `Sync` reports how many more `records` are durable, and actions whose records a crash lost stay in the
+    /// run.
     ///
-    /// Such a spec undoes the unsynced records at a crash, and can reject an ordinary message that arrives before its sync. For any other
-    /// spec, the validator omits actions by these rules:
+    /// Such a spec undoes the unsynced records at a crash, and can reject an ordinary message that arrives
+    /// before its sync. For any other spec, the validator omits actions by these rules:
     ///
-    /// 1. An action owns the first record from its effect on, in the same step, unless an output or another action comes first. If a crash
-    ///    loses that record, the action is omitted.
-    /// 2. A spec may cover only a part of the state, so a record needs no action. If a crash loses such a record, the actions before it
-    ///    stay. The node's later actions are omitted, except those that wrote nothing and led to an early send.
-    /// 3. After the first omitted action, an action stays only if its index is that of an early send that left the node. It then has
-    ///    `after_lost_record` and no `post`, and the `Restart` before it stays too.
+    /// 1. An action owns the first record from its effect on, in the same step, unless an output or another
+    ///    action comes first. If a crash loses that record, the action is omitted.
+    /// 2. A spec may cover only a part of the state, so a record needs no action. If a crash loses such a
+    ///    record, the actions before it stay. The node's later actions are omitted, except those that wrote
+    ///    nothing and led to an early send.
+    /// 3. After the first omitted action, an action stays only if its index is that of an early send that
+    ///    left the node. It then has `after_lost_record` and no `post`, and the `Restart` before it stays
+    ///    too.
     ///
-    /// For example, a follower grants a vote, writes it, and crashes before the sync. The vote never left the node, so rule 1 omits its
-    /// action, and the spec sees only a `Restart`.
+    /// For example, a follower grants a vote, writes it, and crashes before the sync. The vote never left the
+    /// node, so rule 1 omits its action, and the spec sees only a `Restart`.
     ///
-    /// The spec judges an early send without the omitted actions. So a heartbeat passes, and an acknowledgement fails if the spec requires
-    /// its record. A correct early send is rejected too if the spec needs an omitted action to allow it; set this constant then.
+    /// The spec judges an early send without the omitted actions. So a heartbeat passes, and an
+    /// acknowledgement fails if the spec requires its record. A correct early send is rejected too if the
+    /// spec needs an omitted action to allow it; set this constant then.
     const TELLS_SYNCS: bool = false;
 
-    /// The constant of the trace spec that holds the set of Byzantine nodes, if it has one. The spec follows only correct
-    /// nodes, and [`actions`](Self::actions) gets each sender as the node that it claims to be, even if it is a second copy of
-    /// that node.
+    /// The constant of the trace spec that holds the set of Byzantine nodes, if it has one. The spec follows
+    /// only correct nodes, and [`actions`](Self::actions) gets each sender as the node that it claims to be,
+    /// even if it is a second copy of that node.
     const LIARS: Option<&'static str> = None;
 
     /// Returns the module that defines this action, for a spec that has several.
@@ -70,7 +80,8 @@ pub trait Conforms: Simulated {
         Self::SPEC.rsplit('/').next().unwrap_or(Self::SPEC)
     }
 
-    /// Returns why the trace spec cannot follow the runs of a cluster with this configuration; `None` if it can.
+    /// Returns why the trace spec cannot follow the runs of a cluster with this configuration; `None` if it
+    /// can.
     ///
     /// By default, it can follow only clusters with the default configuration.
     fn unknown(config: &ConfigOf<Self>, nodes: u32) -> Option<&'static str> {
@@ -83,7 +94,8 @@ pub trait Conforms: Simulated {
         None
     }
 
-    /// Returns the constants of the trace spec for this cluster. Arrays stand for sets. The constant `Trace` is added later.
+    /// Returns the constants of the trace spec for this cluster. Arrays stand for sets. The constant `Trace`
+    /// is added later.
     fn constants(config: &ConfigOf<Self>, nodes: u32) -> Vec<(&'static str, Json)> {
         let _ = config;
         vec![("Server", json!(names(nodes)))]
@@ -99,39 +111,44 @@ pub trait Conforms: Simulated {
         Self::constants(config, nodes)
     }
 
-    /// Returns the spec actions of a step in the order of its effects, each with the index of the effect that reports it.
+    /// Returns the spec actions of a step in the order of its effects, each with the index of the effect that
+    /// reports it.
     ///
-    /// An action is an object with the spec action's name in `action`, and its arguments. The optional `m` is the handled message, as it
-    /// appears in the spec's `msgs`. The caller adds `node` and `post`, and reports a boot as `Restart` before these actions.
+    /// An action is an object with the spec action's name in `action`, and its arguments. The optional `m` is
+    /// the handled message, as it appears in the spec's `msgs`. The caller adds `node` and `post`, and
+    /// reports a boot as `Restart` before these actions.
     ///
-    /// An action owns the first record from its index on, unless an output or another action comes first. A crash that loses this record
-    /// undoes the action. Other records need no action, so a spec may cover only a part of the state.
+    /// An action owns the first record from its index on, unless an output or another action comes first. A
+    /// crash that loses this record undoes the action. Other records need no action, so a spec may cover only
+    /// a part of the state.
     fn actions(done: &Done<'_, Self::Node>) -> Vec<(usize, Json)>;
 
-    /// Returns the state of a node after a step: an object whose fields the trace spec compares with its own. Null if there is nothing to
-    /// compare, because the spec covers less than the view shows.
+    /// Returns the state of a node after a step: an object whose fields the trace spec compares with its own.
+    /// Null if there is nothing to compare, because the spec covers less than the view shows.
     fn post(view: &<Self::Node as Node>::View) -> Json;
 
-    /// Returns the fields of [`post`](Self::post) that follow from a node's records. After each step they are compared with the view, and
-    /// so with the spec. By default there are none.
+    /// Returns the fields of [`post`](Self::post) that follow from a node's records. After each step they are
+    /// compared with the view, and so with the spec. By default there are none.
     fn on_disk(disk: &<Self::Node as Node>::Durable) -> Json {
         let _ = disk;
         Json::Null
     }
 
-    /// Returns a checker for the contents of records and replies, which the spec does not model. By default they are not checked.
+    /// Returns a checker for the contents of records and replies, which the spec does not model. By default
+    /// they are not checked.
     fn judge() -> Option<Box<dyn Judge<Self::Node>>> {
         None
     }
 
-    /// Returns the maximum message delay, if the algorithm needs a synchronous network. If the spec rejects a step after a message was lost
-    /// or took longer, the rejection does not count against the code.
+    /// Returns the maximum message delay, if the algorithm needs a synchronous network. If the spec rejects a
+    /// step after a message was lost or took longer, the rejection does not count against the code.
     fn synchrony(config: &ConfigOf<Self>) -> Option<Duration> {
         let _ = config;
         None
     }
 
-    /// Puts the actions of a run into the order that the spec expects, if that is not the order in which they happened.
+    /// Puts the actions of a run into the order that the spec expects, if that is not the order in which they
+    /// happened.
     fn arranged(actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
         actions
     }
@@ -146,7 +163,8 @@ pub struct Done<'a, N: Node> {
     pub input: Option<&'a Input<N>>,
     /// The effects of the step, in order.
     pub effects: &'a [Effect<N>],
-    /// The node's view before this step; `None` if the node booted, or if [`Conforms::post`] has nothing to compare.
+    /// The node's view before this step; `None` if the node booted, or if [`Conforms::post`] has nothing to
+    /// compare.
     pub before: Option<&'a N::View>,
 }
 
@@ -170,8 +188,8 @@ impl<'a, N: Node> Done<'a, N> {
     }
 }
 
-/// Lists the ids of the reads that an action answers in its field `answered`, if there are any. The trace spec then checks that the node
-/// is allowed to answer each of them.
+/// Lists the ids of the reads that an action answers in its field `answered`, if there are any. The trace
+/// spec then checks that the node is allowed to answer each of them.
 pub fn add_answered_reads(action: &mut Json, ids: impl Iterator<Item = Json>) {
     let ids: Vec<Json> = ids.collect();
     if !ids.is_empty() {
@@ -179,7 +197,8 @@ pub fn add_answered_reads(action: &mut Json, ids: impl Iterator<Item = Json>) {
     }
 }
 
-/// Marks the first `ClientRequest` of each call as `first`, which spares the trace spec a search of the whole log.
+/// Marks the first `ClientRequest` of each call as `first`, which spares the trace spec a search of the whole
+/// log.
 pub fn with_first_calls(mut actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
     let mut calls = BTreeSet::new();
     for (_, action) in &mut actions {

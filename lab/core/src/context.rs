@@ -1,7 +1,8 @@
 //! A thread-local value that a sweep passes on to its worker threads.
 //!
-//! The functions of the trait `Simulated`, which describes an algorithm to the simulator, take no `self`. A test of a third-party
-//! library builds its description at run time, so it installs that value by `with`, and those functions read it by `current`.
+//! The functions of the trait `Simulated`, which describes an algorithm to the simulator, take no `self`. A
+//! test of a third-party library builds its description at run time, so it installs that value by `with`, and
+//! those functions read it by `current`.
 use std::{any::Any, cell::RefCell, sync::Arc};
 
 /// Any value that threads can share.

@@ -1,14 +1,16 @@
-//! Describes a `Counterexample` for people: the headline of its report, its diagram, and a regression test. The submodules shrink, store
-//! and replay it.
+//! Describes a `Counterexample` for people: the headline of its report, its diagram, and a regression test.
+//! The submodules shrink, store and replay it.
 //!
-//! A counterexample has a violation, the settings of the nodes (`node`), and the `Schedule` that leads there (`course`). The schedule is
-//! a list of actions without times if that reproduces the violation. Otherwise it is a timed simulation with its deviations: the faults,
-//! calls and unusual delays that the violation needs. A timed run ends with a liveness phase, which heals only as many nodes as the
-//! algorithm needs and cuts off the others.
+//! A counterexample has a violation, the settings of the nodes (`node`), and the `Schedule` that leads there
+//! (`course`). The schedule is a list of actions without times if that reproduces the violation. Otherwise it
+//! is a timed simulation with its deviations: the faults, calls and unusual delays that the violation needs.
+//! A timed run ends with a liveness phase, which heals only as many nodes as the algorithm needs and cuts off
+//! the others.
 use synod_protocol::{NodeId, Violation, ViolationKind, majority};
 use synod_simulator::{Config, deviations::Deviation};
 
-// `no_violation` makes the placeholder that a replay file has instead of a violation if its run violated nothing.
+// `no_violation` makes the placeholder that a replay file has instead of a violation if its run violated
+// nothing.
 pub use crate::data::{Counterexample, Schedule, compat::no_violation};
 use crate::{
     diagram::Rows,
@@ -75,7 +77,8 @@ impl Counterexample {
         }
     }
 
-    /// Returns the faults and unusual delays of a timed run. Returns `None` for a list of actions, or if the seed draws everything.
+    /// Returns the faults and unusual delays of a timed run. Returns `None` for a list of actions, or if the
+    /// seed draws everything.
     pub fn deviations(&self) -> Option<&[Deviation]> {
         match &self.course {
             Schedule::Actions(_) => None,
@@ -103,8 +106,8 @@ impl Counterexample {
         self.headline_parts(unshrunk_len).lines()
     }
 
-    /// Returns the [headline](Counterexample::headline) with the notes that need a replay. They name the messages that arrived although a
-    /// crash lost a disk write that they relied on.
+    /// Returns the [headline](Counterexample::headline) with the notes that need a replay. They name the
+    /// messages that arrived although a crash lost a disk write that they relied on.
     #[doc(hidden)]
     pub fn replayed_headline(&self, subject: &Subject, unshrunk_len: Option<usize>) -> Vec<String> {
         let end_of_run = replay::Until::default();
@@ -120,11 +123,13 @@ impl Counterexample {
         self.describe(unshrunk_len, None)
     }
 
-    /// Builds the headline. `unshrunk_len` is the length before shrinking, and `rows` is the diagram of a replay, if one was made.
+    /// Builds the headline. `unshrunk_len` is the length before shrinking, and `rows` is the diagram of a
+    /// replay, if one was made.
     fn describe(&self, unshrunk_len: Option<usize>, rows: Option<&Rows>) -> Headline {
         let seed = self.seed.map(|seed| format!("seed {seed}: ")).unwrap_or_default();
         let Violation { property, story: message } = &self.violation;
-        // A run that violates nothing is stored in this type too. Only such a run has an origin, such as "directed by hand".
+        // A run that violates nothing is stored in this type too. Only such a run has an origin, such as
+        // "directed by hand".
         let violation = match self.origin() {
             // `{BAD}` switches the terminal to the style of errors, and `{BAD:#}` switches back.
             None => format!("{BAD}✗ {seed}{}{BAD:#}: {message}", Violation::heading_of(property, message)),
@@ -166,7 +171,8 @@ impl Counterexample {
             self.lost_record_notes(rows),
             self.cut_off_note(),
             self.liveness_note(),
-            // These two notes say how an algorithm declares that it need not survive mixed settings or an old disk.
+            // These two notes say how an algorithm declares that it need not survive mixed settings or an old
+            // disk.
             self.mixed_note(),
             self.old_disk_note(),
         ]
@@ -188,7 +194,8 @@ impl Counterexample {
             Some(many) => parts.push(format!("{many} faults or timing changes{shrunk_from}")),
         }
         parts.extend((!self.liars().is_empty()).then(|| "Byzantine faults".to_owned()));
-        // The settings are mixed if some node may boot with new values, as in a rolling change of the configuration.
+        // The settings are mixed if some node may boot with new values, as in a rolling change of the
+        // configuration.
         parts.extend(config.is_mixed().then(|| "mixed settings".to_owned()));
         parts.extend(self.cut_off_nodes().map(|nodes| format!("{nodes} cut off")));
         if parts.is_empty() {
@@ -244,15 +251,16 @@ impl Counterexample {
         notes
     }
 
-    /// Names the rate of calls, if they arrive without waiting for answers (an open loop). This load alone may cause the violation, and
-    /// is not among the deviations.
+    /// Names the rate of calls, if they arrive without waiting for answers (an open loop). This load alone
+    /// may cause the violation, and is not among the deviations.
     fn open_loop_cause(&self) -> Option<String> {
         let Schedule::Timed(config) = &self.course else { return None };
         let safety_phase_limit = config.safety;
         Some(format!("    · calls arrive at client.rate = {} for {safety_phase_limit:?}", config.rate()?))
     }
 
-    /// Replays the run with the algorithm `subject`. Returns the last `max` rows of the diagram, and its total number of steps.
+    /// Replays the run with the algorithm `subject`. Returns the last `max` rows of the diagram, and its
+    /// total number of steps.
     pub fn diagram(&self, subject: &Subject, max: usize) -> (Vec<String>, usize) {
         let (lines, steps, _) = self.diagram_with_last_node(subject, max);
         (lines, steps)
@@ -276,8 +284,8 @@ impl Counterexample {
         }
     }
 
-    /// Returns the source of a `#[test]` that fails as long as the counterexample ends in its violation. `found_by` is the command that
-    /// found it.
+    /// Returns the source of a `#[test]` that fails as long as the counterexample ends in its violation.
+    /// `found_by` is the command that found it.
     pub fn rust_test(&self, subject: &Subject, found_by: Option<&str>) -> String {
         rust_test::text(self, subject, found_by)
     }

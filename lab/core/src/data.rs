@@ -1,7 +1,9 @@
-//! Counterexamples, and the inputs and results of shrinking them, replaying them and stepping through them in the debugger.
+//! Counterexamples, and the inputs and results of shrinking them, replaying them and stepping through them in
+//! the debugger.
 //!
-//! These types name no type of an algorithm, so they can pass through [`Subject`](crate::Subject), the table of an algorithm's
-//! type-erased functions. The modules `counterexample` and `stage` (the debugger's back end) re-export them.
+//! These types name no type of an algorithm, so they can pass through [`Subject`](crate::Subject), the table
+//! of an algorithm's type-erased functions. The modules `counterexample` and `stage` (the debugger's back
+//! end) re-export them.
 use std::collections::BTreeSet;
 
 use serde::Serialize;
@@ -35,7 +37,8 @@ pub struct Counterexample {
     pub seed: Option<u64>,
     /// The size of the cluster.
     pub nodes: u32,
-    /// The settings of each node. With a list of actions, they also hold the plan of any [Byzantine nodes](Counterexample::liars).
+    /// The settings of each node. With a list of actions, they also hold the plan of any [Byzantine
+    /// nodes](Counterexample::liars).
     pub node: Json,
     /// The violation that the run ends in.
     pub violation: Violation,
@@ -66,7 +69,8 @@ pub struct Line {
 pub struct Found {
     /// The counterexample after shrinking.
     pub counterexample: Counterexample,
-    /// The number of actions before shrinking, or for a timed run that of its calls, faults and unusual delays.
+    /// The number of actions before shrinking, or for a timed run that of its calls, faults and unusual
+    /// delays.
     pub before: Option<usize>,
     /// How much work shrinking took.
     pub effort: Effort,
@@ -159,7 +163,8 @@ pub struct Choice {
 pub struct AutoSteps {
     /// The nodes that are partitioned from the others meanwhile.
     pub cut_off: BTreeSet<NodeId>,
-    /// The maximum number of further actions, which may be 0. For a timed run, the number of initial steps to convert to actions.
+    /// The maximum number of further actions, which may be 0. For a timed run, the number of initial steps to
+    /// convert to actions.
     pub most: usize,
 }
 
@@ -169,11 +174,13 @@ pub struct AutoSteps {
 #[non_exhaustive]
 pub struct ConvertedSteps {
     pub actions: Vec<Line>,
-    /// The first node that the actions leave in another state than the run did. Clocks and damaged disks can cause that.
+    /// The first node that the actions leave in another state than the run did. Clocks and damaged disks can
+    /// cause that.
     pub diverged: Option<NodeId>,
 }
 
-/// A message that never arrived in a failing run. The debugger offers to deliver it, to show what would have happened then.
+/// A message that never arrived in a failing run. The debugger offers to deliver it, to show what would have
+/// happened then.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Missing {
     /// How many actions had happened when the message could have arrived.

@@ -6,8 +6,9 @@
 //!   2     ├──────────▶●           │        PreVote t0; would vote for n1
 //! ```
 //!
-//! It is an observer, so that any stream of steps can be drawn. Each step of a node is a row; an arrow comes from the lane of the sender,
-//! regardless of when the message was sent. A fault that begins or ends has a row without a mark.
+//! It is an observer, so that any stream of steps can be drawn. Each step of a node is a row; an arrow comes
+//! from the lane of the sender, regardless of when the message was sent. A fault that begins or ends has a
+//! row without a mark.
 use std::marker::PhantomData;
 
 use synod_film::text::truncated;
@@ -25,7 +26,8 @@ pub(crate) mod unsynced;
 
 use unsynced::{Output, Unsynced};
 
-/// A message may carry a whole log, so its text is cut after this many characters. The events that follow it are never cut.
+/// A message may carry a whole log, so its text is cut after this many characters. The events that follow it
+/// are never cut.
 const MAX_INPUT: usize = 400;
 
 /// Watches a run and draws it.
@@ -55,17 +57,20 @@ pub struct Rows {
     /// Whether any client has received a response.
     is_answered: bool,
     rows: Vec<Row>,
-    /// Follows each output and the records of its step, to explain a message that outlives a record which a crash lost.
+    /// Follows each output and the records of its step, to explain a message that outlives a record which a
+    /// crash lost.
     pub(crate) unsynced: Unsynced,
     /// The node of the first crash that lost a record.
     pub(crate) first_to_lose_records: Option<NodeId>,
-    /// The row in which the liveness phase began, and the nodes that it cut off. `None` once all nodes are healed.
+    /// The row in which the liveness phase began, and the nodes that it cut off. `None` once all nodes are
+    /// healed.
     liveness_phase: Option<(usize, Vec<NodeId>)>,
     /// Whether the run fails because the healed nodes make no progress.
     pub(crate) is_stalled: bool,
     /// The node whose replaced disk boots again beside its replacement. That old disk has the last lane.
     pub(crate) old_disk_of: Option<NodeId>,
-    /// Each property's verdict in a replay. The verdicts are not drawn, and are kept here because `Replayed` cannot gain a field.
+    /// Each property's verdict in a replay. The verdicts are not drawn, and are kept here because `Replayed`
+    /// cannot gain a field.
     pub(crate) replay_verdicts: Verdicts,
 }
 
@@ -79,7 +84,8 @@ struct Row {
     mark: &'static str,
     text: String,
     is_failure: bool,
-    /// Whether the step is routine, like a heartbeat: it has no record or event, and the node has handled this kind of input before.
+    /// Whether the step is routine, like a heartbeat: it has no record or event, and the node has handled
+    /// this kind of input before.
     is_quiet: bool,
     is_timer: bool,
     /// Whether the step has an event of the algorithm.
@@ -123,7 +129,8 @@ impl<A: Simulated> Diagram<A> {
         for effect in what.effects() {
             match effect {
                 Effect::Persist(_) => records += 1,
-                // The algorithm puts the events that are worth showing into words, such as "would vote for n1".
+                // The algorithm puts the events that are worth showing into words, such as "would vote for
+                // n1".
                 Effect::Event(event) => captions.extend(A::caption(event)),
                 _ => {}
             }
@@ -242,7 +249,8 @@ impl Rows {
         marks.find_map(|(index, row)| row.at.filter(|_| !self.is_bystander(row.at, index)))
     }
 
-    /// Returns whether this node was cut off in this row, and so has no part in the others' failure to make progress.
+    /// Returns whether this node was cut off in this row, and so has no part in the others' failure to make
+    /// progress.
     pub(crate) fn is_bystander(&self, node: Option<NodeId>, row: usize) -> bool {
         let (Some(node), Some((began, cut_off))) = (node, &self.liveness_phase) else { return false };
         self.is_stalled && row > *began && cut_off.contains(&node)
@@ -316,7 +324,8 @@ impl Rows {
         });
     }
 
-    /// Adds a row for what a node did. `records` is how many records it wrote, and `captions` are the events that it noted.
+    /// Adds a row for what a node did. `records` is how many records it wrote, and `captions` are the events
+    /// that it noted.
     fn add_node_step(&mut self, id: NodeId, step: NodeStep<'_>, records: u64, captions: &str) {
         let Some(slot) = (id.0 as usize).checked_sub(1).filter(|slot| *slot < self.is_up.len()) else {
             return;

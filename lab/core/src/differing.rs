@@ -3,8 +3,8 @@ use std::fmt::Debug;
 
 use synod_protocol::{Nodes, readable};
 
-/// Compares the same part of each running node. Describes two nodes that differ, or returns `None` if all are equal. Use it in
-/// [`Simulated::disagreement`](crate::Simulated::disagreement):
+/// Compares the same part of each running node. Describes two nodes that differ, or returns `None` if all are
+/// equal. Use it in [`Simulated::disagreement`](crate::Simulated::disagreement):
 ///
 /// ```
 /// # use synod_lab_core::{Disagreement, differing, protocol::*};

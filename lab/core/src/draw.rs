@@ -1,14 +1,17 @@
 //! Draws a small run from a seed, with its own cluster, workload and faults.
 //!
-//! A fixed configuration finds only the bugs that it exposes. So each seed draws the numbers of nodes and clients, the classes, severity
-//! and rate of faults, and the algorithm's settings (swarm testing, Groce et al. 2012). Faults may come faster than elections, because
-//! leadership bugs need several leaders within a few calls, and leaders that fail right after a write.
+//! A fixed configuration finds only the bugs that it exposes. So each seed draws the numbers of nodes and
+//! clients, the classes, severity and rate of faults, and the algorithm's settings (swarm testing, Groce et
+//! al. 2012). Faults may come faster than elections, because leadership bugs need several leaders within a
+//! few calls, and leaders that fail right after a write.
 //!
-//! `Draws::new(seed, site, key, …)` is a random stream of its own for each key, so one choice does not shift the others. A run has a
-//! `safety` phase with faults, and then a liveness phase without new ones. The nemesis injects the faults (`Strikes`), and aims the
-//! share `at_favourite` of them at the leader. Clients `think` between calls.
+//! `Draws::new(seed, site, key, …)` is a random stream of its own for each key, so one choice does not shift
+//! the others. A run has a `safety` phase with faults, and then a liveness phase without new ones. The
+//! nemesis injects the faults (`Strikes`), and aims the share `at_favourite` of them at the leader. Clients
+//! `think` between calls.
 //!
-//! The `Subject` is the algorithm under test without its type, and `subject.table()` has its functions. A knob is a setting by name.
+//! The `Subject` is the algorithm under test without its type, and `subject.table()` has its functions. A
+//! knob is a setting by name.
 use std::{hash::Hasher, ops::Range, path::PathBuf, time::Duration};
 
 use serde_json::Value as Json;
@@ -43,13 +46,15 @@ pub struct Overrides {
 }
 
 impl Overrides {
-    /// Returns the node settings that the seed draws, with the overrides applied. Returns `None` if no override concerns the nodes.
+    /// Returns the node settings that the seed draws, with the overrides applied. Returns `None` if no
+    /// override concerns the nodes.
     ///
     /// # Errors
     /// Fails if the resulting settings are invalid.
     pub fn node(&self, subject: &Subject, config: &Config) -> Result<Option<Json>, ConfigError> {
         let set = self.node_overrides();
-        // A long `network.delay` concerns the nodes too, because all drawn times are then multiplied by the slowdown.
+        // A long `network.delay` concerns the nodes too, because all drawn times are then multiplied by the
+        // slowdown.
         if set.is_empty() && self.slowdown() == 1 {
             return Ok(None);
         }
@@ -66,8 +71,8 @@ impl Overrides {
         node_knobs::node_overrides(self.scenario.as_ref().map(|(_, scenario)| scenario), &self.set)
     }
 
-    /// Lists the overrides for the sweep report. Only reports with equal lists can be merged. A scenario appears with its file name and a
-    /// digest of its content, but without its directory.
+    /// Lists the overrides for the sweep report. Only reports with equal lists can be merged. A scenario
+    /// appears with its file name and a digest of its content, but without its directory.
     pub fn in_words(&self) -> Vec<String> {
         let scenario = self.scenario.iter().map(|(file, scenario)| {
             let mut digest = Digest::new(0);
@@ -81,7 +86,8 @@ impl Overrides {
 
 const MS: fn(u64) -> Duration = Duration::from_millis;
 
-/// The keys of the random streams. Smaller keys belong to the classes of faults, and 1,001 to the settings of the nodes.
+/// The keys of the random streams. Smaller keys belong to the classes of faults, and 1,001 to the settings of
+/// the nodes.
 const CLUSTER_KEY: u64 = 1_000;
 const FAULT_TIMING_KEY: u64 = 1_002;
 const PRIORITIES_KEY: u64 = 1_003;
@@ -90,13 +96,15 @@ const WORKLOAD_KEY: u64 = 1_005;
 const CLIENT_DEADLINE_KEY: u64 = 1_007;
 const CRASHES_ONLY_KEY: u64 = 1_008;
 
-/// Draws the run of this seed, with faults of these classes. The run follows the scenario, if any, and overrides apply after all draws.
+/// Draws the run of this seed, with faults of these classes. The run follows the scenario, if any, and
+/// overrides apply after all draws.
 pub fn draw(subject: &Subject, seed: u64, faults: &[Fault], overrides: &Overrides) -> Config {
     let mut config = draw_settings(subject, seed, faults, overrides);
     // Nothing can be derived from an invalid size. `try_draw` reports it.
     let has_valid_size = check_size(subject, &config).is_ok();
     if has_valid_size {
-        // The tolerance limits the faults: it says how many nodes must be up for progress, and which never fail or lose their disks.
+        // The tolerance limits the faults: it says how many nodes must be up for progress, and which never
+        // fail or lose their disks.
         config.tolerance = subject.fault_tolerance(&config.workload(), config.nodes);
     }
     // A node may lose its disk only if the algorithm lists that among the faults that it survives.
@@ -107,8 +115,8 @@ pub fn draw(subject: &Subject, seed: u64, faults: &[Fault], overrides: &Override
         config.tolerance.needed = config.tolerance.needed.max(subject.nodes_needed_to_serve(&node_config));
     }
     if has_valid_size {
-        // This call chooses the Byzantine nodes and their behaviour. The seed may add some of its own accord only if the user has not
-        // changed the algorithm's list of faults.
+        // This call chooses the Byzantine nodes and their behaviour. The seed may add some of its own accord
+        // only if the user has not changed the algorithm's list of faults.
         subject.table().byzantine.plan(&mut config, faults == subject.faults);
     }
     config
@@ -139,7 +147,8 @@ pub fn try_draw(
     Ok((config, node_config))
 }
 
-/// Validates the settings from which others are derived. An algorithm allocates for each node, so this comes before it is asked anything.
+/// Validates the settings from which others are derived. An algorithm allocates for each node, so this comes
+/// before it is asked anything.
 pub(crate) fn check_size(subject: &Subject, config: &Config) -> Result<(), String> {
     let name = subject.name;
     let min = subject.least_nodes;
@@ -167,15 +176,16 @@ pub(crate) fn make_time_for_liveness(config: &mut Config) {
     config.liveness.within = config.liveness.within.max(time_for_liveness(config));
 }
 
-/// Draws the settings of the simulator. The faults that the algorithm tolerates are left for `draw` to add, because it cannot be asked
-/// about a cluster below its minimum size, which the user may have set.
+/// Draws the settings of the simulator. The faults that the algorithm tolerates are left for `draw` to add,
+/// because it cannot be asked about a cluster below its minimum size, which the user may have set.
 pub(crate) fn draw_settings(subject: &Subject, seed: u64, faults: &[Fault], overrides: &Overrides) -> Config {
     let mut draws = Draws::new(seed, Site::Swarm, CLUSTER_KEY, 0);
     let base = Config::new(seed);
-    // Half of the seeds omit the rarer classes, because a cluster under many simultaneous faults makes little progress.
+    // Half of the seeds omit the rarer classes, because a cluster under many simultaneous faults makes little
+    // progress.
     let common_faults_only = Draws::new(seed, Site::Swarm, COMMON_FAULTS_ONLY_KEY, 0).chance(0.5);
-    // A Byzantine node that builds messages from earlier ones (`composes`) needs a cluster that makes much progress, so some of these
-    // seeds have no faults but crashes.
+    // A Byzantine node that builds messages from earlier ones (`composes`) needs a cluster that makes much
+    // progress, so some of these seeds have no faults but crashes.
     let crashes_only = subject.table().byzantine.composes
         && faults == subject.faults
         && Draws::new(seed, Site::Swarm, CRASHES_ONLY_KEY, 0).chance(0.2);
@@ -222,9 +232,11 @@ pub(crate) fn draw_settings(subject: &Subject, seed: u64, faults: &[Fault], over
     }
     // Deliveries by priority, and not by chance, find orders that chance does not (Burckhardt et al. 2010).
     let mut priority_draws = Draws::new(seed, Site::Swarm, PRIORITIES_KEY, 0);
-    // Priorities can delay a packet without a bound, so they are drawn only together with the fault of delays.
+    // Priorities can delay a packet without a bound, so they are drawn only together with the fault of
+    // delays.
     let has_priorities = priority_draws.chance(0.1) && faults.contains(&Fault::Delay);
-    // The change points fall `among` the first so many deliveries, and `slot` is the time between two deliveries.
+    // The change points fall `among` the first so many deliveries, and `slot` is the time between two
+    // deliveries.
     config.network.priorities = has_priorities.then(|| Priorities {
         change_points: priority_draws.below(5) as u32,
         among: one_of(&mut priority_draws, &[100, 1_000, 10_000]),
@@ -243,14 +255,15 @@ pub(crate) fn draw_settings(subject: &Subject, seed: u64, faults: &[Fault], over
         config.load.clear();
     }
     if config.extra().clients_keep_ids {
-        // These clients call again under the same id after giving up. That matters most when they give up sooner than a cluster replaces
-        // its leader.
+        // These clients call again under the same id after giving up. That matters most when they give up
+        // sooner than a cluster replaces its leader.
         config.client.give_up_after =
             MS(one_of(&mut Draws::new(seed, Site::Swarm, CLIENT_DEADLINE_KEY, 0), &[120, 400, 1_500]));
     }
-    // A drawn workload may tighten the liveness check, so that the algorithm must keep up with it. Once the user changes the load, the
-    // algorithm's usual check applies again. Only the settings with these prefixes leave the load unchanged. They configure Byzantine
-    // nodes, the guided search, nodes with different settings, and replaced disks that boot again.
+    // A drawn workload may tighten the liveness check, so that the algorithm must keep up with it. Once the
+    // user changes the load, the algorithm's usual check applies again. Only the settings with these prefixes
+    // leave the load unchanged. They configure Byzantine nodes, the guided search, nodes with different
+    // settings, and replaced disks that boot again.
     if overrides.settings().any(|(name, _)| {
         ![byzantine::PREFIX, SEARCH_PREFIX, MIXED_PREFIX, OLD_DISK_PREFIX]
             .iter()
@@ -258,11 +271,13 @@ pub(crate) fn draw_settings(subject: &Subject, seed: u64, faults: &[Fault], over
     }) {
         reset_liveness_promise(&mut config);
     }
-    // If the user has set a long `network.delay`, the clients' times, the phases and the faults are stretched to fit it.
+    // If the user has set a long `network.delay`, the clients' times, the phases and the faults are stretched
+    // to fit it.
     slow_network::slow_down(&mut config, overrides.slowdown());
     if let Some((_, scenario)) = &overrides.scenario {
-        // The times in a scenario are fractions of the safety phase. So this phase ends by time and not after a number of calls, unless the
-        // scenario says otherwise, and the calls that were drawn are spread over it.
+        // The times in a scenario are fractions of the safety phase. So this phase ends by time and not after
+        // a number of calls, unless the scenario says otherwise, and the calls that were drawn are spread
+        // over it.
         let time_per_call = config.safety.mul_f64(f64::from(config.clients) / config.operations as f64);
         config.client.think = Duration::ZERO..config.client.think.end.max(2 * time_per_call);
         config.operations = u64::MAX;
@@ -281,8 +296,8 @@ pub(crate) fn draw_settings(subject: &Subject, seed: u64, faults: &[Fault], over
     config
 }
 
-/// Makes the cluster large enough and the run long enough for a scenario, unless the scenario sets the number of nodes or the
-/// time itself.
+/// Makes the cluster large enough and the run long enough for a scenario, unless the scenario sets the number
+/// of nodes or the time itself.
 fn fit_to_scenario(subject: &Subject, config: &mut Config, scenario: &Scenario) {
     const MAX_NODES: u32 = 99;
     for call in config.clone().with_scenario(scenario.clone()).scripted_calls() {
@@ -315,8 +330,8 @@ fn fit_to_scenario(subject: &Subject, config: &mut Config, scenario: &Scenario) 
     }
 }
 
-/// Lowers some of the algorithm's size thresholds, so that a short run crosses them. `thresholds` pairs each name with a small value.
-/// Only one seed in three does this, because most runs should be like real ones.
+/// Lowers some of the algorithm's size thresholds, so that a short run crosses them. `thresholds` pairs each
+/// name with a small value. Only one seed in three does this, because most runs should be like real ones.
 pub(crate) fn with_thresholds(
     mut params: WorkloadParams,
     thresholds: &[(&str, usize)],
@@ -334,8 +349,8 @@ fn one_of<T: Copy>(draws: &mut Draws, among: &[T]) -> T {
     among[draws.below(among.len() as u64) as usize]
 }
 
-/// Draws a range of times. It ends at `min_ms` milliseconds, or at twice, four times, … as many, up to `max_ms`. It begins at an eighth of
-/// its end.
+/// Draws a range of times. It ends at `min_ms` milliseconds, or at twice, four times, … as many, up to
+/// `max_ms`. It begins at an eighth of its end.
 fn duration_range(draws: &mut Draws, min_ms: u64, max_ms: u64) -> Range<Duration> {
     let doublings = u64::from((max_ms / min_ms).max(1).ilog2());
     let longest = min_ms << draws.below(doublings + 1);

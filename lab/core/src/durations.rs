@@ -19,7 +19,8 @@ fn collect(name: &str, value: &Json, found: &mut Vec<(String, Range<Duration>)>)
     }
 }
 
-/// Multiplies all durations, so that their ratios stay: a heartbeat interval remains below its election timeout.
+/// Multiplies all durations, so that their ratios stay: a heartbeat interval remains below its election
+/// timeout.
 pub(crate) fn multiply(settings: &mut Json, factor: u32) {
     // A list of two numbers could be read as a duration, too.
     if settings.is_object()

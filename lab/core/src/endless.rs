@@ -1,4 +1,5 @@
-//! Ends a run in which messages cause each other without end. Such a run would take as long as its phases allow, or all memory.
+//! Ends a run in which messages cause each other without end. Such a run would take as long as its phases
+//! allow, or all memory.
 use std::collections::BTreeMap;
 
 use synod_protocol::{
@@ -8,15 +9,15 @@ use synod_protocol::{
 /// The property that such a run violates.
 pub(crate) const ENDLESS: &str = "Messages come to an end";
 
-/// The limit on a chain of messages that a node sends itself. Each takes 10 µs, so nothing else can happen meanwhile. The same limit
-/// applies to the messages in flight from a node to itself.
+/// The limit on a chain of messages that a node sends itself. Each takes 10 µs, so nothing else can happen
+/// meanwhile. The same limit applies to the messages in flight from a node to itself.
 const MAX_TO_ITSELF: usize = 10_000;
 
 /// The limit on packets in flight.
 const MAX_IN_FLIGHT: u64 = 1_000_000;
 
-/// Each request without an answer raises both limits on packets in flight by this number. A backlog of requests causes many packets, and
-/// does come to an end.
+/// Each request without an answer raises both limits on packets in flight by this number. A backlog of
+/// requests causes many packets, and does come to an end.
 const PACKETS_PER_REQUEST: u64 = 8;
 
 /// Counts the packets in flight, and the length of each chain of messages that a node sends itself.
@@ -42,7 +43,8 @@ impl MessageLoopCheck {
         packets > max + PACKETS_PER_REQUEST * self.unanswered
     }
 
-    /// Notes that a packet was delivered or dropped. If a node had sent it to itself, that chain of messages grows by one.
+    /// Notes that a packet was delivered or dropped. If a node had sent it to itself, that chain of messages
+    /// grows by one.
     fn arrived(&mut self, packet: PacketId, step: u64) {
         self.in_flight = self.in_flight.saturating_sub(1);
         if !self.to_itself.is_empty() {
@@ -94,8 +96,8 @@ impl<N: Node> Observer<N> for MessageLoopCheck {
             StepKind::Returned { packet, .. } => {
                 self.arrived(*packet, step.number);
                 self.unanswered = self.unanswered.saturating_sub(1);
-                // A busy node may keep messaging itself to learn when its writes are synced. An answer to a client shows progress, so it
-                // ends the chain.
+                // A busy node may keep messaging itself to learn when its writes are synced. An answer to a
+                // client shows progress, so it ends the chain.
                 self.last_to_itself = None;
             }
             StepKind::Dropped { packet, .. } => self.arrived(*packet, step.number),

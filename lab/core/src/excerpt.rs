@@ -1,7 +1,8 @@
 //! Selects the steps to write to the trace of a run that is too long to record in full.
 //!
-//! The trace keeps the run's beginning, its end, and a stretch of consecutive steps around each notable event, such as an election. For
-//! example, with an event at step 5,000 and lines of 300 bytes, a stretch of 60,000 bytes has the steps 4,980 to 5,179.
+//! The trace keeps the run's beginning, its end, and a stretch of consecutive steps around each notable
+//! event, such as an election. For example, with an event at step 5,000 and lines of 300 bytes, a stretch of
+//! 60,000 bytes has the steps 4,980 to 5,179.
 use std::collections::VecDeque;
 
 /// The number of stretches is limited, and so are the bytes of all stretches together and of each one.
@@ -9,7 +10,8 @@ const MAX_STRETCHES: usize = 128;
 const TOTAL_BYTES: i64 = 1_920_000;
 const MAX_STRETCH_BYTES: i64 = 60_000;
 
-/// How many steps before its event a stretch begins, because what led to an election matters as much as the election.
+/// How many steps before its event a stretch begins, because what led to an election matters as much as the
+/// election.
 const LEAD_IN_STEPS: u64 = 20;
 
 /// How many steps at the end are kept in any case, because they show what ended the run.
@@ -22,15 +24,16 @@ pub(crate) struct Excerpt {
     moments: VecDeque<u64>,
     /// How many bytes each stretch has.
     bytes_per_stretch: i64,
-    /// How many bytes the present stretch may still write. A long line can make this negative, which shortens the next stretch.
+    /// How many bytes the present stretch may still write. A long line can make this negative, which shortens
+    /// the next stretch.
     credit: i64,
     /// The first of the last steps, which are kept in any case.
     tail_start: u64,
 }
 
 impl Excerpt {
-    /// `steps` is the length of the run, and `event_steps` are the steps with notable events, in ascending order. If there are more
-    /// events than stretches, the stretches are spread evenly over them.
+    /// `steps` is the length of the run, and `event_steps` are the steps with notable events, in ascending
+    /// order. If there are more events than stretches, the stretches are spread evenly over them.
     pub(crate) fn new(steps: u64, event_steps: &[u64]) -> Excerpt {
         let stretches = MAX_STRETCHES.min(event_steps.len() + 1);
         // The first stretch is the beginning of the run.

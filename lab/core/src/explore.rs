@@ -1,9 +1,13 @@
-//! Implements `synod check`: model-checks a small cluster within a fault budget, and turns a violation into a counterexample.
+//! Implements `synod check`: model-checks a small cluster within a fault budget, and turns a violation into a
+//! counterexample.
 //!
-//! 1. `select_scope` picks one of the algorithm's named configurations, and applies the user's options. This `Scope` has the cluster, each
-//!    client's requests, the fault budget, the Byzantine nodes (`liars`), and fixed steps that precede the search (the `opening`).
-//! 2. `cluster` builds the model, which checks the algorithm's `Watch` and its consistency guarantee to clients (`promise`).
-//! 3. `explore_scope` searches the model, and reports on the invariants (`always`) and the coverage goals (`sometimes`).
+//! 1. `select_scope` picks one of the algorithm's named configurations, and applies the user's options. This
+//!    `Scope` has the cluster, each client's requests, the fault budget, the Byzantine nodes (`liars`), and
+//!    fixed steps that precede the search (the `opening`).
+//! 2. `cluster` builds the model, which checks the algorithm's `Watch` and its consistency guarantee to
+//!    clients (`promise`).
+//! 3. `explore_scope` searches the model, and reports on the invariants (`always`) and the coverage goals
+//!    (`sometimes`).
 use std::sync::atomic::Ordering;
 
 use synod_model_check::{
@@ -44,20 +48,22 @@ pub(crate) use default_scope::default_model_checker;
 
 /// Gives an algorithm named scopes for `synod check`. A test needs only [`ModelCheck`](crate::ModelCheck).
 pub trait Explored: Simulated {
-    /// The monitor that checks the invariants after each step. Whatever it remembers, such as past leaders, is part of the model's state.
-    /// With `()`, `synod check` tests [`Simulated::invariants`] instead.
+    /// The monitor that checks the invariants after each step. Whatever it remembers, such as past leaders,
+    /// is part of the model's state. With `()`, `synod check` tests [`Simulated::invariants`] instead.
     type Memory: Watch<Self::Node>;
 
     /// Enables symmetry reduction, for an algorithm that treats all nodes alike.
     const SYMMETRY: Option<Symmetry<Self::Node, Self::Memory>> = None;
 
-    /// Whether the scopes also crash the nodes that [`tolerance`](Simulated::tolerance) spares, because only progress depends on them.
+    /// Whether the scopes also crash the nodes that [`tolerance`](Simulated::tolerance) spares, because only
+    /// progress depends on them.
     const CRASHES_SPARED_NODES: bool = false;
 
     /// Lists the scopes. The first is the default.
     fn scopes() -> Vec<Scope<Self::Node>>;
 
-    /// Adapts a part of a scope's opening to a cluster of another size, where a role has gone to another node.
+    /// Adapts a part of a scope's opening to a cluster of another size, where a role has gone to another
+    /// node.
     fn resized_opening(part: &mut OpeningOf<Self>, config: &ConfigOf<Self>) {
         let _ = (part, config);
     }
@@ -210,7 +216,8 @@ pub(crate) fn model_check_with<A: Explored>(
             should_continue,
         );
     }
-    // The `Watch` has no invariants, so the simulator's are checked. Where that is impossible, they are reported as unchecked.
+    // The `Watch` has no invariants, so the simulator's are checked. Where that is impossible, they are
+    // reported as unchecked.
     let reason = match (options.engine, A::Node::clock_bound(&scope.config)) {
         (Engine::Dfs { symmetry: true }, _) => "a search with symmetry does not replay its paths",
         (_, Some(_)) if invariants::with_memory::<A>().is_some() => {
@@ -245,7 +252,8 @@ fn explore_replaying<A: Simulated, M: Watch<A::Node>>(
     should_continue: &(dyn Fn(Counts) -> bool + Sync),
 ) -> Result<CheckReport, OptionError> {
     let invariants = invariant_names::<A>(&scope.config);
-    // `invariants::check` is the `Search` that replays paths for the simulator's invariants, which rules out symmetry reduction.
+    // `invariants::check` is the `Search` that replays paths for the simulator's invariants, which rules out
+    // symmetry reduction.
     let symmetry = None;
     let mut report = explore_scope::<A, M>(
         scope,
@@ -257,7 +265,8 @@ fn explore_replaying<A: Simulated, M: Watch<A::Node>>(
         should_continue,
     )?;
     let verdicts = report.verdicts();
-    // The model lists unnamed invariants under their own names. Reports also have a verdict on all of them together.
+    // The model lists unnamed invariants under their own names. Reports also have a verdict on all of them
+    // together.
     let is_missing = |name: &&str| {
         !report.always.contains(name) && !matches!(verdicts.get(name), Some(Verdict::NotChecked(_)))
     };
@@ -266,8 +275,9 @@ fn explore_replaying<A: Simulated, M: Watch<A::Node>>(
     Ok(report)
 }
 
-/// Explores a scope as [`explore`] does, and returns only the model checker's own result. It compiles much sooner, because it does not
-/// turn a violation into a counterexample, and never checks [`Simulated::invariants`].
+/// Explores a scope as [`explore`] does, and returns only the model checker's own result. It compiles much
+/// sooner, because it does not turn a violation into a counterexample, and never checks
+/// [`Simulated::invariants`].
 ///
 /// # Errors
 /// It fails as [`explore`] does.
@@ -279,8 +289,8 @@ pub fn checked<A: Explored>(options: &Options) -> Result<Checked<A::Node>, Optio
     Ok(checked)
 }
 
-/// Explores one scope breadth first, under the algorithm's [invariants](Simulated::invariants) and its promise. It uses one thread, so
-/// the counterexample is the same on every machine.
+/// Explores one scope breadth first, under the algorithm's [invariants](Simulated::invariants) and its
+/// promise. It uses one thread, so the counterexample is the same on every machine.
 ///
 /// # Errors
 /// A node cannot be checked, or the scope's opening cannot happen.
@@ -340,8 +350,8 @@ pub fn as_a_word(name: &str) -> String {
 /// The result of a search, with the path to the requested coverage goal.
 type SearchResult<N> = Result<(Checked<N>, Option<ActionPath<N>>), CheckError>;
 
-/// Searches a cluster with its [`Watch`] alone, or also with the simulator's invariants. It adds to the verdicts each of those invariants
-/// that some path did not check.
+/// Searches a cluster with its [`Watch`] alone, or also with the simulator's invariants. It adds to the
+/// verdicts each of those invariants that some path did not check.
 type Search<N, M> = fn(
     cluster: Cluster<N, M>,
     goal: &str,
@@ -352,7 +362,8 @@ type Search<N, M> = fn(
     skipped: &mut Verdicts,
 ) -> SearchResult<N>;
 
-/// Runs `search` on a scope, and builds the report: the bounds, the checked and unchecked properties, and any counterexample.
+/// Runs `search` on a scope, and builds the report: the bounds, the checked and unchecked properties, and any
+/// counterexample.
 fn explore_scope<A: Simulated, M: Watch<A::Node>>(
     scope: Scope<A::Node>,
     faults: FaultModel<A::Node>,
@@ -387,7 +398,8 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
     let Options { engine, threads, limits, .. } = options;
     let (checked, goal_path): (Checked<A::Node>, _) =
         search(cluster, goal, *engine, *threads, limits, &|counts| should_continue(counts), &mut skipped)?;
-    // `to_actions` converts the model checker's paths to the simulator's actions, which can be drawn and saved.
+    // `to_actions` converts the model checker's paths to the simulator's actions, which can be drawn and
+    // saved.
     let run_to_goal = goal_path.map(|actions| to_actions::run_to_goal::<A>(&scope, &actions, goal));
     let found_violation = checked.counterexample.as_ref().map(|found| {
         let (counterexample, can_be_replayed) = to_actions::counterexample_of::<A>(&scope, found);

@@ -1,8 +1,9 @@
-//! Adds an algorithm's annotations to the HTML timeline of a run (`Film`), and builds the timeline of a counterexample.
+//! Adds an algorithm's annotations to the HTML timeline of a run (`Film`), and builds the timeline of a
+//! counterexample.
 //!
-//! The timeline knows no algorithm, and passes each JSON line of a trace to `TypedInterpreter::step`. That method decodes the line, and
-//! returns the node's role and the step's TLA+ actions. The timeline then fetches the step's other annotations, such as its caption,
-//! through the remaining methods of `Interpreter`.
+//! The timeline knows no algorithm, and passes each JSON line of a trace to `TypedInterpreter::step`. That
+//! method decodes the line, and returns the node's role and the step's TLA+ actions. The timeline then
+//! fetches the step's other annotations, such as its caption, through the remaining methods of `Interpreter`.
 use std::{fmt, mem};
 
 use serde_json::Value as Json;
@@ -56,8 +57,8 @@ struct TypedInterpreter<A: Simulated> {
     spec: Option<SpecMapping<A::Node>>,
     /// The state that the trace last recorded for each node.
     views: Vec<Option<<A::Node as Node>::View>>,
-    /// Copies of the nodes, rebuilt from the trace to show their contents, such as logs. This is `None` if the algorithm shows no
-    /// contents, or the trace lacks the nodes' configuration.
+    /// Copies of the nodes, rebuilt from the trace to show their contents, such as logs. This is `None` if
+    /// the algorithm shows no contents, or the trace lacks the nodes' configuration.
     replicas: Option<Replicas<A::Node>>,
     /// The configuration of the run, as the trace has it.
     config: Json,
@@ -122,7 +123,8 @@ impl<A: Simulated> Interpreter for TypedInterpreter<A> {
         let mut sentence_parts = Vec::new();
         for effect in step.what.effects() {
             if let Effect::Event(event) = effect {
-                // A `Note` has an event's text and its effect on leadership. The default note means that the algorithm gives none.
+                // A `Note` has an event's text and its effect on leadership. The default note means that the
+                // algorithm gives none.
                 let description = A::describe(event);
                 let is_described = description != Note::default();
                 let caption_from_description = self.leaders.caption(step.at, id, description);
@@ -179,17 +181,20 @@ impl<A: Simulated> Interpreter for TypedInterpreter<A> {
         self.replicas.as_ref().map(|_| mem::take(&mut self.rows))
     }
 
-    /// Simulates the run again, to find the contents that the trace alone cannot reconstruct. Each `Moment` names a node and a step.
+    /// Simulates the run again, to find the contents that the trace alone cannot reconstruct. Each `Moment`
+    /// names a node and a step.
     fn holds_at(&mut self, moments: &[Moment], found: &mut dyn FnMut(usize, Vec<Row>)) {
         if let (Some(replicas), Ok(mut config)) = (self.replicas.take(), from_json::<Config>(&self.config)) {
-            // A trace cannot store the function that mutates Byzantine nodes' messages, so `with_mutator` restores it.
+            // A trace cannot store the function that mutates Byzantine nodes' messages, so `with_mutator`
+            // restores it.
             config.liars.plan = byzantine::with_mutator::<A>(config.liars.plan);
             replicas::rows_by_resimulation::<A>(&config, replicas.config, moments, found);
         }
     }
 }
 
-/// Says whether the view in this step shows a role. A view is exact even after steps that a trace leaves out, and events are not.
+/// Says whether the view in this step shows a role. A view is exact even after steps that a trace leaves out,
+/// and events are not.
 fn has_role_in_view(step: &Json) -> bool {
     ["handled", "booted"].into_iter().any(|what| shows_role(&step["what"][what]["view"]))
 }
@@ -272,12 +277,14 @@ fn qualified_names(
 }
 
 impl Counterexample {
-    /// Returns the timeline as a self-contained HTML page, which opens at the violation. `subject` is the type-erased algorithm.
+    /// Returns the timeline as a self-contained HTML page, which opens at the violation. `subject` is the
+    /// type-erased algorithm.
     pub fn film(&self, subject: &Subject) -> String {
         to_html(self.timeline(subject))
     }
 
-    /// Returns the timeline of a violation that a replay does not detect, such as one that a course exercise's tests found.
+    /// Returns the timeline of a violation that a replay does not detect, such as one that a course
+    /// exercise's tests found.
     pub fn film_as_violated(&self, subject: &Subject) -> String {
         to_html(self.timeline(subject).map(|film| film.violated(self.violation.clone())))
     }
@@ -295,7 +302,8 @@ impl Counterexample {
         subject.replay_until(self, end_of_run).map(|replayed| replayed.verdicts().clone()).unwrap_or_default()
     }
 
-    /// Replays the run into a trace, and builds its timeline. `None` would mean that this fresh trace cannot be read.
+    /// Replays the run into a trace, and builds its timeline. `None` would mean that this fresh trace cannot
+    /// be read.
     fn timeline(&self, subject: &Subject) -> Option<Film> {
         let mut trace = Vec::new();
         let end_of_replay = subject.write_trace(self, &mut trace);
@@ -304,7 +312,8 @@ impl Counterexample {
         let replay_file = self.recording(subject);
         // The page embeds the replay file, so that the debugger can continue from any step.
         let film = film.with_verdicts(&verdicts).with_origin(replay_file);
-        // A run from the debugger may violate nothing. A timed run is not checked again, and keeps its original violation.
+        // A run from the debugger may violate nothing. A timed run is not checked again, and keeps its
+        // original violation.
         let violation =
             if self.needs_timing() { Some(self.violation.clone()) } else { end_of_replay.violation };
         Some(match violation {

@@ -1,18 +1,20 @@
 //! Macros for the trait methods that the built-in algorithms only forward.
 //!
-//! For example, `forward! { label: text::label, invariants: Checks::default(), }` inside an `impl Simulated` defines `label` to call
-//! `text::label`, and `invariants` to return the boxed value. Each `@` rule below writes the method of its name.
+//! For example, `forward! { label: text::label, invariants: Checks::default(), }` inside an `impl Simulated`
+//! defines `label` to call `text::label`, and `invariants` to return the boxed value. Each `@` rule below
+//! writes the method of its name.
 
 /// Implements methods of [`Simulated`](crate::Simulated) from a list of `method: expression`.
 ///
-/// The expression is the function to call if the method takes a node, message, event, request, response or workload. Otherwise it is
-/// the value to return, without `Box` and `Some`.
+/// The expression is the function to call if the method takes a node, message, event, request, response or
+/// workload. Otherwise it is the value to return, without `Box` and `Some`.
 #[doc(hidden)]
 #[macro_export]
 macro_rules! forward {
     ($($method:ident: $expression:expr,)+) => { $($crate::forward!(@$method $expression);)+ };
 
-    // These methods make the clients' requests. `load` builds a workload from its parameters, and `drawn_load` draws those for a seed.
+    // These methods make the clients' requests. `load` builds a workload from its parameters, and
+    // `drawn_load` draws those for a seed.
     (@request $call:expr) => {
         fn request(client: $crate::ClientId, nth: u64, draws: &mut $crate::Draws) -> <Self::Node as $crate::Node>::Request {
             $call(client, nth, draws)
@@ -22,7 +24,8 @@ macro_rules! forward {
         fn load(params: &$crate::load::WorkloadParams) -> Result<$crate::load::Load<Self::Node>, $crate::simulator::KnobError> { $call(params) }
     };
     (@drawn_load $call:expr) => { fn drawn_load(_: u32, draws: &mut $crate::Draws) -> $crate::load::WorkloadParams { $call(draws) } };
-    // `typed` parses a request that a user has typed, and `renumber` shortens the values in a request for the debugger.
+    // `typed` parses a request that a user has typed, and `renumber` shortens the values in a request for the
+    // debugger.
     (@typed $call:expr) => {
         fn typed(_: $crate::ClientId, text: &str) -> Result<<Self::Node as $crate::Node>::Request, String> { $call(text) }
     };
@@ -50,21 +53,24 @@ macro_rules! forward {
     (@ask $call:expr) => { $crate::forward!(@format_request $call); };
     (@say $call:expr) => { $crate::forward!(@format_response $call); };
 
-    // These methods return the consistency model, the invariants, their names, the coverage goals, and the conditions for scenarios.
+    // These methods return the consistency model, the invariants, their names, the coverage goals, and the
+    // conditions for scenarios.
     (@promise $value:expr) => { fn promise() -> $crate::Promise<Self::Node> { $value } };
     (@invariants $value:expr) => { fn invariants() -> Box<dyn $crate::Invariants<Self::Node>> { Box::new($value) } };
     (@properties $value:expr) => { fn properties(_: &$crate::ConfigOf<Self>) -> &'static [&'static str] { $value } };
     (@sometimes $value:expr) => { fn sometimes() -> Box<dyn $crate::Sometimes<Self::Node>> { Box::new($value) } };
     (@predicates $value:expr) => { fn predicates() -> $crate::simulator::Predicates<Self::Node> { $value } };
 
-    // These methods render a run: each node's role and state in the timeline, the printed summary, and the OpenTelemetry spans.
+    // These methods render a run: each node's role and state in the timeline, the printed summary, and the
+    // OpenTelemetry spans.
     (@roles $value:expr) => { fn roles() -> Option<Box<dyn $crate::film::Roles<Self::Node>>> { Some(Box::new($value)) } };
     (@holds $value:expr) => { fn holds() -> Option<Box<dyn $crate::film::StateRenderer<Self::Node>>> { Some(Box::new($value)) } };
     (@summary $value:expr) => { fn summary() -> Box<dyn $crate::summary::Summary<Self::Node>> { Box::new($value) } };
     (@narrator $value:expr) => { fn narrator() -> Box<dyn ::synod_telemetry::Narrator<Self::Node>> { Box::new($value) } };
 }
 
-/// Implements `Narrator::service` and `Narrator::describe` from an algorithm's name and its descriptions of events.
+/// Implements `Narrator::service` and `Narrator::describe` from an algorithm's name and its descriptions of
+/// events.
 #[doc(hidden)]
 #[macro_export]
 macro_rules! narrates {

@@ -1,9 +1,10 @@
 //! Compiles the hot loops of an algorithm in its optimised lab crate.
 //!
-//! Generic code is compiled in the crate that names its types, at that crate's optimisation level. Most of that code runs for
-//! milliseconds and takes seconds to optimise, so the list of algorithms is compiled without optimisation. The functions that sweeps
-//! and model checks spend their time in are `#[inline(never)]`, and rustc takes such a function from a dependency that has compiled
-//! it already. Each algorithm's lab crate, which is optimised, does that by naming one of these functions in
+//! Generic code is compiled in the crate that names its types, at that crate's optimisation level. Most of
+//! that code runs for milliseconds and takes seconds to optimise, so the list of algorithms is compiled
+//! without optimisation. The functions that sweeps and model checks spend their time in are
+//! `#[inline(never)]`, and rustc takes such a function from a dependency that has compiled it already. Each
+//! algorithm's lab crate, which is optimised, does that by naming one of these functions in
 //! `#[used] static HOT: &[fn()]`. An element of that list is:
 //!
 //! ```
@@ -36,6 +37,7 @@ pub fn simulated<A: Simulated>() {
 pub fn explored<A: Explored>() {
     simulated::<A>();
     black_box(crate::explore::recovery::dead_end::<A> as *const ());
-    // The model checker does the same for its own loops. `A::Memory` is the algorithm's monitor of invariants.
+    // The model checker does the same for its own loops. `A::Memory` is the algorithm's monitor of
+    // invariants.
     Cluster::<A::Node, A::Memory>::name_hot_loops();
 }

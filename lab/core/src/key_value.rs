@@ -1,5 +1,5 @@
-//! The workload for all algorithms that replicate the key–value store: its requests, its parameters (`load.keys = 3`), and its consistency
-//! guarantee.
+//! The workload for all algorithms that replicate the key–value store: its requests, its parameters
+//! (`load.keys = 3`), and its consistency guarantee.
 use std::sync::LazyLock;
 
 use synod_kv::{Command, Output, Skew, Value, Values, Workload, operation};
@@ -17,8 +17,8 @@ pub mod short;
 const DEFAULT_KEYS: u32 = 10;
 const DEFAULT_READ_PERCENT: u32 = 50;
 
-/// The default workload. Half of the calls read, and most calls use a few of the ten keys. No value is written twice, so a history shows
-/// which write a read saw.
+/// The default workload. Half of the calls read, and most calls use a few of the ten keys. No value is
+/// written twice, so a history shows which write a read saw.
 static DEFAULT_WORKLOAD: LazyLock<Workload> =
     LazyLock::new(|| Workload::new(DEFAULT_KEYS, Skew::Zipf, DEFAULT_READ_PERCENT, Values::Unique));
 
@@ -27,8 +27,8 @@ pub fn command(client: ClientId, nth: u64, draws: &mut Draws) -> Command {
     DEFAULT_WORKLOAD.command(client, nth, || draws.bits())
 }
 
-/// Replaces the value that a command writes by `number(value)`, so that the debugger can show short values. This function implements
-/// [`Simulated::renumber`](crate::Simulated::renumber).
+/// Replaces the value that a command writes by `number(value)`, so that the debugger can show short values.
+/// This function implements [`Simulated::renumber`](crate::Simulated::renumber).
 pub fn renumber(command: &mut Command, number: &mut dyn FnMut(i64) -> i64) {
     match command {
         Command::Put { value: Value::Number(value), .. } => *value = number(*value),
@@ -37,7 +37,8 @@ pub fn renumber(command: &mut Command, number: &mut dyn FnMut(i64) -> i64) {
                 *text = format!(".{}", number(value));
             }
         }
-        // A generated compare-and-set expects a value that was written shortly before, so `from` keeps its distance from `to`.
+        // A generated compare-and-set expects a value that was written shortly before, so `from` keeps its
+        // distance from `to`.
         Command::Cas { from: Value::Number(from), to: Value::Number(to), .. } => {
             let distance = to.saturating_sub(*from);
             *to = number(*to);
@@ -47,7 +48,8 @@ pub fn renumber(command: &mut Command, number: &mut dyn FnMut(i64) -> i64) {
     }
 }
 
-/// Returns the store's guarantee, which is linearizability. The closure converts each call to an operation for the history checker.
+/// Returns the store's guarantee, which is linearizability. The closure converts each call to an operation
+/// for the history checker.
 pub fn promise<N: Node<Request = Command, Response = Output>>() -> Promise<N> {
     Promise::objects(DataType::KeyValue, |call| {
         let returned = call.returned.as_ref().map(|(at, output)| (*at, output));
@@ -55,7 +57,8 @@ pub fn promise<N: Node<Request = Command, Response = Output>>() -> Promise<N> {
     })
 }
 
-/// Parses the workload parameters: the number of `keys`, their `skew`, the percentage of `reads`, and whether `values` repeat.
+/// Parses the workload parameters: the number of `keys`, their `skew`, the percentage of `reads`, and whether
+/// `values` repeat.
 ///
 /// # Errors
 /// Fails on an unknown parameter or an invalid value. The error lists what is allowed.
@@ -103,8 +106,8 @@ pub fn read(params: &WorkloadParams) -> Result<Workload, KnobError> {
     Ok(Workload::new(keys, skew, reads, values))
 }
 
-/// Draws the workload parameters for one seed of a sweep. Few workloads repeat values, because repeated values reveal little about the
-/// order of writes.
+/// Draws the workload parameters for one seed of a sweep. Few workloads repeat values, because repeated
+/// values reveal little about the order of writes.
 pub fn drawn(draws: &mut Draws) -> WorkloadParams {
     let mut pick = |among: &[&str]| draws.pick(among).copied().unwrap_or_default().to_owned();
     let params = [
@@ -116,10 +119,12 @@ pub fn drawn(draws: &mut Draws) -> WorkloadParams {
     params.into_iter().map(|(name, value)| (name.to_owned(), value)).collect()
 }
 
-/// The parameter that lets a client keep its id after it abandons a call. The simulator reads it, so the workload ignores it.
+/// The parameter that lets a client keep its id after it abandons a call. The simulator reads it, so the
+/// workload ignores it.
 const KEEPS_ID: &str = "client.keeps_id";
 
-/// Draws parameters like [`drawn`]. In one seed of four, clients also abandon calls early and continue under the same id.
+/// Draws parameters like [`drawn`]. In one seed of four, clients also abandon calls early and continue under
+/// the same id.
 pub fn drawn_with_deadlines(draws: &mut Draws) -> WorkloadParams {
     let mut params = drawn(draws);
     params.extend((draws.below(4) == 0).then(|| (KEEPS_ID.to_owned(), "true".to_owned())));

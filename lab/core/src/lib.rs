@@ -1,11 +1,14 @@
-//! The generic lab: simulates any algorithm with fault injection, shrinks failures, model-checks, and reports what happened.
+//! The generic lab: simulates any algorithm with fault injection, shrinks failures, model-checks, and reports
+//! what happened.
 //!
-//! Tests use this crate through `synod`, whose documentation is the place to start. This page is for work on the lab itself.
+//! Tests use this crate through `synod`, whose documentation is the place to start. This page is for work on
+//! the lab itself.
 //!
-//! An algorithm implements [`Algorithm`] (how its nodes are configured) and [`Simulated`] (what clients request, and what must hold).
-//! [`Subject`] erases its type, so that most of the lab is compiled only once. [`draw`] turns a seed into a run, [`mod@sweep`] runs
-//! many seeds, and [`counterexample`] shrinks a failure. [`run`] checks and summarises a single run, and [`record`] writes its trace.
-//! [`mod@explore`] hands small clusters to the model checker, and [`conform`] turns steps into actions of a TLA+ spec.
+//! An algorithm implements [`Algorithm`] (how its nodes are configured) and [`Simulated`] (what clients
+//! request, and what must hold). [`Subject`] erases its type, so that most of the lab is compiled only once.
+//! [`draw`] turns a seed into a run, [`mod@sweep`] runs many seeds, and [`counterexample`] shrinks a failure.
+//! [`run`] checks and summarises a single run, and [`record`] writes its trace. [`mod@explore`] hands small
+//! clusters to the model checker, and [`conform`] turns steps into actions of a TLA+ spec.
 #![warn(missing_docs)]
 
 // Each module uses only those above it; `tests/it/layers.rs` checks that.
@@ -14,7 +17,8 @@
 #[doc(hidden)]
 pub mod context;
 
-// These modules print text. `excerpt` shortens long traces, and `round_trip` explains timeouts that expire before any answer can arrive.
+// These modules print text. `excerpt` shortens long traces, and `round_trip` explains timeouts that expire
+// before any answer can arrive.
 pub mod styles;
 pub mod commands;
 #[doc(hidden)]
@@ -25,9 +29,9 @@ mod durations;
 mod node_fields;
 mod round_trip;
 
-// An algorithm describes itself with these modules: its workload (`load`), metrics (`meter`), consistency guarantee (`promise`) and fault
-// scripts for a class (`lecture`). `monitor` checks linearizability during a run, `differing` compares replicas, and `endless` detects
-// message loops.
+// An algorithm describes itself with these modules: its workload (`load`), metrics (`meter`), consistency
+// guarantee (`promise`) and fault scripts for a class (`lecture`). `monitor` checks linearizability during a
+// run, `differing` compares replicas, and `endless` detects message loops.
 pub mod load;
 #[cfg(feature = "proptest")]
 mod strategy;
@@ -49,8 +53,8 @@ pub mod key_value;
 mod simulated;
 mod byzantine;
 
-// These modules check and render one run, and erase the algorithm's type. `data` has the types of counterexamples and replays, and `liars`
-// the items for Byzantine nodes.
+// These modules check and render one run, and erase the algorithm's type. `data` has the types of
+// counterexamples and replays, and `liars` the items for Byzantine nodes.
 pub mod verdict;
 pub mod diagram;
 pub mod state;
@@ -59,7 +63,8 @@ mod data;
 pub mod subject;
 pub mod liars;
 
-// These modules search for violations and shrink them. `node_knobs` applies options such as `--set node.window=8`.
+// These modules search for violations and shrink them. `node_knobs` applies options such as
+// `--set node.window=8`.
 pub mod node_knobs;
 pub mod draw;
 pub mod counterexample;
@@ -70,7 +75,8 @@ pub mod explore;
 pub mod memory;
 pub mod conform;
 
-// These modules show runs to people: `walk` steps through a replay in a terminal, `stage` is the debugger, and `film` the timeline.
+// These modules show runs to people: `walk` steps through a replay in a terminal, `stage` is the debugger,
+// and `film` the timeline.
 pub mod run;
 pub mod settings;
 pub mod record;
@@ -86,8 +92,8 @@ pub mod real;
 #[cfg(feature = "nodes")]
 pub mod restore;
 
-// The program and users' tests enter here. `machine` replicates a user's state machine, and `forward` delegates trait methods.
-// `hot` has an algorithm's hot loops compiled with optimisation.
+// The program and users' tests enter here. `machine` replicates a user's state machine, and `forward`
+// delegates trait methods. `hot` has an algorithm's hot loops compiled with optimisation.
 mod registry;
 #[doc(hidden)]
 pub mod testing;

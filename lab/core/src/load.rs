@@ -1,7 +1,9 @@
-//! `Load` generates the requests of simulated clients. Each algorithm builds one from its `WorkloadParams`, which users set as
-//! `load.NAME = VALUE`. A request's random parts come from `Draws`, the simulator's seeded random numbers.
+//! `Load` generates the requests of simulated clients. Each algorithm builds one from its `WorkloadParams`,
+//! which users set as `load.NAME = VALUE`. A request's random parts come from `Draws`, the simulator's seeded
+//! random numbers.
 //!
-//! The simulator stores some other settings in the same map as these parameters. The prefixes below identify three groups of them.
+//! The simulator stores some other settings in the same map as these parameters. The prefixes below identify
+//! three groups of them.
 use std::{collections::BTreeMap, fmt, sync::Arc, time::Duration};
 
 use synod_protocol::{ClientCall, ClientId, Node};
@@ -27,8 +29,9 @@ pub(crate) const MIXED_PREFIX: &str = "mixed.";
 /// Settings with this prefix control the fault in which a replaced disk boots again.
 pub(crate) const OLD_DISK_PREFIX: &str = "old_disk.";
 
-/// Returns whether the algorithm's workload dictates the cluster's size, so that shrinking must not try other sizes. `draw_params` is the
-/// algorithm's generator of workload parameters, and one sample shows whether they include a size.
+/// Returns whether the algorithm's workload dictates the cluster's size, so that shrinking must not try other
+/// sizes. `draw_params` is the algorithm's generator of workload parameters, and one sample shows whether
+/// they include a size.
 pub(crate) fn chooses_size(draw_params: fn(u32, &mut Draws) -> WorkloadParams, nodes: u32) -> bool {
     // The seed and the keys of these random numbers are arbitrary.
     let mut any_draws = Draws::new(0, simulator::Site::Swarm, 0, 0);
@@ -46,8 +49,8 @@ pub struct Load<N: Node> {
     generate: Arc<RequestGenerator<N>>,
     /// This function copies an earlier response into a new request, such as a lock's token into a write.
     reuse_response: Option<ReuseResponse<N>>,
-    /// Overrides the time within which calls must succeed in the final, fault-free phase of an untimed run. If it is set, clients also
-    /// follow redirects in that phase.
+    /// Overrides the time within which calls must succeed in the final, fault-free phase of an untimed run.
+    /// If it is set, clients also follow redirects in that phase.
     #[doc(hidden)]
     pub serves_within: Option<Duration>,
 }
@@ -58,7 +61,8 @@ impl<N: Node> Load<N> {
         Load { generate: Arc::new(generate), reuse_response: None, serves_within: None }
     }
 
-    /// Lets requests reuse earlier responses, such as a fencing token; see [`Simulated::repeats`](crate::Simulated::repeats).
+    /// Lets requests reuse earlier responses, such as a fencing token; see
+    /// [`Simulated::repeats`](crate::Simulated::repeats).
     #[must_use]
     pub fn repeating(self, reuse_response: Option<ReuseResponse<N>>) -> Self {
         Load { reuse_response, ..self }
@@ -99,7 +103,8 @@ impl<N: Node> simulator::Workload<N> for Load<N> {
         (self.generate)(client, nth, draws)
     }
 
-    /// Generates a request, and may copy into it a response from the history `calls`, usually the client's own latest one.
+    /// Generates a request, and may copy into it a response from the history `calls`, usually the client's
+    /// own latest one.
     fn next_after(
         &mut self,
         client: ClientId,

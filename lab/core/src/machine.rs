@@ -1,8 +1,9 @@
-//! Lets a user's state machine be simulated, model-checked and run on real nodes, whichever algorithm replicates it.
+//! Lets a user's state machine be simulated, model-checked and run on real nodes, whichever algorithm
+//! replicates it.
 //!
-//! A user implements `Workload` for a machine such as `Bank`, and then names a type such as `Raft<Bank>`. The lab crates of Raft,
-//! Multi-Paxos and chain replication implement [`Replication`] for such types, with the hidden functions here. Users find all of it in
-//! `synod::machine`.
+//! A user implements `Workload` for a machine such as `Bank`, and then names a type such as `Raft<Bank>`. The
+//! lab crates of Raft, Multi-Paxos and chain replication implement [`Replication`] for such types, with the
+//! hidden functions here. Users find all of it in `synod::machine`.
 use synod_model_check::{Budget, Opening, Scope};
 use synod_protocol::{
     Algorithm, ClientId, StateMachine,
@@ -31,28 +32,33 @@ pub use name::Name;
 #[doc(hidden)]
 pub mod restore;
 
-/// Names a state machine, and draws commands for it. That is all that tests and real nodes need besides the [`StateMachine`].
+/// Names a state machine, and draws commands for it. That is all that tests and real nodes need besides the
+/// [`StateMachine`].
 pub trait Workload: StateMachine {
-    /// The name of the application, such as `bank`. On Raft, it is `bank-raft` in command lines, traces and data folders.
+    /// The name of the application, such as `bank`. On Raft, it is `bank-raft` in command lines, traces and
+    /// data folders.
     const NAME: &'static str;
 
-    /// Replaces the whole name. Set it to keep the data folders of a cluster that had an [`Algorithm::NAME`] of its own.
+    /// Replaces the whole name. Set it to keep the data folders of a cluster that had an [`Algorithm::NAME`]
+    /// of its own.
     const FULL_NAME: Option<&'static str> = None;
 
-    /// The rules of the application, such as `("No job is leased twice", |queue| …)`. Sweeps and model checks test each replica's state
-    /// against them after every step that changes it. Real nodes do not.
+    /// The rules of the application, such as `("No job is leased twice", |queue| …)`. Sweeps and model checks
+    /// test each replica's state against them after every step that changes it. Real nodes do not.
     const INVARIANTS: &'static [Invariant<Self>] = &[];
 
     /// Draws a command. Equal draws must give equal commands.
     ///
-    /// Use few keys, so that commands conflict. Draw reads too: they show lost writes, and a backup begins with one.
+    /// Use few keys, so that commands conflict. Draw reads too: they show lost writes, and a backup begins
+    /// with one.
     fn draw(draws: &mut Draws) -> Self::Command;
 }
 
 /// The name of a rule, and a function that says whether a state keeps it.
 pub type Invariant<M> = (&'static str, fn(&M) -> bool);
 
-/// An algorithm that replicates a user's state machine, such as `Raft<Bank>`. The supertrait lets it be model-checked.
+/// An algorithm that replicates a user's state machine, such as `Raft<Bank>`. The supertrait lets it be
+/// model-checked.
 pub trait Replication: Explored<Node: Replica<Machine: Workload>> {
     /// A one-line description.
     #[doc(hidden)]
@@ -63,7 +69,8 @@ pub trait Replication: Explored<Node: Replica<Machine: Workload>> {
     #[doc(hidden)]
     const RESTORABLE: Option<crate::restore::Restorable> = None;
 
-    /// Returns the fixed steps with which a model check begins, such as an election. After them, a cluster of three nodes takes calls.
+    /// Returns the fixed steps with which a model check begins, such as an election. After them, a cluster of
+    /// three nodes takes calls.
     #[doc(hidden)]
     fn opening() -> Vec<Opening<Self::Node>>;
 }
@@ -71,16 +78,19 @@ pub trait Replication: Explored<Node: Replica<Machine: Workload>> {
 /// The commands of the state machine that an algorithm replicates.
 pub type Command<A> = CommandOf<<A as Algorithm>::Node>;
 
-/// Prepares a model check of three nodes that are ready for calls. Each client sends its commands in order, and one node may crash.
+/// Prepares a model check of three nodes that are ready for calls. Each client sends its commands in order,
+/// and one node may crash.
 ///
-/// The number of states grows quickly, so two or three commands are enough. [`ModelCheck::of_scope`] takes other bounds.
+/// The number of states grows quickly, so two or three commands are enough. [`ModelCheck::of_scope`] takes
+/// other bounds.
 pub fn model_check<A: Replication>(
     clients: impl IntoIterator<Item: IntoIterator<Item = Command<A>>>,
 ) -> ModelCheck<A> {
     ModelCheck::of_scope(small_scope::<A>(clients))
 }
 
-/// Returns the bounds of a model check: the cluster, the fixed steps before the search, each client's requests, and the allowed faults.
+/// Returns the bounds of a model check: the cluster, the fixed steps before the search, each client's
+/// requests, and the allowed faults.
 fn small_scope<A: Replication>(
     clients: impl IntoIterator<Item: IntoIterator<Item = Command<A>>>,
 ) -> Scope<A::Node> {
@@ -115,7 +125,8 @@ fn example_command<M: Workload>(is_read: bool) -> Option<M::Command> {
     (1..=10_000).map(draw).find(|command| M::is_read_only(command) == is_read)
 }
 
-/// Returns an algorithm's entry in the registry of a command-line program that has several: see `synod::machine::main_of`.
+/// Returns an algorithm's entry in the registry of a command-line program that has several: see
+/// `synod::machine::main_of`.
 pub const fn listing<A: Replication>() -> Listing {
     // `Entry::of` has the functions for simulation, and `explored` adds those for model checking.
     Listing {
@@ -147,8 +158,9 @@ pub fn request<N: Replica<Machine: Workload>>(_: ClientId, _: u64, draws: &mut D
     N::request_for(N::Machine::draw(draws))
 }
 
-/// Implements [`Simulated::typed`](crate::Simulated::typed): it reads a command as JSON. A variant without fields needs no quotation marks.
-/// The text is what a user has typed, and the error lists examples of valid commands.
+/// Implements [`Simulated::typed`](crate::Simulated::typed): it reads a command as JSON. A variant without
+/// fields needs no quotation marks. The text is what a user has typed, and the error lists examples of valid
+/// commands.
 #[doc(hidden)]
 pub fn typed<N: Replica<Machine: Workload>>(text: &str) -> Result<N::Request, String> {
     let quoted = || codec::from_text_strictly(&format!("\"{text}\"")).ok().filter(|_| !text.is_empty());

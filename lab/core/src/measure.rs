@@ -1,6 +1,7 @@
 //! Measures an algorithm: a fixed list of seeds for each value of one setting, as `synod measure` does.
 //!
-//! For example, a plan over `nodes` with the values 3, 5 and 7 gives three rows of throughput, latency and message counts.
+//! For example, a plan over `nodes` with the values 3, 5 and 7 gives three rows of throughput, latency and
+//! message counts.
 //!
 //! Runs are added up in the order of their seeds, so the [`Table`] is the same for any number of threads.
 use std::{ops::ControlFlow, sync::atomic::AtomicBool, thread};
@@ -24,10 +25,12 @@ pub use table::{Row, Table};
 mod timeline;
 pub use timeline::{Timeline, over_time};
 
-/// The maximum number of seeds for one value. The latencies of all their calls are kept until the row is done.
+/// The maximum number of seeds for one value. The latencies of all their calls are kept until the row is
+/// done.
 pub const MOST_SEEDS: u64 = 10_000;
 
-/// The columns of every algorithm. `bytes` is measured only if it is asked for, because it encodes every message.
+/// The columns of every algorithm. `bytes` is measured only if it is asked for, because it encodes every
+/// message.
 pub const COLUMNS: [&str; 6] = ["calls", "calls_per_s", "p50_ms", "p99_ms", "messages", "bytes"];
 
 /// The description of a measurement.
@@ -45,14 +48,16 @@ pub struct Plan {
     pub jobs: Option<usize>,
 }
 
-/// Makes the configuration of the simulator and of the nodes for a value of the setting and a seed, or says why there is none.
+/// Makes the configuration of the simulator and of the nodes for a value of the setting and a seed, or says
+/// why there is none.
 pub type Configure<'a> = dyn Fn(&str, u64) -> Result<(Config, Json), String> + Sync + 'a;
 
-/// Makes all runs of a plan for the algorithm `subject`, and calls `progress` after each. After an interruption, the table has the rows
-/// that were complete.
+/// Makes all runs of a plan for the algorithm `subject`, and calls `progress` after each. After an
+/// interruption, the table has the rows that were complete.
 ///
 /// # Errors
-/// Fails if there are no seeds or too many, or if a value is invalid. The first seed of each value is checked before anything runs.
+/// Fails if there are no seeds or too many, or if a value is invalid. The first seed of each value is checked
+/// before anything runs.
 pub fn table(
     subject: &Subject,
     plan: &Plan,

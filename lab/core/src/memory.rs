@@ -8,15 +8,16 @@ use std::{
 /// A table that grows needs its old and its new size at once, and some searches count only their tables.
 const SHARE: u64 = 3;
 
-/// Returns this many GiB, or a third of the tightest limit of the process, its container and the machine if that is less. Only Linux has
-/// the files with these limits.
+/// Returns this many GiB, or a third of the tightest limit of the process, its container and the machine if
+/// that is less. Only Linux has the files with these limits.
 pub fn default_limit(gib: u64) -> usize {
     let tightest = tightest(|path| fs::read_to_string(path).unwrap_or_default());
     let limit = tightest.map_or(u64::MAX, |bytes| bytes / SHARE).min(gib << 30);
     usize::try_from(limit).unwrap_or(usize::MAX)
 }
 
-/// Watches the resident memory of the process during a model check, whose states hold users' types of unknown size.
+/// Watches the resident memory of the process during a model check, whose states hold users' types of unknown
+/// size.
 #[derive(Debug)]
 pub struct MemoryLimit {
     limit: usize,
@@ -28,7 +29,8 @@ impl MemoryLimit {
     /// Starts watching, with this limit in bytes or with the default one.
     pub fn new(limit: Option<usize>) -> Self {
         let limit = limit.unwrap_or_else(|| default_limit(8));
-        // The allocator may have kept what an earlier test freed, so a search that reuses that memory must not stop at once.
+        // The allocator may have kept what an earlier test freed, so a search that reuses that memory must
+        // not stop at once.
         let threshold = limit.max(resident_bytes() + limit / 16);
         MemoryLimit { limit, threshold, was_reached: AtomicBool::new(false) }
     }

@@ -1,4 +1,5 @@
-//! Lets an algorithm add its own metrics, such as hops per lookup, as columns to the table of `synod measure`.
+//! Lets an algorithm add its own metrics, such as hops per lookup, as columns to the table of
+//! `synod measure`.
 use std::time::Duration;
 
 use synod_protocol::{Node, Observer, Time};
@@ -17,7 +18,8 @@ pub struct Readings {
 }
 
 impl Readings {
-    /// Adds `amount` to the numerator of a column, and `per` to its denominator: hops per lookup, or messages per node.
+    /// Adds `amount` to the numerator of a column, and `per` to its denominator: hops per lookup, or messages
+    /// per node.
     pub fn ratio(&mut self, name: &'static str, amount: f64, per: f64) {
         match self.columns.iter_mut().find(|(known, ..)| *known == name) {
             Some((_, numerator, denominator)) => {

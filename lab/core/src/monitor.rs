@@ -1,19 +1,22 @@
-//! Checks linearizability during a run. The run ends at the first response that no order of the calls explains.
+//! Checks linearizability during a run. The run ends at the first response that no order of the calls
+//! explains.
 //!
-//! An algorithm's `Promise` is the consistency that it guarantees to clients. Only `Kind::Objects` is monitored, under which each key is a
-//! linearizable object, such as a register.
+//! An algorithm's `Promise` is the consistency that it guarantees to clients. Only `Kind::Objects` is
+//! monitored, under which each key is a linearizable object, such as a register.
 use synod_linearizability::{Monitor, Operation};
 use synod_protocol::{Answer, Caller, ClientId, Node, Nodes, Observer, Step, StepKind, Time, Violation};
 use synod_simulator::{ClientCall, Config};
 
 use crate::promise::{Interpreter, Kind, Promise};
 
-/// Monitors the calls on objects. Anything that exceeds its search budget is left to the check at the end of the run.
+/// Monitors the calls on objects. Anything that exceeds its search budget is left to the check at the end of
+/// the run.
 pub(crate) struct LinearizabilityMonitor<N: Node> {
     /// Converts a client's call to an operation of the history checker.
     interpreter: Interpreter<N>,
     monitor: Monitor,
-    /// The call that each client has open. (A map would be compiled again for every algorithm, and is no faster for so few.)
+    /// The call that each client has open. (A map would be compiled again for every algorithm, and is no
+    /// faster for so few.)
     open: Vec<ClientCall<N>>,
     /// How many calls were given up.
     given_up: u32,
@@ -22,11 +25,13 @@ pub(crate) struct LinearizabilityMonitor<N: Node> {
 /// How many steps the monitor may search after an answer.
 const STEPS: u64 = 20_000;
 
-/// An answer usually takes some dozen steps. This limit on the average keeps the monitor from dominating a long run.
+/// An answer usually takes some dozen steps. This limit on the average keeps the monitor from dominating a
+/// long run.
 const AVERAGE_STEPS: u64 = 200;
 
-/// An abandoned call may take effect after any later response, so each one makes all later responses harder to check. Beyond this many, the
-/// monitor leaves the rest to the final check, which sees the whole history and is fast.
+/// An abandoned call may take effect after any later response, so each one makes all later responses harder
+/// to check. Beyond this many, the monitor leaves the rest to the final check, which sees the whole history
+/// and is fast.
 const MAX_GIVEN_UP: u32 = 500;
 
 impl<N: Node> LinearizabilityMonitor<N> {
@@ -36,9 +41,11 @@ impl<N: Node> LinearizabilityMonitor<N> {
         if config.is_open_loop() {
             return None;
         }
-        // A promise may leave the data type open. Then only all operations together show the type, and they are checked at the end.
+        // A promise may leave the data type open. Then only all operations together show the type, and they
+        // are checked at the end.
         let Kind::Objects { data_type: Some(data_type), operation } = promise.kind else { return None };
-        // An algorithm may declare anomalies that it is known to have. Its run must go on after one, and so gets no monitor.
+        // An algorithm may declare anomalies that it is known to have. Its run must go on after one, and so
+        // gets no monitor.
         promise.expected_anomalies.is_empty().then(|| LinearizabilityMonitor {
             interpreter: operation,
             monitor: Monitor::new(data_type).steps(STEPS).average_steps(AVERAGE_STEPS),
@@ -98,7 +105,8 @@ impl<N: Node> LinearizabilityMonitor<N> {
     }
 }
 
-/// Returns the violation for a call that the monitor rejects. Simulated clients make one call at a time, so this is a bug in Synod.
+/// Returns the violation for a call that the monitor rejects. Simulated clients make one call at a time, so
+/// this is a bug in Synod.
 fn refused(error: synod_linearizability::HistoryError) -> Violation {
     Violation::new("Clients call one thing at a time", error.to_string())
 }

@@ -19,7 +19,8 @@ pub(crate) fn set_field(
     let before = std::mem::replace(slot, value.clone());
     // One setting may need another, so only its type is checked here.
     let Err(why) = check_type(node) else { return Ok(()) };
-    // The literal value has the wrong type, so retry it as a size or a duration. The old value cannot decide that: it may be null.
+    // The literal value has the wrong type, so retry it as a size or a duration. The old value cannot decide
+    // that: it may be null.
     *field(node, path)? = if path.contains("bytes") { with_size(value) } else { with_durations(value) };
     let hint = match as_duration_setting(&before) {
         Some(DurationSetting::Fixed(_)) => format!("write a time, such as {}", format_value(&before)),

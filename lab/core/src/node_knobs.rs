@@ -1,7 +1,8 @@
-//! The settings of nodes on the command line: `--set node.window=8` sets `window` in the configuration of each node.
+//! The settings of nodes on the command line: `--set node.window=8` sets `window` in the configuration of
+//! each node.
 //!
-//! A knob is a setting. An `Override` is a name and a value, both as text. The `Subject` is the algorithm without its types, so
-//! its node configuration is edited as JSON.
+//! A knob is a setting. An `Override` is a name and a value, both as text. The `Subject` is the algorithm
+//! without its types, so its node configuration is edited as JSON.
 use serde_json::Value as Json;
 use synod_simulator::{Config, KnobError, Override, Scenario};
 
@@ -11,8 +12,8 @@ use crate::{
     subject::Subject,
 };
 
-/// The prefix of node settings. The rest names a field of the node's configuration as the header of a trace has it under `node_config`:
-/// `quorums.phase_2`.
+/// The prefix of node settings. The rest names a field of the node's configuration as the header of a trace
+/// has it under `node_config`: `quorums.phase_2`.
 pub const PREFIX: &str = "node.";
 
 /// Returns whether a setting belongs to the nodes and not to the simulator.
@@ -31,8 +32,8 @@ pub(crate) fn node_overrides(scenario: Option<&Scenario>, overrides: &[Override]
         .collect()
 }
 
-/// Corrects the names of settings that belong to the workload: `node.type=tags` becomes `load.type=tags` if the nodes have no `type`
-/// and the workload has one.
+/// Corrects the names of settings that belong to the workload: `node.type=tags` becomes `load.type=tags` if
+/// the nodes have no `type` and the workload has one.
 pub fn with_corrected_names(
     subject: &Subject,
     overrides: impl IntoIterator<Item = Override>,
@@ -44,7 +45,8 @@ pub fn with_corrected_names(
             return (name, value);
         };
         let load = WorkloadParams::from([(field.to_owned(), value.clone())]);
-        // `KnobError::Load` means that the workload has no such parameter. Any other result shows that it knows the name.
+        // `KnobError::Load` means that the workload has no such parameter. Any other result shows that it
+        // knows the name.
         let is_workload_param = !matches!(subject.validate_workload(&load), Err(KnobError::Load { .. }));
         match node_config.get(field) {
             None if is_workload_param => (format!("load.{field}"), value),
@@ -66,7 +68,8 @@ pub fn defaults_with_overrides(
     with_overrides(subject, subject.default_node_settings(run), run.nodes, overrides)
 }
 
-/// Applies the `node.*` settings among `overrides` to `node_config`, and validates the result for a cluster of this size.
+/// Applies the `node.*` settings among `overrides` to `node_config`, and validates the result for a cluster
+/// of this size.
 ///
 /// # Errors
 /// Fails as [`defaults_with_overrides`] does.
@@ -91,7 +94,8 @@ pub fn apply(
     for (name, value) in overrides {
         let Some(path) = name.strip_prefix(PREFIX) else { continue };
         let setting = (path.to_owned(), value.clone());
-        // `read_node` checks that the edited JSON still parses as the algorithm's configuration. Conflicts are checked after the loop.
+        // `read_node` checks that the edited JSON still parses as the algorithm's configuration. Conflicts
+        // are checked after the loop.
         if let Err(reason) = set_field(subject.read_node, &mut node_config, path, value.trim()) {
             return Err(InvalidSettings { blamed: vec![setting], reason });
         }

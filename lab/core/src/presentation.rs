@@ -1,13 +1,15 @@
-//! The traits that control how the HTML timeline shows an algorithm's nodes and events. `film` re-exports them.
+//! The traits that control how the HTML timeline shows an algorithm's nodes and events. `film` re-exports
+//! them.
 use synod_film::{InSnapshot, Look, Role, Row};
 use synod_protocol::{Node, NodeId, Note, Step, StepKind};
 
 use crate::summary::Leaders;
 
-/// Assigns roles to nodes, for their bands in the timeline. An algorithm needs this only if the timeline cannot infer the role from a
-/// node's view.
+/// Assigns roles to nodes, for their bands in the timeline. An algorithm needs this only if the timeline
+/// cannot infer the role from a node's view.
 pub trait Roles<N: Node> {
-    /// Returns the node's role after this step. With `None`, the timeline infers the role from the node's view.
+    /// Returns the node's role after this step. With `None`, the timeline infers the role from the node's
+    /// view.
     fn role(&mut self, node: NodeId, step: &Step<'_, N>) -> Option<Role>;
 }
 
@@ -21,13 +23,14 @@ impl<N: Node, F: Fn(NodeId, &N::View) -> Role> Roles<N> for F {
     }
 }
 
-/// Shows a node's state as rows in the timeline and the debugger. A closure `|node| vec![Row::list(…)]` implements this trait.
+/// Shows a node's state as rows in the timeline and the debugger. A closure `|node| vec![Row::list(…)]`
+/// implements this trait.
 pub trait StateRenderer<N: Node> {
     /// Returns the rows for a node's current state. The timeline calls this after each step of the node.
     fn rows(&self, id: NodeId, node: &N) -> Vec<Row>;
 
-    /// Observes each step of a node before [`rows`](StateRenderer::rows) is called. Use it for rows that show something which the node does
-    /// not keep.
+    /// Observes each step of a node before [`rows`](StateRenderer::rows) is called. Use it for rows that show
+    /// something which the node does not keep.
     fn note(&mut self, id: NodeId, step: &Step<'_, N>) {
         let _ = (id, step);
     }
@@ -39,8 +42,8 @@ impl<N: Node, F: Fn(&N) -> Vec<Row>> StateRenderer<N> for F {
     }
 }
 
-/// Supplies the text of the timeline and the debugger. A diagram has only a few columns for an event, but a caption has a whole line, so it
-/// can explain why a node acts.
+/// Supplies the text of the timeline and the debugger. A diagram has only a few columns for an event, but a
+/// caption has a whole line, so it can explain why a node acts.
 pub trait Captions<N: Node> {
     /// Observes each step of a node before its events, for captions that depend on what happened earlier.
     fn note(&mut self, id: NodeId, step: &Step<'_, N>) {
@@ -50,16 +53,16 @@ pub trait Captions<N: Node> {
     /// Returns an event's caption, which follows the node's name. With `None`, the event has no caption.
     fn event(&mut self, id: NodeId, step: &Step<'_, N>, event: &N::Event) -> Option<String>;
 
-    /// Returns an event's part in a whole sentence whose subject is the node, given its caption. With `None` for all events of a step,
-    /// readers see the captions.
+    /// Returns an event's part in a whole sentence whose subject is the node, given its caption. With `None`
+    /// for all events of a step, readers see the captions.
     #[doc(hidden)]
     fn phrase(&self, step: &Step<'_, N>, event: &N::Event, caption: Option<&str>) -> Option<String> {
         let _ = (step, event, caption);
         None
     }
 
-    /// Formats a request as a user types it in the debugger. With `None`, the timeline lists its fields, and the debugger uses
-    /// [`Simulated::format_request`](crate::Simulated::format_request).
+    /// Formats a request as a user types it in the debugger. With `None`, the timeline lists its fields, and
+    /// the debugger uses [`Simulated::format_request`](crate::Simulated::format_request).
     fn request(&self, request: &N::Request) -> Option<String> {
         let _ = request;
         None
@@ -71,7 +74,8 @@ pub trait Captions<N: Node> {
         None
     }
 
-    /// Returns the label and style of a message's arrow. With `None`, the arrow is plain and has the name of the message's variant.
+    /// Returns the label and style of a message's arrow. With `None`, the arrow is plain and has the name of
+    /// the message's variant.
     fn message(&self, message: &N::Message) -> Option<(String, Look)> {
         let _ = message;
         None
@@ -83,8 +87,8 @@ pub trait Captions<N: Node> {
         Vec::new()
     }
 
-    /// Returns whether this step shows what a lecture is about. The lecture's timeline opens at the first such step that has a caption, and
-    /// otherwise at the first crash or partition.
+    /// Returns whether this step shows what a lecture is about. The lecture's timeline opens at the first
+    /// such step that has a caption, and otherwise at the first crash or partition.
     fn opens_lecture(&self, step: &Step<'_, N>) -> bool {
         let _ = step;
         false

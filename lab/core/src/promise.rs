@@ -1,6 +1,7 @@
 //! A [`Promise`] is the consistency guarantee that an algorithm gives its clients, such as linearizability.
 //!
-//! A promise maps the calls of a run to a [`History`]. The check of that history ends in a [`Judged`]: kept, broken or undecided.
+//! A promise maps the calls of a run to a [`History`]. The check of that history ends in a [`Judged`]: kept,
+//! broken or undecided.
 use std::{
     collections::{BTreeMap, BTreeSet},
     io,
@@ -17,11 +18,12 @@ use synod_simulator::ClientCall;
 pub(crate) mod anomalies;
 pub use anomalies::Anomalies;
 
-/// The checker needs some thousand steps for a run of a few thousand calls. This limit ends its search in a history that is too
-/// hard.
+/// The checker needs some thousand steps for a run of a few thousand calls. This limit ends its search in a
+/// history that is too hard.
 pub(crate) const CHECKER_STEPS: u64 = 20_000_000;
 
-/// The consistency guarantee that an algorithm gives its clients. Synod checks the history of every run against it.
+/// The consistency guarantee that an algorithm gives its clients. Synod checks the history of every run
+/// against it.
 ///
 /// ```
 /// # use synod_lab_core::{Op, Output, Promise};
@@ -100,8 +102,8 @@ impl<N: Node> Copy for Interpreter<N> {}
 impl<N: Node> Interpreter<N> {
     pub(crate) fn operation(self, call: &ClientCall<N>) -> Option<Operation> {
         let mut operation = self.interpret(call)?;
-        // An answer may leave open whether the call took effect, and its client calls again. A history allows a client only one open
-        // operation, so this one gets a client of its own.
+        // An answer may leave open whether the call took effect, and its client calls again. A history allows
+        // a client only one open operation, so this one gets a client of its own.
         if call.returned.is_some() && operation.returned.is_none() {
             operation.client = synthetic_client(call.client, call.number);
         }
@@ -130,9 +132,9 @@ impl<N: Node> Promise<N> {
         Promise { kind: Kind::Nothing, expected_anomalies: &[] }
     }
 
-    /// Promises linearizability: some order of all calls agrees with real time and explains every response (Herlihy & Wing 1990). `meaning`
-    /// maps a request and its response to an operation on one object: [`Op::Read`] and [`Op::Write`] on a register, [`Op::Enq`] and
-    /// [`Op::Deq`] on a queue, and so on.
+    /// Promises linearizability: some order of all calls agrees with real time and explains every response
+    /// (Herlihy & Wing 1990). `meaning` maps a request and its response to an operation on one object:
+    /// [`Op::Read`] and [`Op::Write`] on a register, [`Op::Enq`] and [`Op::Deq`] on a queue, and so on.
     pub const fn linearizable(meaning: Meaning<N>) -> Self {
         Promise {
             kind: Kind::Objects { data_type: None, operation: Interpreter::Meaning(meaning) },
@@ -140,8 +142,9 @@ impl<N: Node> Promise<N> {
         }
     }
 
-    /// Promises that many objects of one type are linearizable. `operation` names the object, or returns `None` for a call that touches
-    /// none, such as a membership change. If a response leaves open whether the call took effect, leave the operation without a result.
+    /// Promises that many objects of one type are linearizable. `operation` names the object, or returns
+    /// `None` for a call that touches none, such as a membership change. If a response leaves open whether
+    /// the call took effect, leave the operation without a result.
     pub const fn objects(data_type: DataType, operation: fn(&ClientCall<N>) -> Option<Operation>) -> Self {
         Promise {
             kind: Kind::Objects { data_type: Some(data_type), operation: Interpreter::Operation(operation) },
@@ -154,8 +157,8 @@ impl<N: Node> Promise<N> {
         Promise { kind: Kind::Transactions { model, transaction }, expected_anomalies: &[] }
     }
 
-    /// Creates a promise with a custom checker. `name` appears in the table of verdicts, and `property` is violated if the promise is
-    /// broken. `line` writes a call to the history's file.
+    /// Creates a promise with a custom checker. `name` appears in the table of verdicts, and `property` is
+    /// violated if the promise is broken. `line` writes a call to the history's file.
     pub const fn own(
         name: &'static str,
         property: &'static str,
@@ -167,13 +170,14 @@ impl<N: Node> Promise<N> {
 
     /// Counts these anomalies instead of failing on them. Any other anomaly still breaks the promise.
     ///
-    /// Anomalies of transactions have the names that `synod lin` prints, such as `G1a` or `lost-update`. The name of a cycle, such as
-    /// `G-single`, also covers its `-process` and `-realtime` forms. Every other promise has one anomaly, which is named by its
-    /// [`property`](Self::property) and counted once per run.
+    /// Anomalies of transactions have the names that `synod lin` prints, such as `G1a` or `lost-update`. The
+    /// name of a cycle, such as `G-single`, also covers its `-process` and `-realtime` forms. Every other
+    /// promise has one anomaly, which is named by its [`property`](Self::property) and counted once per run.
     ///
-    /// For transactions, the checker removes one transaction for each anomaly until none is left, and counts those. A read of an element
-    /// that later vanishes is both `G1a` and `incompatible-order`, so expect the two together. A promise that expects
-    /// `incompatible-order` may miss a cycle through a list whose reads contradict each other.
+    /// For transactions, the checker removes one transaction for each anomaly until none is left, and counts
+    /// those. A read of an element that later vanishes is both `G1a` and `incompatible-order`, so expect the
+    /// two together. A promise that expects `incompatible-order` may miss a cycle through a list whose reads
+    /// contradict each other.
     #[must_use]
     pub const fn expecting(self, anomalies: &'static [&'static str]) -> Self {
         Promise { expected_anomalies: anomalies, ..self }
@@ -219,7 +223,8 @@ impl<N: Node> Promise<N> {
         }
     }
 
-    /// Checks the calls. The verdict equals that of [`history`](Self::history), but the lines of the history file are not built.
+    /// Checks the calls. The verdict equals that of [`history`](Self::history), but the lines of the history
+    /// file are not built.
     ///
     /// # Errors
     /// Fails if a client has two concurrent calls, which is a bug in the harness.
@@ -234,12 +239,13 @@ impl<N: Node> Promise<N> {
             }
             _ => self.raw_history(calls)?,
         };
-        // This check counts the expected anomalies, and finds the promise broken only if there is another one.
+        // This check counts the expected anomalies, and finds the promise broken only if there is another
+        // one.
         Ok(anomalies::judge(&history, self.property(), self.expected_anomalies, max_search_steps))
     }
 
-    /// Returns the clients' history, without the calls that no node got. If anomalies are [expected](Self::expecting), the history is
-    /// checked at once, and is a `History::Own`.
+    /// Returns the clients' history, without the calls that no node got. If anomalies are
+    /// [expected](Self::expecting), the history is checked at once, and is a `History::Own`.
     ///
     /// # Errors
     /// Fails if a client has two concurrent calls, which is a bug in the harness.
@@ -250,7 +256,8 @@ impl<N: Node> Promise<N> {
         }
         let (verdict, _) =
             anomalies::judge(&history, self.property(), self.expected_anomalies, CHECKER_STEPS);
-        // The history carries this verdict along, because `History::judge` does not know which anomalies are expected.
+        // The history carries this verdict along, because `History::judge` does not know which anomalies are
+        // expected.
         anomalies::with_verdict(&history, verdict)
     }
 
@@ -293,13 +300,14 @@ impl<N: Node> Promise<N> {
     }
 }
 
-/// Returns a unique client id for a call that stays open while its real client calls again. A history allows one open call per client.
+/// Returns a unique client id for a call that stays open while its real client calls again. A history allows
+/// one open call per client.
 fn synthetic_client(client: ClientId, number: u64) -> u64 {
     number << 32 | u64::from(client.0)
 }
 
-/// Returns the synthetic client of each unanswered call whose client has called again. The input has each call's client and number, and
-/// whether it was answered.
+/// Returns the synthetic client of each unanswered call whose client has called again. The input has each
+/// call's client and number, and whether it was answered.
 fn abandoned_calls(calls: &mut dyn Iterator<Item = (ClientId, u64, bool)>) -> BTreeSet<u64> {
     let mut open = BTreeMap::new();
     let mut abandoned_calls = BTreeSet::new();
@@ -310,7 +318,8 @@ fn abandoned_calls(calls: &mut dyn Iterator<Item = (ClientId, u64, bool)>) -> BT
     abandoned_calls
 }
 
-/// Returns the calls that a node may have carried out: those that were answered, or whose request reached a node or still may.
+/// Returns the calls that a node may have carried out: those that were answered, or whose request reached a
+/// node or still may.
 fn possibly_executed<N: Node>(calls: &[ClientCall<N>]) -> impl Iterator<Item = &ClientCall<N>> {
     calls.iter().filter(|call| call.returned.is_some() || call.reached)
 }
@@ -328,7 +337,8 @@ fn object_history(
         history.finish()
     };
     match build(data_type) {
-        // If clients only read, their calls do not show which object it is. A counter starts with 0, and a register with nothing.
+        // If clients only read, their calls do not show which object it is. A counter starts with 0, and a
+        // register with nothing.
         Err(HistoryError::Ambiguous { .. }) => {
             build(Some(DataType::Counter)).or_else(|_| build(Some(DataType::Register)))
         }

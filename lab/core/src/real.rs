@@ -1,7 +1,9 @@
-//! An algorithm for real nodes: the functions that `synod node` and `synod torture` need of it. Requests and responses are JSON here.
+//! An algorithm for real nodes: the functions that `synod node` and `synod torture` need of it. Requests and
+//! responses are JSON here.
 //!
-//! Real nodes are operating-system processes, as opposed to simulated ones. Spans are OpenTelemetry's, and the algorithm's narrator names
-//! and groups them. `#[inline(never)]` lets a function be compiled once, in the algorithm's optimised crate.
+//! Real nodes are operating-system processes, as opposed to simulated ones. Spans are OpenTelemetry's, and
+//! the algorithm's narrator names and groups them. `#[inline(never)]` lets a function be compiled once, in
+//! the algorithm's optimised crate.
 use std::env;
 
 use serde_json::Value as Json;
@@ -23,8 +25,9 @@ pub struct Real {
     pub node: fn(u32) -> Json,
     /// The settings of simulated runs, whose limits are small enough that a short run reaches them.
     pub node_for_tests: fn(u32) -> Json,
-    /// Prepares a node that has yet to read its log and boot, with validated settings, and with spans if they are wanted.
-    /// OpenTelemetry's environment variables give the [`Rules`]: how the node treats a client's trace context, and how often it exports.
+    /// Prepares a node that has yet to read its log and boot, with validated settings, and with spans if they
+    /// are wanted. OpenTelemetry's environment variables give the [`Rules`]: how the node treats a client's
+    /// trace context, and how often it exports.
     pub unbooted: fn(&Json, Option<spans::Settings>) -> Box<dyn Unbooted>,
     /// Whether the nodes need keys to sign with.
     pub signs: bool,
@@ -83,10 +86,11 @@ pub(crate) fn unbooted<A: Simulated>(
     // The node that fault injection prefers (`is_favourite`) counts as the leader.
     let setup =
         Setup::<A::Node> { config: node_config_from_json::<A>(node_config), leads: A::is_favourite, tracer };
-    // A deployment tells the runtime which settings may change, and when the node is ready. If the algorithm declares none, that of its
-    // node type applies.
+    // A deployment tells the runtime which settings may change, and when the node is ready. If the algorithm
+    // declares none, that of its node type applies.
     let deployment = A::deployment().or(A::Node::default_deployment());
-    // Both calls erase the node's type. Synod's own algorithms get the compact encoding, and a user's gets the one with field names.
+    // Both calls erase the node's type. Synod's own algorithms get the compact encoding, and a user's gets
+    // the one with field names.
     if A::IS_BUILT_IN { setup.deployed_compactly(deployment) } else { setup.deployed(deployment) }
 }
 
@@ -117,7 +121,8 @@ fn history<A: Simulated>(calls: &[Call]) -> Result<History, String> {
             request: parse_json(request)?,
             called,
             returned,
-            // A real client cannot know whether an unanswered call reached a node, so every call may have taken effect.
+            // A real client cannot know whether an unanswered call reached a node, so every call may have
+            // taken effect.
             reached: true,
         });
     }
@@ -129,10 +134,11 @@ fn history<A: Simulated>(calls: &[Call]) -> Result<History, String> {
 struct SpanTracer<N>(NodeSpans<N>);
 
 impl<N: Node> Tracer<N> for SpanTracer<N> {
-    /// Passes a step to the span builder, and converts the trace context and its headers between the two crates' equivalent types.
+    /// Passes a step to the span builder, and converts the trace context and its headers between the two
+    /// crates' equivalent types.
     fn step(&mut self, step: &Step<'_, N>, parent: Option<Context>) -> Option<Context> {
-        // A `Context` is only W3C's `traceparent`. The process keeps the span's other `Headers` in a cache: W3C's `tracestate` and
-        // `baggage`, and a `note` from the sender's tracer to the receiver's.
+        // A `Context` is only W3C's `traceparent`. The process keeps the span's other `Headers` in a cache:
+        // W3C's `tracestate` and `baggage`, and a `note` from the sender's tracer to the receiver's.
         let headers = parent.and_then(Context::headers);
         let headers =
             headers.map(|Headers { tracestate, baggage, note }| spans::Headers { tracestate, baggage, note });

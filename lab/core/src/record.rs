@@ -1,6 +1,7 @@
 //! Records the steps of a run as a trace and as spans.
 //!
-//! The trace has one JSON line for each step, and the spans are those of OpenTelemetry. Of a long run, only an excerpt is kept.
+//! The trace has one JSON line for each step, and the spans are those of OpenTelemetry. Of a long run, only
+//! an excerpt is kept.
 use std::{
     cell::RefCell,
     io::{self, Write},
@@ -76,7 +77,8 @@ pub enum RecordError {
     Spans(#[from] BuildSpansError),
 }
 
-/// Runs a configuration again, and records its steps. Copying each step slows a run by half, so the first run does not record.
+/// Runs a configuration again, and records its steps. Copying each step slows a run by half, so the first run
+/// does not record.
 ///
 /// # Errors
 /// Fails if the trace cannot be written.
@@ -102,8 +104,8 @@ pub fn record<A: Simulated>(
             steps: 0,
             error: None,
         };
-        // If the invariants or the linearizability monitor ended the first run, they must end this one at the same step.
-        // `A::promise()` is the consistency guarantee that the algorithm gives its clients.
+        // If the invariants or the linearizability monitor ended the first run, they must end this one at the
+        // same step. `A::promise()` is the consistency guarantee that the algorithm gives its clients.
         let checkers =
             is_violated.then(|| (safety_checks::<A>(), LinearizabilityMonitor::of(A::promise(), config)));
         let observers = RefCell::new((recorder, checkers));
@@ -117,7 +119,8 @@ pub fn record<A: Simulated>(
         Ok(Recorded { trace_hash: outcome.trace_hash, spans, steps, of: outcome.counts.steps })
     };
     let Some(limit) = limit else { return write(out, None) };
-    // The trace is first written to memory. If it exceeds the limit, the run stops there, and is made again for an excerpt.
+    // The trace is first written to memory. If it exceeds the limit, the run stops there, and is made again
+    // for an excerpt.
     let mut text = BoundedBuffer { text: Vec::new(), max_bytes: limit.bytes };
     match write(&mut text, None) {
         Err(RecordError::Trace(TraceFileError::Write(_))) => {
@@ -153,7 +156,8 @@ struct Recorder<'a, N: Node> {
     writer: Writer<&'a mut dyn Write>,
     /// Builds the spans, if they are wanted. The algorithm's `Narrator` supplies their names.
     span_builder: Option<SpanBuilder<N, Box<dyn Narrator<N>>>>,
-    /// Selects the steps to keep, within a budget from which `wrote` deducts their bytes. With `None`, every step is kept.
+    /// Selects the steps to keep, within a budget from which `wrote` deducts their bytes. With `None`, every
+    /// step is kept.
     excerpt: Option<Excerpt>,
     /// How many steps were left out since the last one that was kept.
     left_out: u64,
@@ -172,7 +176,8 @@ impl<N: Node> Recorder<'_, N> {
         {
             self.left_out += 1;
             self.faults.extend(fault_event.as_deref().map(|event| (step.at, event.clone())));
-            // This is the last step of a gap, so the trace now gets the gap's length and the faults within it.
+            // This is the last step of a gap, so the trace now gets the gap's length and the faults within
+            // it.
             if excerpt.keeps(step.number + 1) {
                 let left_out = std::mem::take(&mut self.left_out);
                 self.writer.leave_out_with_faults(left_out, nodes, &std::mem::take(&mut self.faults))?;

@@ -1,7 +1,9 @@
-//! Registers an algorithm with the program. Its [`Entry`] is a table of the functions that are compiled for its node.
+//! Registers an algorithm with the program. Its [`Entry`] is a table of the functions that are compiled for
+//! its node.
 //!
-//! The table erases the algorithm's types, so that the subcommands are compiled once for all algorithms. `Entry::of` fills in what every
-//! algorithm has, and its builder methods add model-checking scopes, a TLA+ spec, and a place in `synod compare`.
+//! The table erases the algorithm's types, so that the subcommands are compiled once for all algorithms.
+//! `Entry::of` fills in what every algorithm has, and its builder methods add model-checking scopes, a TLA+
+//! spec, and a place in `synod compare`.
 use std::{cell::RefCell, io::BufRead};
 
 use serde_json::Value as Json;
@@ -62,7 +64,8 @@ pub struct Entry {
     pub record: fn(&Config, &Json, &Header, RecordOptions<'_>) -> Result<Recorded, RecordError>,
     /// Shrinks a recorded run, or returns `None` if it violates nothing.
     pub shrink_trace: fn(Reader<Box<dyn BufRead>>) -> Result<Option<Found>, TraceFileError>,
-    /// Returns the trace hash of a seed's run with this kind of event queue. A deterministic algorithm has one hash for all kinds.
+    /// Returns the trace hash of a seed's run with this kind of event queue. A deterministic algorithm has
+    /// one hash for all kinds.
     pub hash: fn(&Config, QueueKind) -> Option<u64>,
     /// Records every step of a seed's run, to find where two runs with different hashes diverge.
     pub journal: fn(&Config, QueueKind) -> Result<Journal, ConfigError>,
@@ -124,8 +127,9 @@ impl Entry {
         entry.with_model_checker(explore::default_model_checker::<A>())
     }
 
-    /// Installs both forms of a model checker. `run` returns the full report, and `public.explore` the older result of the released API.
-    /// Users may overwrite `Entry::check`, so the subject keeps the original `explore`, and calls `run` only while the two are equal.
+    /// Installs both forms of a model checker. `run` returns the full report, and `public.explore` the older
+    /// result of the released API. Users may overwrite `Entry::check`, so the subject keeps the original
+    /// `explore`, and calls `run` only while the two are equal.
     const fn with_model_checker(mut self, checker: ModelChecker) -> Entry {
         self.subject.set_model_checker(Some((checker.run, checker.public.explore)));
         Entry { check: Some(checker.public), ..self }
@@ -186,7 +190,8 @@ impl Entry {
     }
 }
 
-/// Builds the functions that list the algorithm's scopes, check one, and serve its states in stateright's web Explorer.
+/// Builds the functions that list the algorithm's scopes, check one, and serve its states in stateright's web
+/// Explorer.
 const fn model_checker<A: Explored>() -> ModelChecker {
     let public = Check {
         scopes: explore::scopes::<A>,

@@ -1,7 +1,7 @@
 //! Explains a lack of progress by the timeouts that expire before an answer can arrive.
 //!
-//! `ShortTimers` observes a simulated run, and writes the hint for its liveness failure. For example, an election timeout of 150 ms
-//! cannot work on a network whose round trip takes 400 ms.
+//! `ShortTimers` observes a simulated run, and writes the hint for its liveness failure. For example, an
+//! election timeout of 150 ms cannot work on a network whose round trip takes 400 ms.
 use std::{collections::BTreeMap, ops::Range, time::Duration};
 
 use serde_json::Value as Json;
@@ -32,8 +32,8 @@ impl ShortTimers {
         !timeout.end.is_zero() && middle(timeout) < middle(&self.round_trip)
     }
 
-    /// Returns a sentence that lists the timeouts below a round trip, if there are any. The sentence prefers the nodes' settings, which
-    /// the user can change, to the observed timers.
+    /// Returns a sentence that lists the timeouts below a round trip, if there are any. The sentence prefers
+    /// the nodes' settings, which the user can change, to the observed timers.
     pub(crate) fn hint(&self, config: &Config, node_settings: &Json) -> Option<String> {
         let mut short = durations::in_settings(node_settings);
         short.retain(|(_, timeout)| self.is_below_round_trip(timeout));

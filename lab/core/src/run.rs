@@ -1,4 +1,5 @@
-//! Simulates, summarizes and checks one run for `synod run`: [`run`] sets up the observers, and returns a [`Run`].
+//! Simulates, summarizes and checks one run for `synod run`: [`run`] sets up the observers, and returns a
+//! [`Run`].
 use std::{cell::RefCell, time::Duration};
 
 use serde::Serialize;
@@ -91,20 +92,23 @@ pub enum RunError {
     History(String),
 }
 
-/// Sets the time between a client's calls so that, if nothing goes wrong, the calls take four fifths of the run.
+/// Sets the time between a client's calls so that, if nothing goes wrong, the calls take four fifths of the
+/// run.
 pub fn spread_calls(config: &mut Config) {
     let fault_phase_length = config.safety;
     let per_call =
         fault_phase_length.mul_f64(0.8 * f64::from(config.clients) / config.operations.max(1) as f64);
     // The call itself is allowed 20 ms. A client's pause (`think`) ranges up to twice its mean.
     let think = per_call.saturating_sub(Duration::from_millis(20)) * 2;
-    // After the heal, some calls have to take effect within a given time, which must not pass while clients think.
+    // After the heal, some calls have to take effect within a given time, which must not pass while clients
+    // think.
     let LivenessGoal { operations, within } = config.liveness;
     let longest = within.mul_f64(f64::from(config.clients) / (2 * operations.max(1)) as f64);
     config.client.think = Duration::ZERO..think.min(longest).min(Duration::from_secs(10));
 }
 
-/// Changes a configuration as `--set` does, adapts it to the algorithm's fault model, and returns the settings of its nodes.
+/// Changes a configuration as `--set` does, adapts it to the algorithm's fault model, and returns the
+/// settings of its nodes.
 ///
 /// # Errors
 /// Fails if a setting is invalid, or the algorithm needs more nodes.
@@ -116,7 +120,8 @@ pub fn configure(subject: &Subject, config: &mut Config, overrides: &[Override])
     subject.validate_workload(&config.workload()).map_err(|error| error.to_string())?;
     config.tolerance = subject.fault_tolerance(&config.workload(), config.nodes);
     config.process.may_wipe = subject.faults.contains(&Fault::Wipe);
-    // This applies the `node.` settings. They can raise the number of nodes that progress needs, for example through a larger quorum.
+    // This applies the `node.` settings. They can raise the number of nodes that progress needs, for example
+    // through a larger quorum.
     let node_settings = node_knobs::defaults_with_overrides(subject, config, overrides)?;
     // A run may restart nodes with changed settings. This validates those.
     subject.table().mixing.new_settings(config, &node_settings)?;
@@ -124,7 +129,8 @@ pub fn configure(subject: &Subject, config: &mut Config, overrides: &[Override])
     Ok(node_settings)
 }
 
-/// Refuses a cluster that is too small for the algorithm, or larger than any run may be. Settings and scenarios can ask for both.
+/// Refuses a cluster that is too small for the algorithm, or larger than any run may be. Settings and
+/// scenarios can ask for both.
 ///
 /// # Errors
 /// Fails if the number of nodes or clients, or a time, is out of range.
@@ -135,8 +141,8 @@ pub fn has_enough_nodes(subject: &Subject, config: &Config) -> Result<(), String
 /// A [`run`] reports its progress each time that the simulator has handled this many events.
 pub const EVENTS_PER_PROGRESS: u64 = 1 << 16;
 
-/// Runs a configuration, and checks responses as they arrive. It calls `progress` periodically with the virtual time. With `verbose`,
-/// the summary includes details.
+/// Runs a configuration, and checks responses as they arrive. It calls `progress` periodically with the
+/// virtual time. With `verbose`, the summary includes details.
 ///
 /// # Errors
 /// Fails if the configuration is invalid.
@@ -155,9 +161,11 @@ pub fn run<A: Simulated>(
     let is_successful_response = A::takes_effect;
     let time_series = SeriesRecorder::new(config, add_event_to_chart, is_successful_response);
     let counters = (coverage, time_series);
-    // These observers explain a lack of progress: by the active faults, or by timers that are shorter than a round trip.
+    // These observers explain a lack of progress: by the active faults, or by timers that are shorter than a
+    // round trip.
     let diagnostics = (FaultPeriods::default(), ShortTimers::new(config));
-    // These observers end the run at a violation of an invariant, or of the consistency guarantee (the `promise`).
+    // These observers end the run at a violation of an invariant, or of the consistency guarantee (the
+    // `promise`).
     let checks = (safety_checks::<A>(), LinearizabilityMonitor::of(A::promise(), config));
     // A pair of observers is an observer, hence the nesting.
     let observers = RefCell::new(((main_events, counters), (diagnostics, checks)));
@@ -181,11 +189,13 @@ pub fn run<A: Simulated>(
     let (events_summary, algorithm_summary) =
         collector.finish(outcome.end, time_series.builder.finish(outcome.end));
     let waits = Waits::of(outcome.calls.iter().filter_map(latency_ns).collect());
-    // Check the history against the consistency guarantee that the algorithm promises, such as linearizability.
+    // Check the history against the consistency guarantee that the algorithm promises, such as
+    // linearizability.
     let promise = A::promise();
     // The raw history makes no allowance for the anomalies that the algorithm expects. `judge` excuses those.
     let history = promise.raw_history(&outcome.calls).map_err(RunError::History)?;
-    // The checker gives up after `CHECKER_STEPS`. Each anomaly that it finds, such as G1a, counts as a reached coverage goal.
+    // The checker gives up after `CHECKER_STEPS`. Each anomaly that it finds, such as G1a, counts as a
+    // reached coverage goal.
     let (history_verdict, anomalies) =
         anomalies::judge(&history, promise.property(), promise.expected_anomalies, CHECKER_STEPS);
     anomalies.tally(&mut coverage.tally);
@@ -219,7 +229,8 @@ pub fn run<A: Simulated>(
         trace_hash: outcome.trace_hash,
         end: outcome.end,
     };
-    // The released `Run` cannot gain fields, so the findings are stored inside `story`. Accessors such as `Run::verdicts` read them.
+    // The released `Run` cannot gain fields, so the findings are stored inside `story`. Accessors such as
+    // `Run::verdicts` read them.
     Ok(run.with_findings(findings))
 }
 

@@ -1,8 +1,9 @@
-//! Collects the time series of a run, for charts. A `Series` is a table with a row for each second, and a column for each counter: the
-//! clients' new calls, attempts and answers, and any counters that the algorithm adds.
+//! Collects the time series of a run, for charts. A `Series` is a table with a row for each second, and a
+//! column for each counter: the clients' new calls, attempts and answers, and any counters that the algorithm
+//! adds.
 //!
-//! The counts cover the whole seconds of the main phase, in which faults are injected. They are taken from every step, so they are complete
-//! also where the files of a long run are not.
+//! The counts cover the whole seconds of the main phase, in which faults are injected. They are taken from
+//! every step, so they are complete also where the files of a long run are not.
 use synod_protocol::{
     Answer, Caller, Effect, Node, Nodes, Observer, Place, Step, StepKind, Time, Violation, fault::FaultEvent,
 };
@@ -10,7 +11,8 @@ use synod_simulator::{Config, Outages};
 
 mod chart;
 
-/// The clients' counts: new calls, all tries of calls, and answers that came in time and [took effect](crate::Simulated::takes_effect).
+/// The clients' counts: new calls, all tries of calls, and answers that came in time and [took
+/// effect](crate::Simulated::takes_effect).
 pub const COUNTS: [&str; 3] = ["offered", "attempts", "answers"];
 const OFFERED: &str = COUNTS[0];
 const ATTEMPTS: &str = COUNTS[1];
@@ -68,7 +70,8 @@ impl Series {
         self.width / NANOS_PER_SECOND
     }
 
-    /// Returns a count per second for each row, averaged over the runs that lasted so long. A name that was never counted has zeros.
+    /// Returns a count per second for each row, averaged over the runs that lasted so long. A name that was
+    /// never counted has zeros.
     pub fn per_second(&self, name: &str) -> Vec<f64> {
         let column = self.columns.iter().find(|(known, _)| *known == name);
         self.means(column.map_or(&[], |(_, sums)| sums), self.seconds_per_row())
@@ -90,7 +93,8 @@ impl Series {
         self.rows() >= 5
     }
 
-    /// Says whether the run is a load experiment: its workload is open-loop, or the algorithm has counters of its own.
+    /// Says whether the run is a load experiment: its workload is open-loop, or the algorithm has counters of
+    /// its own.
     pub fn is_of_load(&self) -> bool {
         self.is_of_load
     }

@@ -1,8 +1,10 @@
-//! The one path from a user's settings to the configuration of a run: merge all of them, validate the result, and then derive
-//! what was not given. So a setting makes the same run as a flag, with `--set` or `--over`, and in a scenario.
+//! The one path from a user's settings to the configuration of a run: merge all of them, validate the result,
+//! and then derive what was not given. So a setting makes the same run as a flag, with `--set` or `--over`,
+//! and in a scenario.
 //!
-//! The sources are, in rising priority: the algorithm's defaults, the settings (`knobs`) of a fault-injection scenario, and the command
-//! line. The result is the simulator's `Config`, and the nodes' own configuration as JSON.
+//! The sources are, in rising priority: the algorithm's defaults, the settings (`knobs`) of a fault-injection
+//! scenario, and the command line. The result is the simulator's `Config`, and the nodes' own configuration
+//! as JSON.
 use serde_json::Value as Json;
 use synod_simulator::{Config, Fault, Override, Scenario};
 
@@ -30,7 +32,8 @@ pub struct Settings {
     pub scenario: Option<Scenario>,
     /// The settings of the simulator and of the nodes, by name.
     pub set: Vec<Override>,
-    /// Whether the run is a small one for teaching, with a short liveness phase in which all nodes are healed.
+    /// Whether the run is a small one for teaching, with a short liveness phase in which all nodes are
+    /// healed.
     pub is_lecture: bool,
 }
 
@@ -46,14 +49,17 @@ impl Settings {
     /// Fails if a setting is unknown, has an invalid value, or does not fit the others.
     pub fn resolve(&self, algorithm: &Subject, seed: u64) -> Result<(Config, Json), String> {
         let mut config = self.merge(algorithm, seed)?;
-        // The numbers of nodes and clients and the durations are validated first, because other settings derive from them.
+        // The numbers of nodes and clients and the durations are validated first, because other settings
+        // derive from them.
         check_size(algorithm, &config)?;
         self.derive_pace(&mut config);
         let node_overrides = node_knobs::node_overrides(self.active_scenario(), &self.set);
-        // `configure` builds the nodes' configuration, and stores the algorithm's fault tolerance in `config`.
+        // `configure` builds the nodes' configuration, and stores the algorithm's fault tolerance in
+        // `config`.
         let node_config = configure(algorithm, &mut config, &node_overrides)?;
         if self.is_lecture {
-            // At the end, a run heals only the nodes that are needed, and cuts off the others. A lecture is about one fault.
+            // At the end, a run heals only the nodes that are needed, and cuts off the others. A lecture is
+            // about one fault.
             config.tolerance.needed = Some(config.nodes);
         }
         // Add Byzantine nodes only if the settings ask for them.
@@ -81,7 +87,8 @@ impl Settings {
         };
         // `Config::safety` is the length of the phase with faults, which the liveness phase follows.
         let RunDefaults { nodes, clients, operations, sim_time: safety, .. } = self.usual;
-        // The times in a user's scenario are fractions of the run, so by default its faults end with the time and not with the calls.
+        // The times in a user's scenario are fractions of the run, so by default its faults end with the time
+        // and not with the calls.
         let operations = if self.scenario.is_some() { u64::MAX } else { operations };
         let mut config =
             Config { nodes, clients, operations, safety, ..Config::new(seed).with_faults(faults) };
@@ -97,12 +104,13 @@ impl Settings {
         Ok(config)
     }
 
-    /// Derives the clients' think time between calls, and the time that the liveness phase allows for calls at that pace.
+    /// Derives the clients' think time between calls, and the time that the liveness phase allows for calls
+    /// at that pace.
     fn derive_pace(&self, config: &mut Config) {
         if !self.is_given("client.think") {
             let mut paced = config.clone();
-            // Calls without a limit cannot be spread over the run, and keep the default pace. An open loop, in which calls arrive
-            // at `client.rate`, has no limit.
+            // Calls without a limit cannot be spread over the run, and keep the default pace. An open loop,
+            // in which calls arrive at `client.rate`, has no limit.
             if config.operations == u64::MAX || config.is_open_loop() {
                 let RunDefaults { clients, operations, sim_time, .. } = self.usual;
                 paced.clients = clients;
@@ -119,7 +127,8 @@ impl Settings {
     }
 }
 
-/// Returns warnings about settings that cannot do what they say. `set` has those of the command line, and `config` is the result.
+/// Returns warnings about settings that cannot do what they say. `set` has those of the command line, and
+/// `config` is the result.
 pub fn warnings(config: &Config, set: &[Override]) -> Vec<String> {
     let mut warnings = Vec::new();
     for (index, (name, value)) in set.iter().enumerate() {

@@ -47,7 +47,8 @@ type ResponseOf<A> = <<A as Algorithm>::Node as Node>::Response;
 type MessageOf<A> = <<A as Algorithm>::Node as Node>::Message;
 type EventOf<A> = <<A as Algorithm>::Node as Node>::Event;
 
-/// Tells the simulator and the model checker how to test an algorithm. Most algorithms start with four members:
+/// Tells the simulator and the model checker how to test an algorithm. Most algorithms start with four
+/// members:
 ///
 /// | member | what it says | default |
 /// |---|---|---|
@@ -56,7 +57,8 @@ type EventOf<A> = <<A as Algorithm>::Node as Node>::Event;
 /// | [`invariants`](Self::invariants) | what must hold after every step | none |
 /// | [`tolerance`](Self::tolerance) | how many nodes must be up for progress | a majority |
 ///
-/// The front page of the crate `synod` has an example. Every other member has a default. Override one to inject other faults, to check more, or to get clearer reports.
+/// The front page of the crate `synod` has an example. Every other member has a default. Override one to
+/// inject other faults, to check more, or to get clearer reports.
 ///
 /// | group | members |
 /// |---|---|
@@ -70,39 +72,42 @@ type EventOf<A> = <<A as Algorithm>::Node as Node>::Event;
 /// | Text in diagrams and reports | [`describe`](Self::describe), [`label`](Self::label), [`caption`](Self::caption), [`format_request`](Self::format_request), [`format_response`](Self::format_response), [`summary`](Self::summary) |
 /// | HTML timelines, the debugger and spans | [`captions`](Self::captions), [`roles`](Self::roles), [`holds`](Self::holds), [`renamed`](Self::renamed), [`typed`](Self::typed), [`renumber`](Self::renumber), [`narrator`](Self::narrator) |
 pub trait Simulated: Algorithm {
-    /// Returns the request for a client's `nth` call, counted from 1. Equal arguments and draws must give equal requests. A client that
-    /// abandons a call is replaced by a new one, which starts at 1. If a request is valid only after an earlier one, set
-    /// [`ASKS_IN_ORDER`](Simulated::ASKS_IN_ORDER).
+    /// Returns the request for a client's `nth` call, counted from 1. Equal arguments and draws must give
+    /// equal requests. A client that abandons a call is replaced by a new one, which starts at 1. If a
+    /// request is valid only after an earlier one, set [`ASKS_IN_ORDER`](Simulated::ASKS_IN_ORDER).
     fn request(client: ClientId, nth: u64, draws: &mut Draws) -> RequestOf<Self>;
 
-    /// Returns the consistency model that clients rely on. By default there is none, and only invariants and liveness are checked.
+    /// Returns the consistency model that clients rely on. By default there is none, and only invariants and
+    /// liveness are checked.
     fn promise() -> Promise<Self::Node> {
         Promise::nothing()
     }
 
-    /// Returns the safety properties that sweeps and model checks test after each step. Build one with [`invariant`], or implement
-    /// [`Observer`](synod_protocol::Observer) if it must remember earlier steps.
+    /// Returns the safety properties that sweeps and model checks test after each step. Build one with
+    /// [`invariant`], or implement [`Observer`](synod_protocol::Observer) if it must remember earlier steps.
     ///
-    /// A model check shows an observer one shortest path to each state, and refuses invariants for nodes with a
-    /// [`clock_bound`](Node::clock_bound).
+    /// A model check shows an observer one shortest path to each state, and refuses invariants for nodes with
+    /// a [`clock_bound`](Node::clock_bound).
     fn invariants() -> Box<dyn Invariants<Self::Node>> {
         Box::new(())
     }
 
-    /// Says how many nodes must be up for progress, and which never fail. The liveness check heals only that many nodes, and cuts off the
-    /// others. The default is a majority.
+    /// Says how many nodes must be up for progress, and which never fail. The liveness check heals only that
+    /// many nodes, and cuts off the others. The default is a majority.
     fn tolerance(nodes: u32) -> Tolerance {
         let _ = nodes;
         Tolerance::default()
     }
 
-    /// Whether a client's requests depend on its earlier ones, as the release of a lock does. Shrinking then removes only each client's
-    /// last calls. By default, it may remove or replace any call, which gives shorter diagrams.
+    /// Whether a client's requests depend on its earlier ones, as the release of a lock does. Shrinking then
+    /// removes only each client's last calls. By default, it may remove or replace any call, which gives
+    /// shorter diagrams.
     const ASKS_IN_ORDER: bool = false;
 
-    /// Copies an earlier response into a request, such as a fencing token into a write. The function returns `None` if the request has no
-    /// use for that response. A client usually gets its own latest response, and sometimes an older one or another client's, as after a
-    /// long pause. Only the run's latest 1,024 calls are searched.
+    /// Copies an earlier response into a request, such as a fencing token into a write. The function returns
+    /// `None` if the request has no use for that response. A client usually gets its own latest response, and
+    /// sometimes an older one or another client's, as after a long pause. Only the run's latest 1,024 calls
+    /// are searched.
     ///
     /// ```
     /// # use synod_lab_core::{ClientCall, ReuseResponse, protocol::*};
@@ -121,36 +126,39 @@ pub trait Simulated: Algorithm {
         None
     }
 
-    /// Lists the invariants' names, as their violations spell them. Reports and timelines give each a verdict of its own. An observer that
-    /// skips a check says so in [`not_checked`](synod_protocol::Observer::not_checked). Without names, all invariants share one verdict,
-    /// under the name `Invariants`.
+    /// Lists the invariants' names, as their violations spell them. Reports and timelines give each a verdict
+    /// of its own. An observer that skips a check says so in
+    /// [`not_checked`](synod_protocol::Observer::not_checked). Without names, all invariants share one
+    /// verdict, under the name `Invariants`.
     fn properties(config: &ConfigOf<Self>) -> &'static [&'static str] {
         let _ = config;
         &[]
     }
 
-    /// Says which requests of a linearizable algorithm are reads, and which nodes must confirm them. A run then checks that the answering
-    /// node has heard from those nodes since the read began. This finds a bug even in runs that lack the write that would make the response
-    /// stale. By default, this check is off.
+    /// Says which requests of a linearizable algorithm are reads, and which nodes must confirm them. A run
+    /// then checks that the answering node has heard from those nodes since the read began. This finds a bug
+    /// even in runs that lack the write that would make the response stale. By default, this check is off.
     fn confirmed_reads() -> Option<ConfirmedReads<Self::Node>> {
         None
     }
 
-    /// Checks convergence. The function sees all nodes, and describes a difference, such as "n2 lacks an element that n1 has". After the
-    /// faults and the requests end, every node is restarted, and they have [`SERVES_WITHIN`](Self::SERVES_WITHIN) to converge.
-    /// [`differing`](crate::differing) compares replicas that must be equal. By default, this check is off.
+    /// Checks convergence. The function sees all nodes, and describes a difference, such as "n2 lacks an
+    /// element that n1 has". After the faults and the requests end, every node is restarted, and they have
+    /// [`SERVES_WITHIN`](Self::SERVES_WITHIN) to converge. [`differing`](crate::differing) compares replicas
+    /// that must be equal. By default, this check is off.
     fn disagreement() -> Option<Disagreement<Self::Node>> {
         None
     }
 
-    /// Describes a node's unfinished work, as text that follows its name: `has given the lock to n3`. After the faults and the requests
-    /// end, every node must finish all such work.
+    /// Describes a node's unfinished work, as text that follows its name: `has given the lock to n3`. After
+    /// the faults and the requests end, every node must finish all such work.
     fn unsettled(node: &Self::Node) -> Option<String> {
         let _ = node;
         None
     }
 
-    /// Says whether a response is a success and not a refusal. Only a success counts as progress for the liveness check.
+    /// Says whether a response is a success and not a refusal. Only a success counts as progress for the
+    /// liveness check.
     fn takes_effect(response: &ResponseOf<Self>) -> bool {
         let _ = response;
         true
@@ -162,33 +170,37 @@ pub trait Simulated: Algorithm {
         false
     }
 
-    /// Returns the progress that the algorithm promises once enough nodes are healthy. By default, a client that keeps retrying a call must
-    /// get an answer to it. With [`ASKS_IN_ORDER`](Self::ASKS_IN_ORDER), a call may wait for the next one of another client, so only some
-    /// calls must succeed.
+    /// Returns the progress that the algorithm promises once enough nodes are healthy. By default, a client
+    /// that keeps retrying a call must get an answer to it. With [`ASKS_IN_ORDER`](Self::ASKS_IN_ORDER), a
+    /// call may wait for the next one of another client, so only some calls must succeed.
     fn liveness() -> LivenessPromise {
         if Self::ASKS_IN_ORDER { LivenessPromise::SomeCalls } else { LivenessPromise::EveryCall }
     }
 
-    /// The time within which calls should succeed after the faults end, 20 s by default. A timed run then stops its load, to tell an
-    /// overloaded cluster from a stuck one. For [unfinished work](Self::unsettled), nodes get this time once for every 3,000 calls of the
-    /// run. For convergence, they get it once for every eight nodes.
+    /// The time within which calls should succeed after the faults end, 20 s by default. A timed run then
+    /// stops its load, to tell an overloaded cluster from a stuck one. For [unfinished
+    /// work](Self::unsettled), nodes get this time once for every 3,000 calls of the run. For convergence,
+    /// they get it once for every eight nodes.
     const SERVES_WITHIN: Duration = Duration::from_secs(20);
 
-    /// Whether safety depends on the length of a timer, as with a lease. Sweeps then skip all runs in which a timer may fire at any moment:
-    /// each seed's untimed runs, and the search for an untimed counterexample.
+    /// Whether safety depends on the length of a timer, as with a lease. Sweeps then skip all runs in which a
+    /// timer may fire at any moment: each seed's untimed runs, and the search for an untimed counterexample.
     const TRUSTS_TIMERS: bool = false;
 
-    /// The timers of a node that counts ticks, and flushes its inputs a little later. The untimed runs fire them as often as it needs.
+    /// The timers of a node that counts ticks, and flushes its inputs a little later. The untimed runs fire
+    /// them as often as it needs.
     #[doc(hidden)]
     const TICK_AND_FLUSH: Option<[<Self::Node as Node>::Timer; 2]> = None;
 
-    /// Whether a clone of a node can take steps. This flag is false only if the node wraps a third-party library.
+    /// Whether a clone of a node can take steps. This flag is false only if the node wraps a third-party
+    /// library.
     #[doc(hidden)]
     const CAN_BE_CLONED: bool = true;
 
     /// The faults that sweeps inject, by default [`Fault::DEFAULT`].
-    /// With [`Fault::Wipe`] among them ([`Fault::WITH_WIPE`]), a node that lost its disk must rejoin by itself. Sweeps then also boot
-    /// the old disk again: see [`Node::fences`], or opt out with [`Deployment::old_disks_never_return`].
+    /// With [`Fault::Wipe`] among them ([`Fault::WITH_WIPE`]), a node that lost its disk must rejoin by
+    /// itself. Sweeps then also boot the old disk again: see [`Node::fences`], or opt out with
+    /// [`Deployment::old_disks_never_return`].
     const FAULTS: &'static [Fault] = &Fault::DEFAULT;
 
     /// Overrides [`tolerance`](Self::tolerance) for a workload that needs more nodes.
@@ -203,22 +215,24 @@ pub trait Simulated: Algorithm {
         None
     }
 
-    /// Lists groups that each need some of their own members for progress, such as the shards of a store. Fault injection respects both
-    /// these and [`tolerance`](Self::tolerance), which should then require only one node.
+    /// Lists groups that each need some of their own members for progress, such as the shards of a store.
+    /// Fault injection respects both these and [`tolerance`](Self::tolerance), which should then require only
+    /// one node.
     fn groups(config: &ConfigOf<Self>) -> Vec<crate::Group> {
         let _ = config;
         Vec::new()
     }
 
-    /// Limits how many nodes are down or have not [rejoined](Self::has_rejoined) at any one time, in sweeps and in model checks. An
-    /// algorithm that keeps its state only in memory needs such a limit. By default, all nodes may crash together.
+    /// Limits how many nodes are down or have not [rejoined](Self::has_rejoined) at any one time, in sweeps
+    /// and in model checks. An algorithm that keeps its state only in memory needs such a limit. By default,
+    /// all nodes may crash together.
     fn max_down(config: &ConfigOf<Self>) -> Option<u32> {
         let _ = config;
         None
     }
 
-    /// Says whether this node must always recover, because no other node can replace it. No fault damages its disk, and it is healed before
-    /// the liveness check.
+    /// Says whether this node must always recover, because no other node can replace it. No fault damages its
+    /// disk, and it is healed before the liveness check.
     fn comes_back(node: NodeId) -> bool {
         let _ = node;
         false
@@ -230,17 +244,19 @@ pub trait Simulated: Algorithm {
         Byzantine::default()
     }
 
-    /// Signs again the parts of a mutated message that bear the Byzantine node's name. By default, the old signatures stay, and receivers
-    /// never get past their check.
+    /// Signs again the parts of a mutated message that bear the Byzantine node's name. By default, the old
+    /// signatures stay, and receivers never get past their check.
     fn signed_again(message: &mut MessageOf<Self>, liar: NodeId, sign: &dyn Fn(&[u8]) -> Signature) {
         let _ = (message, liar, sign);
     }
 
-    /// Builds a message from the signed parts that a Byzantine node has seen. Small mutations hardly ever make a message that passes all checks
-    /// but one, such as a proof that lacks its quorum. Sweeps let half of the mutating Byzantine nodes do this instead.
+    /// Builds a message from the signed parts that a Byzantine node has seen. Small mutations hardly ever
+    /// make a message that passes all checks but one, such as a proof that lacks its quorum. Sweeps let half
+    /// of the mutating Byzantine nodes do this instead.
     const COMPOSE: Option<Compose<MessageOf<Self>>> = None;
 
-    /// Whether [`is_favourite`](Self::is_favourite) selects the cluster's one leader. Only then is a scenario's `stable_leader` checked.
+    /// Whether [`is_favourite`](Self::is_favourite) selects the cluster's one leader. Only then is a
+    /// scenario's `stable_leader` checked.
     const HAS_LEADER: bool = false;
 
     /// Says whether fault injection should prefer this node, usually because it leads.
@@ -250,9 +266,10 @@ pub trait Simulated: Algorithm {
         false
     }
 
-    /// Says whether a node with a new disk has recovered all its data. No disk is wiped while another node is down or has not rejoined. A
-    /// crash must not undo this, so return `true` only when the recovery is durable. With [`max_down`](Self::max_down), this is also
-    /// asked after an ordinary restart, and may then be `false` again.
+    /// Says whether a node with a new disk has recovered all its data. No disk is wiped while another node is
+    /// down or has not rejoined. A crash must not undo this, so return `true` only when the recovery is
+    /// durable. With [`max_down`](Self::max_down), this is also asked after an ordinary restart, and may then
+    /// be `false` again.
     fn has_rejoined(node: &Self::Node) -> bool {
         #[allow(deprecated, reason = "an algorithm may override the old name")]
         Self::is_whole(node)
@@ -276,13 +293,15 @@ pub trait Simulated: Algorithm {
         Self::config(nodes)
     }
 
-    /// Tells real nodes which settings may change, when a node is ready, and what its status shows. Sweeps give the nodes of some runs
-    /// different values of the free settings, which are those that may change at a restart.
+    /// Tells real nodes which settings may change, when a node is ready, and what its status shows. Sweeps
+    /// give the nodes of some runs different values of the free settings, which are those that may change at
+    /// a restart.
     fn deployment() -> Deployment<Self::Node> {
         Deployment::new()
     }
 
-    /// Names the free settings that may change only while all nodes are stopped, separated by spaces. Sweeps never let nodes differ in them.
+    /// Names the free settings that may change only while all nodes are stopped, separated by spaces. Sweeps
+    /// never let nodes differ in them.
     const SAME_ON_ALL_NODES: &'static str = "";
 
     /// Adapts the configuration to runs in which nodes lose their disks and rejoin ([`Fault::Wipe`]).
@@ -290,8 +309,8 @@ pub trait Simulated: Algorithm {
         config
     }
 
-    /// Adapts the configuration to a clock drift of at most `off_by_ppm`; `None` means that there is no bound. Only algorithms that trust
-    /// clocks need this.
+    /// Adapts the configuration to a clock drift of at most `off_by_ppm`; `None` means that there is no
+    /// bound. Only algorithms that trust clocks need this.
     fn on_clocks(config: ConfigOf<Self>, off_by_ppm: Option<u32>) -> ConfigOf<Self> {
         let _ = off_by_ppm;
         config
@@ -308,15 +327,17 @@ pub trait Simulated: Algorithm {
         }
     }
 
-    /// Draws the workload parameters for one seed. They may include `client.keeps_id = true`, if clients may give a call up and go on under
-    /// the same id, and `cluster.nodes = 5`, which replaces the drawn size of the cluster. Shrinking then keeps that size.
-    /// With `liveness.promise = under-load`, the cluster must keep up with the load of this seed, unless the user changes its settings.
+    /// Draws the workload parameters for one seed. They may include `client.keeps_id = true`, if clients may
+    /// give a call up and go on under the same id, and `cluster.nodes = 5`, which replaces the drawn size of
+    /// the cluster. Shrinking then keeps that size. With `liveness.promise = under-load`, the cluster must
+    /// keep up with the load of this seed, unless the user changes its settings.
     fn drawn_load(nodes: u32, draws: &mut Draws) -> WorkloadParams {
         let _ = (nodes, draws);
         WorkloadParams::new()
     }
 
-    /// Returns the coverage goals: situations that some seed should reach. A sweep reports the others as untested.
+    /// Returns the coverage goals: situations that some seed should reach. A sweep reports the others as
+    /// untested.
     fn sometimes() -> Box<dyn Sometimes<Self::Node>> {
         Box::new(())
     }
@@ -327,8 +348,9 @@ pub trait Simulated: Algorithm {
         None
     }
 
-    /// Adds an event to the algorithm's own counts for each second, such as `series.add("retries", 1)`. The charts over time draw them
-    /// beside the clients' counts `offered`, `attempts` and `answers`. A count with one of these names replaces the clients' count.
+    /// Adds an event to the algorithm's own counts for each second, such as `series.add("retries", 1)`. The
+    /// charts over time draw them beside the clients' counts `offered`, `attempts` and `answers`. A count
+    /// with one of these names replaces the clients' count.
     fn count(event: &EventOf<Self>, series: &mut Series) {
         let _ = (event, series);
     }
@@ -346,9 +368,9 @@ pub trait Simulated: Algorithm {
         label::kind_first(readable(message), message.kind())
     }
 
-    /// Describes an event: its text, its reason, its importance, and what it means for who leads. Diagrams, the captions and roles of the
-    /// timeline, the summary of a run and its spans all follow from this note. By default, diagrams and timelines show the event's name and
-    /// fields, and the summary omits it.
+    /// Describes an event: its text, its reason, its importance, and what it means for who leads. Diagrams,
+    /// the captions and roles of the timeline, the summary of a run and its spans all follow from this note.
+    /// By default, diagrams and timelines show the event's name and fields, and the summary omits it.
     ///
     /// ```
     /// # use synod_lab_core::protocol::{NodeId, Note, note};
@@ -367,7 +389,8 @@ pub trait Simulated: Algorithm {
         Note::default()
     }
 
-    /// Overrides an event's caption in diagrams, and in timelines if the event has no [description](Simulated::describe). `None` hides it.
+    /// Overrides an event's caption in diagrams, and in timelines if the event has no
+    /// [description](Simulated::describe). `None` hides it.
     fn caption(event: &EventOf<Self>) -> Option<String> {
         let note = Self::describe(event);
         if note == Note::default() { Some(in_words(event)) } else { note.caption() }
@@ -397,19 +420,21 @@ pub trait Simulated: Algorithm {
         readable(response)
     }
 
-    /// Overrides the captions of the timeline and the debugger. `synod::film::Described` keeps those of events, and adds text
-    /// for requests, responses and messages.
+    /// Overrides the captions of the timeline and the debugger. `synod::film::Described` keeps those of
+    /// events, and adds text for requests, responses and messages.
     fn captions() -> Option<Box<dyn Captions<Self::Node>>> {
         None
     }
 
-    /// Gives each node's role for the timeline. By default, the timeline looks for a role and a term in [`Node::view`]. If the view has no
-    /// role, it shows the candidates and leaders that [`describe`](Simulated::describe) names.
+    /// Gives each node's role for the timeline. By default, the timeline looks for a role and a term in
+    /// [`Node::view`]. If the view has no role, it shows the candidates and leaders that
+    /// [`describe`](Simulated::describe) names.
     fn roles() -> Option<Box<dyn Roles<Self::Node>>> {
         None
     }
 
-    /// Lays out a node's contents as rows of cells, for the timeline and the debugger. By default, they draw the lists in [`Node::view`].
+    /// Lays out a node's contents as rows of cells, for the timeline and the debugger. By default, they draw
+    /// the lists in [`Node::view`].
     ///
     /// ```
     /// # use synod_lab_core::{film::{StateRenderer, Row}, protocol::Node};
@@ -422,10 +447,12 @@ pub trait Simulated: Algorithm {
         None
     }
 
-    /// Parses a request from the debugger or from a scenario, such as `x=1`. The default reads JSON, as in replay files.
+    /// Parses a request from the debugger or from a scenario, such as `x=1`. The default reads JSON, as in
+    /// replay files.
     ///
     /// # Errors
-    /// The text is not a request. The error must contain only example requests, because the debugger also shows it as a placeholder.
+    /// The text is not a request. The error must contain only example requests, because the debugger also
+    /// shows it as a placeholder.
     fn typed(client: ClientId, text: &str) -> Result<RequestOf<Self>, String> {
         let _ = client;
         let mut example = Self::request(ClientId(1), 1, &mut Draws::new(0, Site::Workload, 0, 0));
@@ -434,23 +461,26 @@ pub trait Simulated: Algorithm {
         parse_json_request(text, &example)
     }
 
-    /// Replaces each value that a request writes by `number(value)`. A workload's values are often long, so that they are unique. The
-    /// debugger replaces them by small ones, which are unique in its session. By default, requests stay as they are drawn.
+    /// Replaces each value that a request writes by `number(value)`. A workload's values are often long, so
+    /// that they are unique. The debugger replaces them by small ones, which are unique in its session. By
+    /// default, requests stay as they are drawn.
     fn renumber(request: &mut RequestOf<Self>, number: &mut dyn FnMut(i64) -> i64) {
         let _ = (request, number);
     }
 
-    /// The scenario of `synod run NAME --lecture`, as the text of a file like those in `scenarios/`. By default, one node crashes and
-    /// comes back.
+    /// The scenario of `synod run NAME --lecture`, as the text of a file like those in `scenarios/`. By
+    /// default, one node crashes and comes back.
     const LECTURE: &'static str = lecture::CRASH;
 
-    /// Relabels events of a step whose own names say too little in the timeline. Each pair has the old name and the new one.
+    /// Relabels events of a step whose own names say too little in the timeline. Each pair has the old name
+    /// and the new one.
     fn renamed(_what: &StepKind<'_, Self::Node>) -> &'static [(&'static str, &'static str)] {
         &[]
     }
 
-    /// Builds the summary that `synod run` prints beside the faults. By default, it lists the events that [`describe`](Simulated::describe)
-    /// marks as important. Override this for totals, and for lines that depend on earlier events.
+    /// Builds the summary that `synod run` prints beside the faults. By default, it lists the events that
+    /// [`describe`](Simulated::describe) marks as important. Override this for totals, and for lines that
+    /// depend on earlier events.
     fn summary() -> Box<dyn Summary<Self::Node>> {
         #[allow(deprecated, reason = "an algorithm may still override the old name")]
         Self::chronicle()
@@ -463,7 +493,8 @@ pub trait Simulated: Algorithm {
         Box::new(DefaultSummary::by(Self::describe))
     }
 
-    /// Says which steps and messages make one trace in Jaeger. A narrator of your own passes the notes on in [`Narrator::describe`].
+    /// Says which steps and messages make one trace in Jaeger. A narrator of your own passes the notes on in
+    /// [`Narrator::describe`].
     fn narrator() -> Box<dyn Narrator<Self::Node>> {
         Box::new(DefaultNarrator { algorithm: Self::NAME, describe: Self::describe })
     }
@@ -505,7 +536,8 @@ fn parse_json_request<R: Data>(text: &str, example: &R) -> Result<R, String> {
     request.ok_or_else(|| serde_json::to_string(example).unwrap_or_default())
 }
 
-/// Works like [`serde_json::to_value`], but through text, because one more serializer for every type would lengthen the build.
+/// Works like [`serde_json::to_value`], but through text, because one more serializer for every type would
+/// lengthen the build.
 pub(crate) fn to_json(value: &impl Serialize) -> serde_json::Result<serde_json::Value> {
     serde_json::from_slice(&serde_json::to_vec(value)?)
 }

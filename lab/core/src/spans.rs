@@ -1,15 +1,17 @@
-//! Helps an algorithm group the steps of a run into OpenTelemetry traces, which it does by implementing [`Narrator`].
+//! Helps an algorithm group the steps of a run into OpenTelemetry traces, which it does by implementing
+//! [`Narrator`].
 //!
-//! `DefaultNarrator` serves algorithms without an implementation of their own. The others can use `Attempts` to give each election or
-//! ballot a trace: `begin` creates the trace, and `first_milestones`, `mark` and `end` handle its first, later and last events. These three
-//! return `Milestone`s, which put the event on the trace's root span, and may end the trace with an outcome.
+//! `DefaultNarrator` serves algorithms without an implementation of their own. The others can use `Attempts`
+//! to give each election or ballot a trace: `begin` creates the trace, and `first_milestones`, `mark` and
+//! `end` handle its first, later and last events. These three return `Milestone`s, which put the event on the
+//! trace's root span, and may end the trace with an outcome.
 use std::{collections::BTreeMap, fmt::Display};
 
 use synod_protocol::{Node, NodeId, Note};
 use synod_telemetry::{Milestone, Narrator, TraceKey};
 
-/// The default narrator. It creates a trace for each call, each timer that fires, each incarnation of a node, and each change of leader
-/// that the events' notes show.
+/// The default narrator. It creates a trace for each call, each timer that fires, each incarnation of a node,
+/// and each change of leader that the events' notes show.
 pub(crate) struct DefaultNarrator<N: Node> {
     pub(crate) algorithm: &'static str,
     /// Returns the algorithm's description of an event, which also says whether the leader changes.
@@ -31,7 +33,8 @@ impl<N: Node> Narrator<N> for DefaultNarrator<N> {
 pub struct Attempts {
     /// The term or ballot of each node's attempt, and its trace.
     current: BTreeMap<NodeId, (String, TraceKey)>,
-    /// The attempt that each node's current one replaced, until [`first_milestones`](Attempts::first_milestones) ends its trace.
+    /// The attempt that each node's current one replaced, until
+    /// [`first_milestones`](Attempts::first_milestones) ends its trace.
     replaced: BTreeMap<NodeId, TraceKey>,
 }
 
@@ -64,7 +67,8 @@ impl Attempts {
         before.into_iter().chain(self.current(node).map(Milestone::of)).collect()
     }
 
-    /// Returns the milestones of an event that helps the node's attempt at this term or ballot, such as a vote.
+    /// Returns the milestones of an event that helps the node's attempt at this term or ballot, such as a
+    /// vote.
     pub fn mark(&self, node: NodeId, term: &dyn Display) -> Vec<Milestone> {
         self.of(node, term).into_iter().map(Milestone::of).collect()
     }

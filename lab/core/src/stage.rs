@@ -1,12 +1,12 @@
 //! The algorithm's side of the interactive debugger, `synod play`.
 //!
-//! A session is a list of actions on an untimed cluster. It is stored as a [`Counterexample`], so it can be saved and replayed
-//! like anything that a sweep finds.
+//! A session is a list of actions on an untimed cluster. It is stored as a [`Counterexample`], so it can be
+//! saved and replayed like anything that a sweep finds.
 //!
 //! Playing the list yields a [`Scene`]: the violation, if any, and the enabled actions, each as a [`Choice`].
 //!
-//! A `Line` is an action without its types, as JSON and as text. A request or retry with `arrives` set reaches its node at once, without
-//! a separate delivery.
+//! A `Line` is an action without its types, as JSON and as text. A request or retry with `arrives` set
+//! reaches its node at once, without a separate delivery.
 use std::{cell::RefCell, io::Write, mem};
 
 use synod_protocol::{Input, Node, Nodes, Observer, Place, Step, Violation};
@@ -81,7 +81,8 @@ fn trace_header(algorithm: &str, session: &Counterexample) -> Header {
         Schedule::Timed(config) => serde_json::to_value(config).unwrap_or_default(),
         Schedule::Actions(_) => serde_json::Value::Null,
     };
-    // A session stores the plan of its Byzantine nodes (`liars`) inside the node settings. The header keeps the two apart.
+    // A session stores the plan of its Byzantine nodes (`liars`) inside the node settings. The header keeps
+    // the two apart.
     let mut header = Header::new(algorithm, session.seed.unwrap_or(0), session.nodes, config)
         .with_node_config(crate::byzantine::without_plan(&session.node).clone())
         .with_liars(&session.liars());
@@ -96,7 +97,8 @@ struct TraceSink<'a>(Option<Writer<&'a mut dyn Write>>);
 impl<N: Node> Observer<N> for TraceSink<'_> {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
         let Some(writer) = &mut self.0 else { return Ok(()) };
-        // The output fails a write once it needs no more steps. An observer can stop the run only by returning a violation.
+        // The output fails a write once it needs no more steps. An observer can stop the run only by
+        // returning a violation.
         let written = writer.step_with_fault(step, step.fault_event(nodes).as_deref());
         written.map_err(|_| Violation::new("Recording", "no further step is needed"))
     }
@@ -139,7 +141,8 @@ fn choices<A: Simulated, O: Observer<A::Node>>(cluster: &UntimedCluster<A::Node,
     choices.collect()
 }
 
-/// Lists the possible retries. After a redirect or a timeout, a client may retry its pending call at any running node.
+/// Lists the possible retries. After a redirect or a timeout, a client may retry its pending call at any
+/// running node.
 fn retries<N: Node, O: Observer<N>>(cluster: &UntimedCluster<N, O>) -> Vec<Action<N>> {
     let running_nodes: Vec<_> = cluster.nodes().iter().map(|(id, _)| id).collect();
     let pending_calls = cluster.calls().iter().filter(|call| call.returned.is_none());

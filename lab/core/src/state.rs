@@ -1,7 +1,7 @@
 //! Formats the state of a node with one field per line and aligned values.
 //!
-//! `{:#?}` puts each bracket on a line of its own, and a server of Raft takes a hundred lines. This reads that text and needs no types, so
-//! it serves every algorithm.
+//! `{:#?}` puts each bracket on a line of its own, and a server of Raft takes a hundred lines. This reads
+//! that text and needs no types, so it serves every algorithm.
 use std::{fmt, iter};
 
 /// A field of a state.
@@ -16,7 +16,8 @@ pub struct Field {
 /// The width at which a value is wrapped.
 const MAX_WIDTH: usize = 72;
 
-/// Parses a state that was printed with `{:#?}` into fields. Unparsable text becomes one field without a name.
+/// Parses a state that was printed with `{:#?}` into fields. Unparsable text becomes one field without a
+/// name.
 pub fn fields(state: &str) -> Vec<Field> {
     let mut parser = Parser { unread: state };
     let Some(value) = parser.value().filter(|_| parser.unread.trim().is_empty()) else {
@@ -73,7 +74,8 @@ struct Parser<'a> {
 }
 
 impl Parser<'_> {
-    /// Reads up to the end of a value: a comma, a closing bracket, or the colon after a key. `None`: a bracket is missing.
+    /// Reads up to the end of a value: a comma, a closing bracket, or the colon after a key. `None`: a
+    /// bracket is missing.
     fn value(&mut self) -> Option<Value> {
         let mut parts = Vec::new();
         loop {
@@ -146,7 +148,8 @@ impl Parser<'_> {
 }
 
 impl Value {
-    /// Returns the group in brackets if the value is only that group, or a name and that group: `[…]`, `Some(…)`.
+    /// Returns the group in brackets if the value is only that group, or a name and that group: `[…]`,
+    /// `Some(…)`.
     fn group(&self) -> Option<&Group> {
         match &self.0[..] {
             [Part::Group(group)] | [Part::Text(_), Part::Group(group)] => Some(group),
@@ -161,7 +164,8 @@ impl Value {
         }
     }
 
-    /// Returns the innermost value of wrappers such as `Stable(Persistent(…))`, and the names of the wrappers and the value.
+    /// Returns the innermost value of wrappers such as `Stable(Persistent(…))`, and the names of the wrappers
+    /// and the value.
     fn innermost(&self) -> (&Value, Vec<&str>) {
         let mut value = self;
         let mut names = vec![self.name()];
@@ -212,7 +216,8 @@ impl Item {
         }
     }
 
-    /// Returns the value without the name of its type, if the key says the same: `current_term: Term(2)` is 2.
+    /// Returns the value without the name of its type, if the key says the same: `current_term: Term(2)`
+    /// is 2.
     fn short_value(&self) -> String {
         let key = self.key.as_ref().map(Value::to_string).unwrap_or_default();
         match (&self.value.0[..], self.value.group()) {

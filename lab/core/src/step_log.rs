@@ -1,6 +1,8 @@
-//! Emits the steps of simulated runs as `tracing` events, at the level `debug` and with the target `synod::step`.
+//! Emits the steps of simulated runs as `tracing` events, at the level `debug` and with the target
+//! `synod::step`.
 //!
-//! Only runs inside [`logged`] emit steps. A run asks once whether it is logged, so a run that is not pays nothing per step.
+//! Only runs inside [`logged`] emit steps. A run asks once whether it is logged, so a run that is not pays
+//! nothing per step.
 use std::{
     cell::Cell,
     env, fmt, io,
@@ -111,16 +113,19 @@ pub(crate) fn subscriber() -> Dispatch {
     dispatcher::get_default(Dispatch::clone)
 }
 
-/// Turns all events of this thread off until the guard is dropped. Shrinking makes thousands of runs that would flood the log.
+/// Turns all events of this thread off until the guard is dropped. Shrinking makes thousands of runs that
+/// would flood the log.
 pub(crate) fn mute() -> DefaultGuard {
     keep_callsites_enabled();
     dispatcher::set_default(&Dispatch::none())
 }
 
-/// Prints events to stderr until the guard is dropped, if `RUST_LOG` is set and this thread has no subscriber.
+/// Prints events to stderr until the guard is dropped, if `RUST_LOG` is set and this thread has no
+/// subscriber.
 ///
-/// The subscriber is not global, so another test of the process can still install its own. It bypasses the test harness, which would
-/// hide the lines of a test that passes, and keep those of a thousand seeds in memory.
+/// The subscriber is not global, so another test of the process can still install its own. It bypasses the
+/// test harness, which would hide the lines of a test that passes, and keep those of a thousand seeds in
+/// memory.
 pub(crate) fn print_if_asked() -> Option<DefaultGuard> {
     static STDERR: LazyLock<Option<Dispatch>> = LazyLock::new(|| {
         let filter = env::var("RUST_LOG").ok().filter(|filter| !filter.is_empty())?;
@@ -142,8 +147,9 @@ fn has_subscriber() -> bool {
     dispatcher::get_default(|subscriber| !subscriber.is::<NoSubscriber>())
 }
 
-/// While a process has only one subscriber, `tracing` asks the thread that first reaches an event whether it is wanted, and caches the
-/// answer for all threads. A muted thread would then disable the events of a user's node permanently. A second subscriber prevents that.
+/// While a process has only one subscriber, `tracing` asks the thread that first reaches an event whether it
+/// is wanted, and caches the answer for all threads. A muted thread would then disable the events of a user's
+/// node permanently. A second subscriber prevents that.
 fn keep_callsites_enabled() {
     static SECOND: LazyLock<Dispatch> = LazyLock::new(|| Dispatch::new(NoSubscriber::new()));
     if has_subscriber() {

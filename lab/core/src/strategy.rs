@@ -5,10 +5,11 @@ use proptest::{
 };
 use synod_simulator::Draws;
 
-/// Draws one value from a proptest strategy, such as a request in [`Simulated::request`](crate::Simulated::request).
+/// Draws one value from a proptest strategy, such as a request in
+/// [`Simulated::request`](crate::Simulated::request).
 ///
-/// Equal draws give equal values, as long as the version of proptest stays the same. proptest does not shrink the value: Synod shrinks
-/// the run that fails.
+/// Equal draws give equal values, as long as the version of proptest stays the same. proptest does not shrink
+/// the value: Synod shrinks the run that fails.
 ///
 /// ```
 /// use synod_lab_core::{Draws, sample, simulator::Site};

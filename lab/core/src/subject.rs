@@ -1,11 +1,12 @@
 //! A type-erased algorithm: its constants, and the functions that are compiled for it.
 //!
-//! Sweeps, shrinking, replays and the program are written over a [`Subject`], so they are compiled once for all algorithms. Only
-//! the functions here need the node's own type. They take the simulator's settings as a `Config`, and those of the nodes as
-//! `Json`.
+//! Sweeps, shrinking, replays and the program are written over a [`Subject`], so they are compiled once for
+//! all algorithms. Only the functions here need the node's own type. They take the simulator's settings as a
+//! `Config`, and those of the nodes as `Json`.
 //!
-//! A seed has one timed run, in virtual time, and several untimed runs, which are lists of actions such as deliveries and crashes.
-//! The names of the fields are released API: `seed` makes the timed run, `moves` the untimed ones, and `stage` serves the debugger.
+//! A seed has one timed run, in virtual time, and several untimed runs, which are lists of actions such as
+//! deliveries and crashes. The names of the fields are released API: `seed` makes the timed run, `moves` the
+//! untimed ones, and `stage` serves the debugger.
 use std::{cell::RefCell, io::Write, time::Duration};
 
 use serde_json::Value as Json;
@@ -49,14 +50,15 @@ pub struct Subject {
     pub least_nodes: u32,
     /// The time within which calls should succeed after the faults end: [`Simulated::SERVES_WITHIN`].
     pub serves_within: Duration,
-    /// Says which failures a cluster of this size survives under this workload: [`Simulated::tolerance_under`].
+    /// Says which failures a cluster of this size survives under this workload:
+    /// [`Simulated::tolerance_under`].
     pub tolerance: fn(&WorkloadParams, u32) -> Tolerance,
     /// Draws the Byzantine nodes of a run, and holds the private functions of the algorithm.
     pub liars: compat::Traits,
     /// Rejects workload parameters that the algorithm does not know.
     pub check_load: fn(&WorkloadParams) -> Result<(), KnobError>,
-    /// Draws a seed's workload parameters ([`Simulated::drawn_load`]), and overrides of the size thresholds in the algorithm's code. The
-    /// result is meant for [`Config::load`].
+    /// Draws a seed's workload parameters ([`Simulated::drawn_load`]), and overrides of the size thresholds
+    /// in the algorithm's code. The result is meant for [`Config::load`].
     pub drawn_load: fn(u32, &mut Draws) -> WorkloadParams,
 
     /// Returns the default node settings for this run.
@@ -74,7 +76,8 @@ pub struct Subject {
 
     /// Runs a seed of a sweep, with these settings of the nodes, or those that it draws.
     pub seed: fn(&Config, Option<&Json>) -> Result<(RunResult, Tally), ConfigError>,
-    /// Makes the untimed runs of the seed, with its guided search if it has one, and returns what they violate.
+    /// Makes the untimed runs of the seed, with its guided search if it has one, and returns what they
+    /// violate.
     pub moves: fn(&Config) -> Option<Violation>,
     /// Makes the same runs, and shrinks the violation that one ends in.
     pub shrink_moves: fn(&Config) -> Option<Found>,
@@ -82,7 +85,8 @@ pub struct Subject {
     pub run: fn(&Config, &Json) -> Result<RunResult, ConfigError>,
     /// Runs a configuration and measures it, with or without the bytes of its messages.
     pub sample: fn(config: &Config, node_config: &Json, counts_bytes: bool) -> Result<Sample, ConfigError>,
-    /// Runs a configuration, and returns one that lists the run's deviations from a fault-free run, such as late packets and crashes.
+    /// Runs a configuration, and returns one that lists the run's deviations from a fault-free run, such as
+    /// late packets and crashes.
     pub deviations: fn(&Config, &Json) -> Option<Config>,
     /// Runs a configuration, and shrinks its list of actions.
     pub shrink_run: fn(&Config, &Json) -> Shrunk,
@@ -90,18 +94,20 @@ pub struct Subject {
     pub shrink_actions: fn(&Counterexample) -> Option<Found>,
     /// Parses the actions of a replay file. An error has the index of the line.
     pub actions: fn(&[&str]) -> Result<Vec<Line>, (usize, serde_json::Error)>,
-    /// Plays the actions of a counterexample and then any automatic steps, and writes every step as a trace. The `Scene` says what can
-    /// happen next, and each `Line` is an action in the form of a replay file.
+    /// Plays the actions of a counterexample and then any automatic steps, and writes every step as a trace.
+    /// The `Scene` says what can happen next, and each `Line` is an action in the form of a replay file.
     pub stage: fn(&Counterexample, &AutoSteps, &mut dyn Write) -> (Scene, Vec<Line>),
     /// The names of the properties that are checked in runs of nodes with these settings.
     pub properties: fn(&Json) -> Vec<&'static str>,
-    /// Finds the interpreter that adds to a timeline what the trace does not say, such as the roles of the nodes.
+    /// Finds the interpreter that adds to a timeline what the trace does not say, such as the roles of the
+    /// nodes.
     pub interpreter: FindInterpreter,
     /// Replays a counterexample.
     pub replay: fn(&Counterexample, Until) -> Result<Replayed, ConfigError>,
 }
 
-/// Selects the random stream for the nodes' settings, among the streams from which a seed draws its configuration (`Site::Swarm`).
+/// Selects the random stream for the nodes' settings, among the streams from which a seed draws its
+/// configuration (`Site::Swarm`).
 const NODE_SETTINGS_KEY: u64 = 1_001;
 
 /// Returns the seed's random node configuration, adapted to the run's faults.
@@ -166,7 +172,8 @@ pub(crate) struct TimedRun {
     pub(crate) goals: Tally,
 }
 
-/// Runs a seed of a sweep. The history is checked at the end, because checking it online would cost a third of the throughput.
+/// Runs a seed of a sweep. The history is checked at the end, because checking it online would cost a third
+/// of the throughput.
 #[inline(never)]
 pub(crate) fn timed_run<A: Simulated>(
     config: &Config,
@@ -176,14 +183,16 @@ pub(crate) fn timed_run<A: Simulated>(
     let coverage_goals = A::sometimes();
     let (ended, verdicts, mut counting, liveness) =
         run_with_liveness::<A, _>(config, node_config, Counting::new(coverage_goals))?;
-    // A cluster that served only after its load had stopped violates nothing. Such seeds are counted like a coverage goal.
+    // A cluster that served only after its load had stopped violates nothing. Such seeds are counted like a
+    // coverage goal.
     if liveness.is_overloaded(&config.liveness) {
         counting.tally.reach(OVERLOADED);
     }
     Ok(TimedRun { ended, verdicts, goals: counting.tally })
 }
 
-/// Simulates the run, and returns a configuration that lists its deviations explicitly, so that the shrinker can remove some.
+/// Simulates the run, and returns a configuration that lists its deviations explicitly, so that the shrinker
+/// can remove some.
 pub(crate) fn deviations<A: Simulated>(config: &Config, node_config: &Json) -> Option<Config> {
     let invariants = RefCell::new(safety_checks::<A>());
     let observer: DynObserver<'_, A::Node> = &invariants;
@@ -192,7 +201,8 @@ pub(crate) fn deviations<A: Simulated>(config: &Config, node_config: &Json) -> O
     // Some boots of the run may get changed node settings.
     let changed_settings = new_config::<A>(config, &node_config).ok()?;
     let (with_deviations, _) = deviations::record_deviations(config, node_config, load, observer, |run| {
-        // The hooks are the algorithm's functions for aiming faults, and for checking liveness and convergence.
+        // The hooks are the algorithm's functions for aiming faults, and for checking liveness and
+        // convergence.
         with_hooks::<A>(run).mixed_with(changed_settings)
     })
     .ok()?;

@@ -1,16 +1,20 @@
 //! Summarizes a run as the list of its main events that `synod run` prints.
 //!
-//! - [`Summary`] is the algorithm's part: it turns events into [`Line`]s, by default from each event's description, a `Note`.
-//! - [`SummaryCollector`] is the observer that collects these lines, and adds those of faults, crashes and restarts.
+//! - [`Summary`] is the algorithm's part: it turns events into [`Line`]s, by default from each event's
+//!   description, a `Note`.
+//! - [`SummaryCollector`] is the observer that collects these lines, and adds those of faults, crashes and
+//!   restarts.
 //! - [`RunSummary`] is the resulting list of lines.
 //!
-//! The trace of a long run is too large to write in full, so its files keep only excerpts around notable steps. The summary selects those
-//! steps too: a line marks its step with `is_moment`, and `RunSummary::moments` lists them.
+//! The trace of a long run is too large to write in full, so its files keep only excerpts around notable
+//! steps. The summary selects those steps too: a line marks its step with `is_moment`, and
+//! `RunSummary::moments` lists them.
 //!
 //! The submodules add to the summary, and this module re-exports their items:
 //!
-//! - `first_events` keeps the first minor events of each kind after each fault, such as commits. `synod run --lecture` prints those too if
-//!   the run has few major events. `WithFirstEvents` wraps the collector to gather them.
+//! - `first_events` keeps the first minor events of each kind after each fault, such as commits.
+//!   `synod run --lecture` prints those too if the run has few major events. `WithFirstEvents` wraps the
+//!   collector to gather them.
 //! - `leaders` remembers elections (`Leaders`, `Elected`), so that a line can name a leader's voters.
 //! - `outage` reports the `LongestOutage`, with the faults that were active in it (`FaultPeriods`).
 //! - `waits` finds the call that waited longest across a change of leader (`Waits`).
@@ -41,7 +45,8 @@ pub trait Summary<N: Node> {
         None
     }
 
-    /// Returns closing lines about anything that earlier lines began and that is unfinished at the end of the run.
+    /// Returns closing lines about anything that earlier lines began and that is unfinished at the end of the
+    /// run.
     fn left_open(&self) -> Vec<Line> {
         Vec::new()
     }
@@ -65,7 +70,8 @@ pub(crate) use outage::FaultPeriods;
 pub use outage::LongestOutage;
 pub use waits::{Waits, waiting_call};
 
-/// Rust cannot deprecate a re-export. A `use` of the trait's old name also imports this constant, which gives the warning.
+/// Rust cannot deprecate a re-export. A `use` of the trait's old name also imports this constant, which gives
+/// the warning.
 #[doc(hidden)]
 #[deprecated(note = "the trait was renamed to `Summary`")]
 #[allow(non_upper_case_globals, reason = "the constant must have the name of the trait")]
@@ -122,7 +128,8 @@ impl Line {
         if note.importance == Importance::Minor {
             return None;
         }
-        // Diagrams emphasise important events in capitals, such as `LEADS`. A summary has only important events, so it uses lower case.
+        // Diagrams emphasise important events in capitals, such as `LEADS`. A summary has only important
+        // events, so it uses lower case.
         let is_in_capitals =
             |word: &str| !word.contains(char::is_lowercase) && word.matches(char::is_uppercase).count() > 1;
         // A text without a grammatical subject, such as `leads`, follows the name of its node.
@@ -146,7 +153,8 @@ impl Line {
         Line { text: text.into(), is_detail: true, is_moment: false }
     }
 
-    /// Creates a line for the end of something that an earlier line began. A long run keeps the steps around that earlier line only.
+    /// Creates a line for the end of something that an earlier line began. A long run keeps the steps around
+    /// that earlier line only.
     pub fn ending(text: impl Into<Cow<'static, str>>) -> Line {
         Line { text: text.into(), is_detail: false, is_moment: false }
     }
@@ -166,7 +174,8 @@ impl<N: Node> SummaryCollector<N> {
         SummaryCollector { algorithm, lines: RunSummary { verbose, ..RunSummary::default() } }
     }
 
-    /// Returns the summary of a run that ended at this time. `series` has the run's counts for each second, for charts.
+    /// Returns the summary of a run that ended at this time. `series` has the run's counts for each second,
+    /// for charts.
     pub(crate) fn finish(mut self, end: Time, series: Series) -> (RunSummary, Box<dyn Summary<N>>) {
         self.lines.series = series;
         // No step belongs to these lines, and none of them is a moment.
@@ -202,7 +211,8 @@ impl<N: Node> Observer<N> for SummaryCollector<N> {
             self.lines.first_events.start_period();
         }
         let step_line = self.algorithm.watch(step, nodes);
-        // `--lecture` lists minor events only if the algorithm reports few major ones, so the major ones are counted.
+        // `--lecture` lists minor events only if the algorithm reports few major ones, so the major ones are
+        // counted.
         self.lines.first_events.major_count += step_line.iter().filter(|line| !line.is_detail).count();
         line.into_iter().chain(step_line).for_each(|line| self.lines.push(step.number, step.at, line));
         if let Place::Node(node) = step.place {
@@ -235,17 +245,20 @@ pub struct RunSummary {
     series: Series,
     /// The extra lines for `--lecture`: the first minor events of each kind after each fault.
     first_events: first_events::FirstEvents,
-    /// The verdicts and other results of the run. They are stored here because the released `Run` cannot gain a field.
+    /// The verdicts and other results of the run. They are stored here because the released `Run` cannot gain
+    /// a field.
     pub(crate) run_findings: compat::RunFindings,
 }
 
-/// The maximum number of lines that are printed in full. A longer summary shows only its beginning and its end.
+/// The maximum number of lines that are printed in full. A longer summary shows only its beginning and its
+/// end.
 const MAX_LINES: usize = 40;
 const HEAD_LINES: usize = 13;
 const TAIL_LINES: usize = 6;
 
 impl RunSummary {
-    /// Adds a line. Without `verbose`, details are dropped, and of the lines beyond `MAX_LINES` only the last few stay.
+    /// Adds a line. Without `verbose`, details are dropped, and of the lines beyond `MAX_LINES` only the last
+    /// few stay.
     fn push(&mut self, step: u64, at: Time, line: Line) {
         self.main_line_count += usize::from(!line.is_detail);
         if line.is_moment {
@@ -261,7 +274,8 @@ impl RunSummary {
         }
     }
 
-    /// Returns the numbers of the notable steps. The shortened trace of a long run keeps an excerpt around each.
+    /// Returns the numbers of the notable steps. The shortened trace of a long run keeps an excerpt around
+    /// each.
     pub fn moments(&self) -> &[u64] {
         &self.moments
     }
@@ -291,7 +305,8 @@ fn fault_line(event: &FaultEvent, is_up: &dyn Fn(NodeId) -> bool) -> Line {
     if event.is_crash() { Line::detail(text) } else { Line::new(text) }
 }
 
-/// Keeps only the running nodes among those that the liveness phase cuts off. A report has already said that the others crashed.
+/// Keeps only the running nodes among those that the liveness phase cuts off. A report has already said that
+/// the others crashed.
 pub(crate) fn without_down_nodes(event: &FaultEvent, is_up: &dyn Fn(NodeId) -> bool) -> FaultEvent {
     let mut event = event.clone();
     if let FaultEvent::Phase(Phase::Liveness { cut_off, .. }) = &mut event {

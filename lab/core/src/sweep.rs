@@ -1,8 +1,9 @@
 //! Runs a small simulation for each of many seeds, and shrinks the first violation to a counterexample.
 //!
-//! Each seed draws a cluster and faults, and makes a timed run. It may add untimed runs, which order messages and timers freely,
-//! and a mixed run, whose nodes differ in their settings. Failures count as one if they have the same property and, for a panic,
-//! the same source line. The algorithm under test is passed with its type erased, as a `Subject`.
+//! Each seed draws a cluster and faults, and makes a timed run. It may add untimed runs, which order messages
+//! and timers freely, and a mixed run, whose nodes differ in their settings. Failures count as one if they
+//! have the same property and, for a panic, the same source line. The algorithm under test is passed with its
+//! type erased, as a `Subject`.
 //! The untimed runs may include a guided search, which continues from rarely seen states.
 use std::{
     collections::BTreeSet,
@@ -66,7 +67,8 @@ pub struct Options {
 }
 
 impl Options {
-    /// Creates options that run these seeds with all faults that the algorithm tolerates, and stop at the first violation.
+    /// Creates options that run these seeds with all faults that the algorithm tolerates, and stop at the
+    /// first violation.
     pub fn new(subject: &Subject, seeds: Seeds) -> Options {
         let faults = subject.faults.to_vec();
         let overrides = Overrides::default();
@@ -76,12 +78,12 @@ impl Options {
 
 /// Receives the progress of a sweep.
 pub trait Progress {
-    /// Reports that a seed has finished, and that `runs` seeds are done. `first` is its violation if no earlier seed has violated the same
-    /// property at the same place.
+    /// Reports that a seed has finished, and that `runs` seeds are done. `first` is its violation if no
+    /// earlier seed has violated the same property at the same place.
     fn done(&mut self, runs: u64, first: Option<&Violated>);
 
-    /// Returns the progress callback of guided searches, which may keep a seed busy for minutes. The callback receives the seed and the
-    /// number of steps so far, and returns whether to continue.
+    /// Returns the progress callback of guided searches, which may keep a seed busy for minutes. The callback
+    /// receives the seed and the number of steps so far, and returns whether to continue.
     #[doc(hidden)]
     fn search_monitor(&self) -> SearchMonitor {
         Arc::new(|_, _| true)
@@ -127,7 +129,8 @@ pub fn sweep_with_coverage(
     let jobs = if step_log::is_enabled() { 1 } else { jobs };
     let subscriber = step_log::subscriber();
     let mut refused = None;
-    // The workers inherit this thread's context, which holds the cluster when a third-party library is under test.
+    // The workers inherit this thread's context, which holds the cluster when a third-party library is under
+    // test.
     let context = context::current();
     // A search of a later seed need not finish once the sweep has its result.
     let has_ended = Arc::new(AtomicBool::new(false));
@@ -167,7 +170,8 @@ pub fn sweep_with_coverage(
         },
     );
     if tally.runs > 0 && options.overrides.set.is_empty() && options.overrides.scenario.is_none() {
-        // Each property that the default settings guarantee gets an entry, so that the report also lists one that no seed has checked.
+        // Each property that the default settings guarantee gets an entry, so that the report also lists one
+        // that no seed has checked.
         let default = Config { nodes: (subject.least_nodes).max(5), ..Config::new(0) };
         let default_node_config = subject.default_node_settings(&default);
         for property in subject.property_names(&default_node_config) {
@@ -202,7 +206,8 @@ fn run_seed(
     let trace_hash = result.trace_hash;
     let virtual_ns = result.end.0;
     let mut violation = result.violation;
-    // A run is undecided if a check reached no verdict, for example because the history was too hard to check.
+    // A run is undecided if a check reached no verdict, for example because the history was too hard to
+    // check.
     let mut is_undecided = result.is_undecided;
     // Some seeds run twice. A different trace hash shows that the algorithm is not deterministic.
     if determinism::is_run_twice(seed, options.seeds)
@@ -213,7 +218,8 @@ fn run_seed(
     if violation.is_none()
         && let Some(config) = options.untimed_config(subject, &config)
     {
-        // `run_and_count` adds a guided search's statistics to `counts`, and fails only if that search is interrupted.
+        // `run_and_count` adds a guided search's statistics to `counts`, and fails only if that search is
+        // interrupted.
         let searched = searches::run_and_count(seed, monitor, &mut counts, |progress| {
             logged(Some(seed), "untimed", || subject.untimed_runs(&config, progress))
         });
@@ -237,7 +243,8 @@ fn run_seed(
     )))
 }
 
-/// Counts each scenario rule that fired as a coverage goal, because a rule that fires in no seed tests nothing.
+/// Counts each scenario rule that fired as a coverage goal, because a rule that fires in no seed tests
+/// nothing.
 fn rules_that_fired(rules: usize, never_fired: &[usize]) -> GoalCounts {
     let name = |rule| format!("rule_{rule}_of_the_scenario_struck");
     let names: Vec<String> = (1..=rules).map(name).collect();
@@ -266,7 +273,8 @@ pub enum Shrinking {
     },
 }
 
-/// Shrinks the first violation of each property and source location, and delivers each report as soon as it is ready.
+/// Shrinks the first violation of each property and source location, and delivers each report as soon as it
+/// is ready.
 pub fn reports(
     subject: &Subject,
     options: &Options,
@@ -318,8 +326,8 @@ impl Report {
         let config = draw(subject, seed, &options.faults, &options.overrides);
         let node_config = options.overrides.node(subject, &config).ok()?;
         let node_config = node_config.unwrap_or_else(|| subject.random_node_settings(&config));
-        // The failure is sought in the order in which a seed reports it: nondeterminism, the timed run, the untimed runs, the mixed run.
-        // `investigate` repeats a run, and shrinks its violation if it has one.
+        // The failure is sought in the order in which a seed reports it: nondeterminism, the timed run, the
+        // untimed runs, the mixed run. `investigate` repeats a run, and shrinks its violation if it has one.
         let timed = determinism::counterexample_of(subject, &config, &node_config)
             .or_else(|| search::investigate(subject, &config, &node_config));
         let is_timed = timed.is_some();
@@ -343,7 +351,8 @@ impl Report {
         } else {
             lines
                 .push("  found in an untimed run of this seed, which `run --swarm` does not make".to_owned());
-            // `counterexample.node` has the nodes' settings. They may include the plan of the Byzantine nodes, which is not a setting.
+            // `counterexample.node` has the nodes' settings. They may include the plan of the Byzantine
+            // nodes, which is not a setting.
             format!(
                 "nodes = {}\n{}",
                 counterexample.nodes,

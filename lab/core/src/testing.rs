@@ -1,5 +1,5 @@
-//! The entry points for tests: [`sweep`] injects faults, and [`explore`] model-checks a small cluster. Both panic with the diagram of a
-//! shrunk counterexample, and also fail if they tested nothing.
+//! The entry points for tests: [`sweep`] injects faults, and [`explore`] model-checks a small cluster. Both
+//! panic with the diagram of a shrunk counterexample, and also fail if they tested nothing.
 use std::{env, io::Write as _, ops::Range};
 
 use synod_protocol::Node;
@@ -24,23 +24,25 @@ pub use model_check::ModelCheck;
 pub use saved_failures::Test;
 pub use swept::Sweep;
 
-/// Simulates one small cluster for each seed, with its own size, clients and faults. [`Sweep`] has more options.
+/// Simulates one small cluster for each seed, with its own size, clients and faults. [`Sweep`] has more
+/// options.
 ///
-/// The seeds depend on nothing but the algorithm, so a test that passes keeps passing until the code changes. With
-/// `SYNOD_SEED=71` in the environment, that seed runs alone. A run that failed is kept as a replay file in `synod-failures/`
-/// beside `Cargo.toml`, and tried first from then on: commit it, as a regression test.
+/// The seeds depend on nothing but the algorithm, so a test that passes keeps passing until the code changes.
+/// With `SYNOD_SEED=71` in the environment, that seed runs alone. A run that failed is kept as a replay file
+/// in `synod-failures/` beside `Cargo.toml`, and tried first from then on: commit it, as a regression test.
 ///
-/// A violation is printed at once, and then shrunk for at most 60 seconds, or `SYNOD_SHRINK_SECONDS`. With `SYNOD_KEEP_GOING=1`, all seeds
-/// run, and the report counts the failures by property and by the source line of a panic. A long sweep prints its progress to stderr.
+/// A violation is printed at once, and then shrunk for at most 60 seconds, or `SYNOD_SHRINK_SECONDS`. With
+/// `SYNOD_KEEP_GOING=1`, all seeds run, and the report counts the failures by property and by the source line
+/// of a panic. A long sweep prints its progress to stderr.
 ///
-/// Each step is a `tracing` event at the level `debug`, with the target `synod::step` and the fields `seed`, `run`, `step`, `at` (the
-/// virtual time), `node` and `what`. The events go to the subscriber of the calling thread. If there is none, `RUST_LOG=debug` prints them
-/// to stderr; add `SYNOD_SEED` to see one seed.
+/// Each step is a `tracing` event at the level `debug`, with the target `synod::step` and the fields `seed`,
+/// `run`, `step`, `at` (the virtual time), `node` and `what`. The events go to the subscriber of the calling
+/// thread. If there is none, `RUST_LOG=debug` prints them to stderr; add `SYNOD_SEED` to see one seed.
 ///
 /// # Panics
-/// A property is violated. The message has the seed, the shrunk counterexample and the command that repeats it. It also panics, with a
-/// remedy, if it tested nothing: the range is empty, no seed could be checked, a saved failure is unreadable, or the algorithm is not
-/// deterministic.
+/// A property is violated. The message has the seed, the shrunk counterexample and the command that repeats
+/// it. It also panics, with a remedy, if it tested nothing: the range is empty, no seed could be checked, a
+/// saved failure is unreadable, or the algorithm is not deterministic.
 #[track_caller]
 pub fn sweep<A: Simulated>(seeds: Range<u64>) {
     Sweep::new::<A>().check(seeds);
@@ -74,26 +76,28 @@ impl Sweep {
     }
 }
 
-/// Runs a [`ModelCheck`] whose budget is text, with one client for each script. The budget reads `crashes=1,timers=1,requests=3`, and may
-/// also name `drops`, `duplicates` and `retries`. Whatever it omits does not happen.
+/// Runs a [`ModelCheck`] whose budget is text, with one client for each script. The budget reads
+/// `crashes=1,timers=1,requests=3`, and may also name `drops`, `duplicates` and `retries`. Whatever it omits
+/// does not happen.
 ///
-/// If there are too many states, it checks the shortest paths and then random walks. If it finds nothing, it prints to stderr how far it
-/// got, and which budget it can exhaust.
+/// If there are too many states, it checks the shortest paths and then random walks. If it finds nothing, it
+/// prints to stderr how far it got, and which budget it can exhaust.
 ///
 /// # Panics
-/// A property is violated, and the message has the counterexample. Or the check tested nothing, because no client sends a request or gets a
-/// response.
+/// A property is violated, and the message has the counterexample. Or the check tested nothing, because no
+/// client sends a request or gets a response.
 #[track_caller]
 pub fn explore<A: Simulated>(budget: &str, scripts: Vec<Vec<<A::Node as Node>::Request>>) {
     // `explored` runs the search for the calling test. `conclude` prints its note, or panics with its report.
     model_check::conclude(explored::<A>(budget, scripts, &Test::this(), SearchLimits::default()));
 }
 
-/// Measures an algorithm without faults, as `synod measure ALGORITHM --faults none --over OVER --seeds SEEDS --set ...` does, and
-/// returns the same numbers.
+/// Measures an algorithm without faults, as `synod measure ALGORITHM --faults none --over OVER --seeds SEEDS
+/// --set ...` does, and returns the same numbers.
 ///
-/// `over` is a setting with its values, such as `"nodes=3,5,7"`. Each of `set` is a `NAME=VALUE` for all runs; `operations` and `safety`
-/// are the number of calls and the virtual time of a run. [`Table::column`] reads a column, including those of [`Simulated::meter`].
+/// `over` is a setting with its values, such as `"nodes=3,5,7"`. Each of `set` is a `NAME=VALUE` for all
+/// runs; `operations` and `safety` are the number of calls and the virtual time of a run. [`Table::column`]
+/// reads a column, including those of [`Simulated::meter`].
 ///
 /// # Panics
 /// A setting is invalid, or a run violates a property or cannot be checked.
@@ -111,7 +115,8 @@ fn env_number(name: &str, remedy: &str) -> Option<u64> {
     Some(value.trim().replace('_', "").parse().unwrap_or_else(|_| panic!("{name}={value}: {remedy}")))
 }
 
-/// Prints a line at once. The test harness holds back what `eprintln!` prints until the test has ended, and hides it if the test passes.
+/// Prints a line at once. The test harness holds back what `eprintln!` prints until the test has ended, and
+/// hides it if the test passes.
 fn print_uncaptured(line: &str) {
     let _ = writeln!(std::io::stderr(), "{line}");
 }

@@ -1,11 +1,12 @@
-//! The untimed runs of each seed of a sweep: a few random walks, one run with late replies, one race, and sometimes a guided search or a
-//! run in which a replaced disk boots again.
+//! The untimed runs of each seed of a sweep: a few random walks, one run with late replies, one race, and
+//! sometimes a guided search or a run in which a replaced disk boots again.
 //!
-//! In an untimed run, any message may be delayed without bound. Single faults rarely lead to two leaders, or to a reply that
-//! comes a term or a disk too late; these schedules do within thousands of seeds.
+//! In an untimed run, any message may be delayed without bound. Single faults rarely lead to two leaders, or
+//! to a reply that comes a term or a disk too late; these schedules do within thousands of seeds.
 //!
-//! Each kind of run draws a `Setup` (the cluster and its settings), boots it with an observer of the invariants, generates actions, and
-//! checks the result. A check of liveness appends a fault-free phase, in which every client must get a response.
+//! Each kind of run draws a `Setup` (the cluster and its settings), boots it with an observer of the
+//! invariants, generates actions, and checks the result. A check of liveness appends a fault-free phase, in
+//! which every client must get a response.
 use std::cell::RefCell;
 
 use synod_protocol::{ConfigOf, Violation};
@@ -26,7 +27,8 @@ use setup::{Checks, Setup};
 
 mod guided;
 
-/// Returns the violation of this seed's untimed runs, if any. The guided search calls `progress`, and stops if that returns `false`.
+/// Returns the violation of this seed's untimed runs, if any. The guided search calls `progress`, and stops
+/// if that returns `false`.
 #[inline(never)]
 pub(crate) fn violation<A: Simulated>(config: &Config, progress: SearchProgress<'_>) -> Option<Violation> {
     first_failure::<A>(config, progress).map(|(found, _)| found.violation)
@@ -59,7 +61,8 @@ fn first_failure<A: Simulated>(config: &Config, progress: SearchProgress<'_>) ->
         .or_else(|| race::<A>(config))
 }
 
-/// The keys of the draws for the run with late replies, the walks, the guided search, the old disk and the race. `draw.rs` has the others.
+/// The keys of the draws for the run with late replies, the walks, the guided search, the old disk and the
+/// race. `draw.rs` has the others.
 const LATE_REPLIES_KEY: u64 = 1_006;
 const WALKS_KEY: u64 = 1_009;
 const SEARCH_KEY: u64 = 1_010;
@@ -102,7 +105,8 @@ fn walks<A: Simulated>(config: &Config) -> Option<FailingRun<A>> {
     None
 }
 
-/// Makes a run in which the reply to an old request arrives just when its receiver waits for such a reply again.
+/// Makes a run in which the reply to an old request arrives just when its receiver waits for such a reply
+/// again.
 fn late_replies<A: Simulated>(config: &Config) -> Option<FailingRun<A>> {
     let setup = Setup::<A>::for_late_replies(config, &mut setup_draws(config, LATE_REPLIES_KEY, 0));
     let invariants = RefCell::new(setup.checker.watch());

@@ -1,7 +1,8 @@
 //! The checks of a run: its invariants, its consistency guarantee, and liveness after the faults end.
 //!
-//! `CheckedRun` checks a timed run after its end, and [`RunResult`] is the result. `UntimedChecker` builds and checks the cluster of an
-//! untimed run. It implements the simulator's trait `Judge`, through which the shrinker replays lists of actions.
+//! `CheckedRun` checks a timed run after its end, and [`RunResult`] is the result. `UntimedChecker` builds
+//! and checks the cluster of an untimed run. It implements the simulator's trait `Judge`, through which the
+//! shrinker replays lists of actions.
 use std::time::Duration;
 
 use synod_protocol::{
@@ -33,18 +34,22 @@ pub(crate) use properties::{Properties, RunEnd, WhyNotChecked};
 /// The property that a cluster violates if it does not complete requests after the faults end.
 pub const LIVENESS: &str = Violation::LIVENESS;
 
-/// The property that a cluster violates if it completes new requests after the faults end, but never finishes earlier work.
+/// The property that a cluster violates if it completes new requests after the faults end, but never finishes
+/// earlier work.
 pub const TERMINATION: &str = Violation::TERMINATION;
 
 /// The property that an algorithm violates if one seed makes different runs.
 pub const DETERMINISM: &str = "Determinism";
 
-/// A sweep counts under this name, among its coverage goals, the seeds that served only after their load had stopped.
+/// A sweep counts under this name, among its coverage goals, the seeds that served only after their load had
+/// stopped.
 pub const OVERLOADED: &str = "overloaded_after_the_heal";
 
-/// Returns whether the violated property is itself about time. Then no list of actions without times can show the violation.
+/// Returns whether the violated property is itself about time. Then no list of actions without times can show
+/// the violation.
 pub(crate) fn is_about_time(violation: &Violation) -> bool {
-    // The last four properties forbid endless zero-length timers, endless messages, too long an outage, and a change of leader.
+    // The last four properties forbid endless zero-length timers, endless messages, too long an outage, and a
+    // change of leader.
     [LIVENESS, TERMINATION, CONVERGENCE, NON_BLOCKING, STANDSTILL, ENDLESS, AVAILABILITY, STABLE_LEADER]
         .contains(&&*violation.property)
 }
@@ -54,7 +59,8 @@ pub(crate) fn is_liveness_failure(violation: &Violation) -> bool {
     [LIVENESS, TERMINATION, CONVERGENCE, NON_BLOCKING].contains(&&*violation.property)
 }
 
-/// The checker of histories needs far fewer steps for some hundred calls; a history that needs more is left undecided.
+/// The checker of histories needs far fewer steps for some hundred calls; a history that needs more is left
+/// undecided.
 const CHECKER_STEPS: u64 = 2_000_000;
 
 /// How a run ended, without the types of the algorithm.
@@ -62,7 +68,8 @@ const CHECKER_STEPS: u64 = 2_000_000;
 pub struct RunResult {
     /// The first property that was violated.
     pub violation: Option<Violation>,
-    /// The history was too hard to check, too few nodes were left to check liveness, or the run reached its limit of steps.
+    /// The history was too hard to check, too few nodes were left to check liveness, or the run reached its
+    /// limit of steps.
     pub is_undecided: bool,
     /// The simulator's counters.
     pub counts: Counts,
@@ -85,8 +92,8 @@ pub(crate) struct CheckedRun {
 }
 
 impl CheckedRun {
-    /// Checks what the observers of a run have not: the clients' history, and liveness. `properties` lists all that get a verdict, and
-    /// `why_not_checked` asks the observers why they skipped one.
+    /// Checks what the observers of a run have not: the clients' history, and liveness. `properties` lists
+    /// all that get a verdict, and `why_not_checked` asks the observers why they skipped one.
     pub(crate) fn of<A: Simulated>(
         config: &Config,
         properties: &Properties,
@@ -95,8 +102,8 @@ impl CheckedRun {
     ) -> CheckedRun {
         let outcome = &run.outcome;
         let mut anomalies = Anomalies::default();
-        // The history is checked only if no invariant was violated, and a lack of progress is reported only if the history is not at
-        // fault.
+        // The history is checked only if no invariant was violated, and a lack of progress is reported only
+        // if the history is not at fault.
         let history = outcome.violation.is_none().then(|| check_history::<A>(&outcome.calls, &mut anomalies));
         let end = RunEnd::of(config, run);
         let was_cut_short = end.stopped.is_some();
@@ -135,7 +142,8 @@ pub(crate) enum HistoryVerdict {
 }
 
 impl HistoryVerdict {
-    /// Converts this to the form that reports use, in which the guarantee is `Kept` or `Broken`, with an explanation.
+    /// Converts this to the form that reports use, in which the guarantee is `Kept` or `Broken`, with an
+    /// explanation.
     pub(crate) fn result(&self) -> Judged {
         match self {
             HistoryVerdict::Consistent => Judged::Kept(String::new()),
@@ -162,7 +170,8 @@ fn check_history<A: Simulated>(calls: &[ClientCall<A::Node>], anomalies: &mut An
     match result {
         Err(error) => HistoryVerdict::Violated(Violation::new("Clients call in order", error)),
         Ok(Judged::Broken(message)) => {
-            // The first line of the message says what is wrong. Its line number and times refer to a history file, and are removed.
+            // The first line of the message says what is wrong. Its line number and times refer to a history
+            // file, and are removed.
             let first = message.lines().next().unwrap_or_default();
             HistoryVerdict::Violated(Violation::new(
                 guarantee.property(),
@@ -174,14 +183,15 @@ fn check_history<A: Simulated>(calls: &[ClientCall<A::Node>], anomalies: &mut An
     }
 }
 
-/// Returns the settings for a cluster of another size, or the defaults if the algorithm cannot adapt them. Settings that tolerate lost
-/// disks keep doing so, or the smaller cluster could fail for that reason alone.
+/// Returns the settings for a cluster of another size, or the defaults if the algorithm cannot adapt them.
+/// Settings that tolerate lost disks keep doing so, or the smaller cluster could fail for that reason alone.
 pub(crate) fn resized<A: Simulated>(config: &ConfigOf<A>, from: u32, to: u32) -> ConfigOf<A> {
     if from == to {
         return config.clone();
     }
     let resized = A::resized(config, to);
-    // `losing_disks` adapts settings to the loss of disks, so those that it leaves unchanged tolerate that already.
+    // `losing_disks` adapts settings to the loss of disks, so those that it leaves unchanged tolerate that
+    // already.
     let tolerates_lost_disks = A::losing_disks(config.clone()) == *config;
     if tolerates_lost_disks { A::losing_disks(resized) } else { resized }
 }
@@ -197,8 +207,8 @@ pub(crate) fn tolerance_allows_wipe(tolerance: &Tolerance, nodes: u32, node: Nod
 pub(crate) fn algorithm_survives_wipe<A: Simulated>(config: &ConfigOf<A>, nodes: u32, node: NodeId) -> bool {
     let already_lost = [];
     let is_irreplaceable = || A::comes_back(node);
-    // Enough nodes must remain for progress by three measures: the node settings (`needed`), the default workload's fault tolerance, and
-    // each group with a quorum of its own, such as a shard.
+    // Enough nodes must remain for progress by three measures: the node settings (`needed`), the default
+    // workload's fault tolerance, and each group with a quorum of its own, such as a shard.
     A::FAULTS.contains(&Fault::Wipe)
         && !is_irreplaceable()
         && A::needed(config).is_none_or(|needed| needed < nodes)
@@ -211,7 +221,8 @@ pub(crate) struct UntimedChecker<A: Simulated> {
     /// The size of the cluster that the settings are for.
     pub(crate) nodes: u32,
     pub(crate) config: ConfigOf<A>,
-    /// Whether the run continues after the last action and must make progress, because the violated property is about time.
+    /// Whether the run continues after the last action and must make progress, because the violated property
+    /// is about time.
     pub(crate) has_liveness_phase: bool,
     /// The Byzantine nodes, and how they misbehave.
     pub(crate) liars: Liars,
@@ -225,8 +236,8 @@ pub(crate) fn serves_within<A: Simulated>() -> Option<Duration> {
 /// The property that fails if the healed cluster does not answer its calls, finish its work and converge.
 pub(crate) const CAN_RECOVER: &str = "Can Recover";
 
-/// The property that fails if the other nodes make no progress while a crashed minority stays down. A user's invariant is unlikely to
-/// have this name, which tells a replay to leave those nodes down.
+/// The property that fails if the other nodes make no progress while a crashed minority stays down. A user's
+/// invariant is unlikely to have this name, which tells a replay to leave those nodes down.
 pub(crate) const NON_BLOCKING: &str = "Non-blocking Progress";
 
 /// Returns whether the algorithm's tolerance lets it answer calls while only `up` of its nodes run.
@@ -238,14 +249,16 @@ pub(crate) fn serves_with<A: Simulated>(up: usize, nodes: usize) -> bool {
 pub(crate) const CLIENTS: u32 = 3;
 
 impl<A: Simulated> UntimedChecker<A> {
-    /// Creates a checker of safety for the settings of a counterexample, which may hold a plan of Byzantine nodes.
+    /// Creates a checker of safety for the settings of a counterexample, which may hold a plan of Byzantine
+    /// nodes.
     pub(crate) fn of(nodes: u32, config: ConfigOf<A>, settings_json: &serde_json::Value) -> Self {
         // A stored plan holds no code, so it gets the function that corrupts this algorithm's messages here.
         let liars = byzantine::with_mutator::<A>(byzantine::plan_in(settings_json).unwrap_or_default());
         UntimedChecker { nodes, config, has_liveness_phase: false, liars }
     }
 
-    /// Continues the run without faults. Returns any safety or liveness violation, and the actions that were taken.
+    /// Continues the run without faults. Returns any safety or liveness violation, and the actions that were
+    /// taken.
     pub(crate) fn run_liveness_phase(
         cluster: &mut UntimedCluster<A::Node, DynObserver<'_, A::Node>>,
     ) -> (Option<Violation>, Vec<Action<A::Node>>) {
@@ -265,7 +278,8 @@ impl<A: Simulated> UntimedChecker<A> {
             if !serves_with::<A>(cluster.nodes().iter().count(), cluster.size()) {
                 expected.clients = 0;
             }
-            // Replicas that converge keep work for each peer that is down. A sweep restarts all of them before it asks.
+            // Replicas that converge keep work for each peer that is down. A sweep restarts all of them
+            // before it asks.
             if expected.disagreement.take().is_some() {
                 expected.unsettled = |_| None;
             }
@@ -303,24 +317,28 @@ impl<A: Simulated> untimed::Judge<A::Node> for UntimedChecker<A> {
         let config = self.config(nodes);
         let max_down = A::max_down(&config);
         let mut cluster = UntimedCluster::with_liars(nodes, config, &self.liars, observer, random_choices);
-        // These fields say which calls must be answered, how many nodes may be down at once, and when a node has recovered its data.
+        // These fields say which calls must be answered, how many nodes may be down at once, and when a node
+        // has recovered its data.
         cluster.promise = A::liveness();
         cluster.max_down = max_down;
         cluster.has_rejoined = A::has_rejoined;
         cluster
     }
 
-    /// Returns whether a client's requests depend on its earlier ones, so that the shrinker may remove only its last calls.
+    /// Returns whether a client's requests depend on its earlier ones, so that the shrinker may remove only
+    /// its last calls.
     fn asks_in_order(&self) -> bool {
         A::ASKS_IN_ORDER
     }
 
-    /// Returns the two timers of a node that is driven like raft-rs: one advances its logical clock, and one emits its queued outputs.
+    /// Returns the two timers of a node that is driven like raft-rs: one advances its logical clock, and one
+    /// emits its queued outputs.
     fn tick_and_flush(&self) -> Option<[<A::Node as Node>::Timer; 2]> {
         A::TICK_AND_FLUSH
     }
 
-    /// Returns whether `node` may lose its disk now. As in the timed simulator, all other nodes must be up and have rejoined.
+    /// Returns whether `node` may lose its disk now. As in the timed simulator, all other nodes must be up
+    /// and have rejoined.
     fn may_wipe(&self, nodes: Nodes<'_, A::Node>, size: u32, node: NodeId) -> bool {
         let rejoined = nodes.iter().filter(|(id, other)| *id != node && A::has_rejoined(other));
         self.liars.is_empty()
@@ -332,7 +350,8 @@ impl<A: Simulated> untimed::Judge<A::Node> for UntimedChecker<A> {
         resized::<A>(&self.config, self.nodes, nodes)
     }
 
-    /// Returns the function that updates a request which quotes an earlier response, because shrinking changes the responses.
+    /// Returns the function that updates a request which quotes an earlier response, because shrinking
+    /// changes the responses.
     fn repeats(&self) -> Option<ReuseResponse<A::Node>> {
         A::repeats()
     }
@@ -350,7 +369,8 @@ impl<A: Simulated> untimed::Judge<A::Node> for UntimedChecker<A> {
         }
     }
 
-    /// Runs the liveness check after the last action if `has_liveness_phase` asks for it, and returns its violation.
+    /// Runs the liveness check after the last action if `has_liveness_phase` asks for it, and returns its
+    /// violation.
     fn afterwards(
         &self,
         cluster: &mut UntimedCluster<A::Node, DynObserver<'_, A::Node>>,

@@ -1,4 +1,5 @@
-//! `synod replay FILE --walk` steps forwards and backwards through a counterexample, and shows the state of any node.
+//! `synod replay FILE --walk` steps forwards and backwards through a counterexample, and shows the state of
+//! any node.
 //!
 //! Each command replays from the beginning, because a run is deterministic and takes milliseconds.
 use std::{
@@ -35,7 +36,8 @@ pub fn walk(
             .replay_until(counterexample, Until { row: Some(row), state: inspected_node })
             .map_err(io::Error::other)
     };
-    // A diagram has a row for each step, and has fewer rows than were asked for if the counterexample ends earlier.
+    // A diagram has a row for each step, and has fewer rows than were asked for if the counterexample ends
+    // earlier.
     let diagram_until = |step: usize| replay_to(step, None).map(|replayed| replayed.rows);
     let mut step = 0;
     // After which step each node was shown last, and its state then.
@@ -92,7 +94,8 @@ pub fn walk(
     Ok(())
 }
 
-/// Prints the state of a node. If the node was last shown at another step, prints only the fields that differ.
+/// Prints the state of a node. If the node was last shown at another step, prints only the fields that
+/// differ.
 fn print_state(
     id: NodeId,
     fields: &[Field],

@@ -1,7 +1,8 @@
-//! The invariants over all nodes of a third-party library under test: agreement, election safety, membership and convergence.
+//! The invariants over all nodes of a third-party library under test: agreement, election safety, membership
+//! and convergence.
 //!
-//! `Hosted` is the simulated node that wraps the library, and its field `observed` has what the library last reported about itself.
-//! The heal is the moment at which the simulator ends its faults.
+//! `Hosted` is the simulated node that wraps the library, and its field `observed` has what the library last
+//! reported about itself. The heal is the moment at which the simulator ends its faults.
 use std::{collections::BTreeMap, sync::atomic::Ordering::Relaxed, time::Duration};
 
 use synod_lab_core::{
@@ -36,8 +37,9 @@ pub(crate) fn properties(kind: LibraryKind) -> &'static [&'static str] {
     }
 }
 
-/// Checks that nodes that have applied equally many entries have executed the same calls, and that no term has two leaders. This
-/// observer also forwards the violations that a single node detects, such as a decided index that falls.
+/// Checks that nodes that have applied equally many entries have executed the same calls, and that no term
+/// has two leaders. This observer also forwards the violations that a single node detects, such as a decided
+/// index that falls.
 #[derive(Clone, Default)]
 pub(crate) struct Agreement {
     /// The first node that reached each index.
@@ -61,8 +63,9 @@ impl Observer<Hosted> for Agreement {
     fn observe(&mut self, step: &Step<'_, Hosted>, _: Nodes<'_, Hosted>) -> Result<(), Violation> {
         let Place::Node(node) = step.place else { return Ok(()) };
         if let StepKind::Crashed { records } = step.what {
-            // The crash kept only the node's first `records` records. A simulated node runs ahead of its sync, whereas a real one would
-            // have crashed while blocked in it. So whatever the node reported after a lost record is forgotten.
+            // The crash kept only the node's first `records` records. A simulated node runs ahead of its
+            // sync, whereas a real one would have crashed while blocked in it. So whatever the node reported
+            // after a lost record is forgotten.
             for reports in [&mut self.first_at_index, &mut self.leaders] {
                 reports.retain(|_, first| first.node != node || first.records_before <= records);
             }
@@ -115,14 +118,17 @@ impl Observer<Hosted> for Agreement {
     }
 }
 
-/// How long the healed nodes have to find each other, and to give up the others. It must be less than `Simulated::SERVES_WITHIN`.
+/// How long the healed nodes have to find each other, and to give up the others. It must be less than
+/// `Simulated::SERVES_WITHIN`.
 const FINDS_MEMBERS_WITHIN: Duration = Duration::from_secs(15);
 
-/// After the faults, the simulator heals a majority and cuts off the rest. Each healed node must come to see exactly that majority.
+/// After the faults, the simulator heals a majority and cuts off the rest. Each healed node must come to see
+/// exactly that majority.
 #[derive(Clone)]
 pub(crate) struct LiveMembers {
     tick: Duration,
-    /// The healed nodes, each with the time since the heal by its ticks. It is empty before the heal and after the check.
+    /// The healed nodes, each with the time since the heal by its ticks. It is empty before the heal and
+    /// after the check.
     healed: BTreeMap<NodeId, Duration>,
     has_checked: bool,
 }
@@ -134,15 +140,16 @@ impl LiveMembers {
 
     /// Returns a reason to keep the run going until the membership check is due.
     ///
-    /// `mark_healed` flags the healed nodes that are up. A node that boots at the heal lacks that flag, so the run also continues while
-    /// a node's `idle` time, which counts from its boot or last call, is short.
+    /// `mark_healed` flags the healed nodes that are up. A node that boots at the heal lacks that flag, so
+    /// the run also continues while a node's `idle` time, which counts from its boot or last call, is short.
     pub(crate) fn reason_to_wait(node: &Hosted) -> Option<String> {
         let is_early = matches!(node.observed.view, View::Membership { .. })
             && (node.observed.idle < FINDS_MEMBERS_WITHIN || node.awaits_check.load(Relaxed));
         is_early.then(|| "has not yet had time to find the members".to_owned())
     }
 
-    /// Sets `awaits_check` on the healed nodes and clears it on the others. The run cannot end while `reason_to_wait` sees the flag.
+    /// Sets `awaits_check` on the healed nodes and clears it on the others. The run cannot end while
+    /// `reason_to_wait` sees the flag.
     fn mark_healed(&self, nodes: Nodes<'_, Hosted>) {
         for (id, node) in nodes.iter() {
             node.awaits_check.store(self.healed.contains_key(&id), Relaxed);

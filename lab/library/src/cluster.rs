@@ -1,8 +1,8 @@
-//! `Cluster`, the builder with which a test describes a third-party library and simulates it over many seeds. The lab runs every library
-//! as the one algorithm `AnyLibrary`, which reads its settings from here.
+//! `Cluster`, the builder with which a test describes a third-party library and simulates it over many seeds.
+//! The lab runs every library as the one algorithm `AnyLibrary`, which reads its settings from here.
 //!
-//! The adapter is the user's code that connects the library to the simulator. A life is one incarnation of a node, from boot to crash.
-//! A chore is a periodic operator's action, such as a compaction.
+//! The adapter is the user's code that connects the library to the simulator. A life is one incarnation of a
+//! node, from boot to crash. A chore is a periodic operator's action, such as a compaction.
 use std::{
     any::{Any, TypeId, type_name},
     fmt,
@@ -34,7 +34,8 @@ use crate::{
     simulated::AnyLibrary,
 };
 
-/// A library under test, with its settings. It is a plain value, so tests with different clusters can run in parallel.
+/// A library under test, with its settings. It is a plain value, so tests with different clusters can run in
+/// parallel.
 #[derive(Clone)]
 #[must_use = "a cluster tests nothing until it is swept"]
 pub struct Cluster {
@@ -74,8 +75,8 @@ type BootFn = dyn Fn(&Boot) -> AnyAdapter + Send + Sync;
 type VotersFn = dyn Fn(&dyn Any) -> Vec<u64> + Send + Sync;
 type LabelFn = dyn Fn(&[u8]) -> String + Send + Sync;
 
-/// The faults that every untimed run implies, because it delivers messages and crashes nodes at will. The same holds for a counterexample
-/// that was shrunk to a list of actions.
+/// The faults that every untimed run implies, because it delivers messages and crashes nodes at will. The
+/// same holds for a counterexample that was shrunk to a list of actions.
 const UNTIMED_FAULTS: [Fault; 6] =
     [Fault::Loss, Fault::Duplication, Fault::Delay, Fault::Partition, Fault::Crash, Fault::Pause];
 
@@ -141,8 +142,9 @@ impl Cluster {
         }
     }
 
-    /// Adds a setting that the adapter reads with [`Boot::setting`], or replaces its values. Each seed draws one of the values, for
-    /// all nodes. Every cluster has `batch_inputs` (see [`Library::flush`](crate::Library::flush)), with the values 0 and 1.
+    /// Adds a setting that the adapter reads with [`Boot::setting`], or replaces its values. Each seed draws
+    /// one of the values, for all nodes. Every cluster has `batch_inputs` (see
+    /// [`Library::flush`](crate::Library::flush)), with the values 0 and 1.
     ///
     /// # Panics
     /// Panics if there is no value, or the name is `nodes` or `seed`.
@@ -159,7 +161,8 @@ impl Cluster {
         self
     }
 
-    /// Lets each seed draw the size of its cluster from these, and not from 3 to 7. A counterexample then keeps its size.
+    /// Lets each seed draw the size of its cluster from these, and not from 3 to 7. A counterexample then
+    /// keeps its size.
     ///
     /// # Panics
     /// Panics if there is no size, or one that is not from 1 to 31.
@@ -171,8 +174,9 @@ impl Cluster {
         Cluster { sizes, ..self }
     }
 
-    /// Injects only these classes of faults. Each seed draws some of them. Without any of `Loss`, `Duplication`, `Delay`, `Partition`,
-    /// `Crash` and `Pause`, a seed leaves out its two runs without a clock, and a counterexample keeps its times.
+    /// Injects only these classes of faults. Each seed draws some of them. Without any of `Loss`,
+    /// `Duplication`, `Delay`, `Partition`, `Crash` and `Pause`, a seed leaves out its two runs without a
+    /// clock, and a counterexample keeps its times.
     ///
     /// # Panics
     /// Panics if `Fault::Wipe` is among them.
@@ -193,8 +197,8 @@ impl Cluster {
         self.faults(all.iter().copied().filter(|fault| !left_out.contains(fault)))
     }
 
-    /// Calls [`Library::chore`](crate::Library::chore) with this name, about once a second at each node. A chore is also a setting,
-    /// so `.setting(name, [0, 1])` leaves it out of half of the seeds.
+    /// Calls [`Library::chore`](crate::Library::chore) with this name, about once a second at each node. A
+    /// chore is also a setting, so `.setting(name, [0, 1])` leaves it out of half of the seeds.
     #[track_caller]
     pub fn chore(mut self, name: &'static str) -> Cluster {
         if !self.chores.contains(&name) {
@@ -220,8 +224,8 @@ impl Cluster {
         self.setting(TCP, [1])
     }
 
-    /// Sets the mean time between two ticks, which is 75 ms by default. Faults last for seconds and a cluster has 20 s to recover, so
-    /// give the library timeouts of a few ticks.
+    /// Sets the mean time between two ticks, which is 75 ms by default. Faults last for seconds and a cluster
+    /// has 20 s to recover, so give the library timeouts of a few ticks.
     ///
     /// # Panics
     /// Panics if the time is not from 1 ms to 1 s.
@@ -232,13 +236,14 @@ impl Cluster {
         Cluster { tick, ..self }
     }
 
-    /// Describes a message in a few words, which diagrams print behind its kind. By default they print its length and a hash.
+    /// Describes a message in a few words, which diagrams print behind its kind. By default they print its
+    /// length and a hash.
     pub fn label(self, label: impl Fn(&[u8]) -> String + Send + Sync + 'static) -> Cluster {
         Cluster { label: Some(Arc::new(label)), ..self }
     }
 
-    /// Declares the progress that the library promises after the faults. By default, a client that keeps retrying a call must get an
-    /// answer to it, without help from further calls.
+    /// Declares the progress that the library promises after the faults. By default, a client that keeps
+    /// retrying a call must get an answer to it, without help from further calls.
     pub fn liveness(self, liveness: LivenessPromise) -> Cluster {
         Cluster { liveness, ..self }
     }
@@ -252,12 +257,14 @@ impl Cluster {
 
 /// These methods configure and run the sweep.
 impl Cluster {
-    /// Runs all seeds even after a failure, and counts the failures by property and place, as `SYNOD_KEEP_GOING=1` does.
+    /// Runs all seeds even after a failure, and counts the failures by property and place, as
+    /// `SYNOD_KEEP_GOING=1` does.
     pub fn keep_going(self) -> Cluster {
         Cluster { keeps_going: true, ..self }
     }
 
-    /// Limits the time for shrinking each failure, which is 30 s by default. `SYNOD_SHRINK_SECONDS` overrides it.
+    /// Limits the time for shrinking each failure, which is 30 s by default. `SYNOD_SHRINK_SECONDS` overrides
+    /// it.
     pub fn shrinking_for(self, shrinks_for: Duration) -> Cluster {
         Cluster { shrinks_for, ..self }
     }
@@ -272,11 +279,13 @@ impl Cluster {
         Cluster { folder: Some(folder.into()), ..self }
     }
 
-    /// Simulates a cluster for each seed, with its own size, settings, clients and faults. A failure is shrunk, and kept as a replay file
-    /// and an HTML timeline. Later sweeps of the same test try it first. With `SYNOD_SEED=71` in the environment, that seed runs alone.
+    /// Simulates a cluster for each seed, with its own size, settings, clients and faults. A failure is
+    /// shrunk, and kept as a replay file and an HTML timeline. Later sweeps of the same test try it first.
+    /// With `SYNOD_SEED=71` in the environment, that seed runs alone.
     ///
     /// # Panics
-    /// Panics if a check fails, or the library panics, hangs, floods the network or is not deterministic. The message says which.
+    /// Panics if a check fails, or the library panics, hangs, floods the network or is not deterministic. The
+    /// message says which.
     #[track_caller]
     pub fn sweep(&self, seeds: Range<u64>) {
         if let Err(report) = self.run_sweep(self.new_sweep().showing_violations_at_once(), seeds) {
@@ -304,15 +313,17 @@ impl Cluster {
             .shrinking_for(self.shrinks_for)
             // Sixty polls without progress count as a hang.
             .looking_every(self.hangs_after / 60)
-            // These checks need the named methods of the adapter. Without them, the report has a note instead of a warning.
+            // These checks need the named methods of the adapter. Without them, the report has a note instead
+            // of a warning.
             .with_optional(&[(CONFIRMED_READS, "`leads`, `read`"), (ELECTION_SAFETY, "`leads`, `term`")])
             .showing_settings()
     }
 
     fn run_sweep(&self, sweep: Sweep, seeds: Range<u64>) -> Result<(), String> {
         let cluster = Arc::new(Cluster { has_tracked_an_edit: Arc::default(), ..self.clone() });
-        // The lab's functions take no cluster, so they find it in the thread's context, through `cluster_under_test`.
-        // `run_as_asked` lets environment variables, such as `SYNOD_SEED`, override the options.
+        // The lab's functions take no cluster, so they find it in the thread's context, through
+        // `cluster_under_test`. `run_as_asked` lets environment variables, such as `SYNOD_SEED`, override the
+        // options.
         context::with(Some(cluster.clone()), || sweep.run_as_asked(seeds))?;
         if self.kind == LibraryKind::DataType && !cluster.has_tracked_an_edit.load(Relaxed) {
             // The test harness hides what `eprintln!` prints in a test that passes.
@@ -334,8 +345,8 @@ impl Cluster {
         context::with(Some(Arc::new(self.clone())), replay)
     }
 
-    /// Returns this cluster as the algorithm `library` of a program: `synod::main(&[cluster.entry()])`. The program has `run` with its
-    /// timelines and spans, `sweep`, `replay` and `shrink`.
+    /// Returns this cluster as the algorithm `library` of a program: `synod::main(&[cluster.entry()])`. The
+    /// program has `run` with its timelines and spans, `sweep`, `replay` and `shrink`.
     ///
     /// # Panics
     /// Panics if the process has called this before. A program holds one library.
@@ -351,14 +362,14 @@ impl Cluster {
         Entry { about, subject, ..const { Entry::of::<AnyLibrary>("").unexplored() } }
     }
 
-    /// Returns the time within which calls must succeed after the faults end. It is longer if the voters can change, because removed
-    /// nodes may force elections, and clients then need longer to find the leader.
+    /// Returns the time within which calls must succeed after the faults end. It is longer if the voters can
+    /// change, because removed nodes may force elections, and clients then need longer to find the leader.
     pub(crate) fn serves_within(&self) -> Duration {
         AnyLibrary::SERVES_WITHIN * if self.voters.is_some() { 3 } else { 1 }
     }
 
-    /// Returns the lab's function table for this cluster. If the test excludes a fault of `UNTIMED_FAULTS`, the table makes no untimed
-    /// runs, and never shrinks a failure to a list of actions.
+    /// Returns the lab's function table for this cluster. If the test excludes a fault of `UNTIMED_FAULTS`,
+    /// the table makes no untimed runs, and never shrinks a failure to a list of actions.
     fn subject(&self) -> Subject {
         const DEFAULT: Subject = Subject::of::<AnyLibrary>();
         let least_nodes = self.sizes.iter().copied().min().unwrap_or(DEFAULT.least_nodes);
@@ -371,7 +382,8 @@ impl Cluster {
         let subject = subject.without_untimed_runs(
             "they need loss, duplication, delay, partition, crash and pause among the faults",
         );
-        // This replacement only repeats the run, and reports that no list of untimed actions reproduces its violation.
+        // This replacement only repeats the run, and reports that no list of untimed actions reproduces its
+        // violation.
         let shrink_run = |config: &_, node: &_| {
             let violation = (DEFAULT.run)(config, node).ok().and_then(|ended| ended.violation);
             violation.map_or(Shrunk::Holds, Shrunk::NeedsTimes)

@@ -1,7 +1,9 @@
-//! The messages, timers, requests, events and disk records of the simulated node that wraps a third-party library.
+//! The messages, timers, requests, events and disk records of the simulated node that wraps a third-party
+//! library.
 //!
-//! One node type serves four kinds of library: replicated logs, membership protocols, replicated data types, and services with requests
-//! of their own. The library's messages and writes are opaque bytes. Traces and replay files store these types, so their names are fixed.
+//! One node type serves four kinds of library: replicated logs, membership protocols, replicated data types,
+//! and services with requests of their own. The library's messages and writes are opaque bytes. Traces and
+//! replay files store these types, so their names are fixed.
 use std::{
     collections::BTreeSet,
     fmt,
@@ -62,8 +64,8 @@ pub(crate) enum Message {
         kind: Name,
         bytes: Bytes,
     },
-    /// A node sends this to itself. Messages wait for earlier writes, so its arrival proves that the `nth` sync is complete.
-    /// `life` numbers the boot of the node in which that sync began.
+    /// A node sends this to itself. Messages wait for earlier writes, so its arrival proves that the `nth`
+    /// sync is complete. `life` numbers the boot of the node in which that sync began.
     Synced {
         life: u64,
         nth: u64,
@@ -162,7 +164,8 @@ pub(crate) enum Response {
     Shows(String),
     /// An edit left the value as it was, which does not count as progress.
     Unchanged,
-    /// An edit led to this value, and raised these counters of the [version](crate::DataType::version) to these counts.
+    /// An edit led to this value, and raised these counters of the [version](crate::DataType::version) to
+    /// these counts.
     Edited {
         value: String,
         node: u64,
@@ -228,8 +231,8 @@ impl protocol::Event for Event {
 pub(crate) enum Record {
     Boot,
     Write(Bytes),
-    /// The library saved a clone of its in-memory storage. That need not be serialisable, so this record only counts it, and the clone
-    /// stays in [`Clones`](crate::disk::Clones).
+    /// The library saved a clone of its in-memory storage. That need not be serialisable, so this record only
+    /// counts it, and the clone stays in [`Clones`](crate::disk::Clones).
     Clone,
 }
 

@@ -1,7 +1,8 @@
 //! The simulated disk of a node, as the library's storage sees it.
 //!
-//! The simulator decides which `Record`s survive a crash. A saved clone need not be serialisable, so its record is only a marker, and the
-//! number of surviving markers selects the clone. A life is one incarnation of a node, from boot to crash.
+//! The simulator decides which `Record`s survive a crash. A saved clone need not be serialisable, so its
+//! record is only a marker, and the number of surviving markers selects the clone. A life is one incarnation
+//! of a node, from boot to crash.
 use std::{
     any::{Any, type_name},
     collections::BTreeMap,
@@ -13,10 +14,12 @@ use crate::data::{Bytes, Record, Records};
 
 /// A handle to a node's disk, which the library's storage can hold. Clones refer to the same disk.
 ///
-/// There are two ways to use it. A storage that has records [writes](Disk::write) them, and reads them back with
-/// [`records`](Disk::records). A storage that is `Clone` [saves](Disk::save) itself, and comes back from [`saved`](Disk::saved).
+/// There are two ways to use it. A storage that has records [writes](Disk::write) them, and reads them back
+/// with [`records`](Disk::records). A storage that is `Clone` [saves](Disk::save) itself, and comes back from
+/// [`saved`](Disk::saved).
 ///
-/// Either way, a crash loses all that was not [synced](Disk::sync). A crash during a sync keeps a prefix of its writes, each one whole.
+/// Either way, a crash loses all that was not [synced](Disk::sync). A crash during a sync keeps a prefix of
+/// its writes, each one whole.
 #[derive(Clone)]
 pub struct Disk(Arc<Mutex<DiskState>>);
 
@@ -39,8 +42,8 @@ enum Write {
     Clone(SavedStorage),
 }
 
-/// The clones that the nodes of one run have saved, by node and number. They outlive crashes, and [`Records::clones`] says which
-/// one survived.
+/// The clones that the nodes of one run have saved, by node and number. They outlive crashes, and
+/// [`Records::clones`] says which one survived.
 #[derive(Default)]
 pub(crate) struct Clones(Arc<Mutex<BTreeMap<(u64, u64), SavedStorage>>>);
 
@@ -58,8 +61,8 @@ impl Disk {
         lock(&self.0).recovered.iter().map(|bytes| bytes.0.to_vec()).collect()
     }
 
-    /// Writes a clone of the whole storage, which replaces the one before. The clone must be deep: a storage that shares its state
-    /// behind an `Arc<Mutex<_>>` would never lose a write.
+    /// Writes a clone of the whole storage, which replaces the one before. The clone must be deep: a storage
+    /// that shares its state behind an `Arc<Mutex<_>>` would never lose a write.
     pub fn save<S: Clone + Send + Sync + 'static>(&self, storage: &S) {
         self.add(Write::Clone(Arc::new(storage.clone())));
     }
@@ -77,8 +80,9 @@ impl Disk {
         Some(storage.clone())
     }
 
-    /// Makes all earlier writes durable, as a blocking `fsync` does: later messages and replies leave only when it is complete.
-    /// [`Io::sync_in_background`](crate::Io::sync_in_background) is for libraries that go on meanwhile.
+    /// Makes all earlier writes durable, as a blocking `fsync` does: later messages and replies leave only
+    /// when it is complete. [`Io::sync_in_background`](crate::Io::sync_in_background) is for libraries that
+    /// go on meanwhile.
     pub fn sync(&self) {
         let DiskState { node, unsynced, syncing, clones, latest_clone, .. } = &mut *lock(&self.0);
         for write in unsynced.drain(..) {
@@ -102,7 +106,8 @@ impl Disk {
         state.unsynced.push(write);
     }
 
-    /// Creates the disk of a node that boots, from the records that survived. Of the node's clones, only the latest durable one is kept.
+    /// Creates the disk of a node that boots, from the records that survived. Of the node's clones, only the
+    /// latest durable one is kept.
     pub(crate) fn recovered(node: u64, records: Records, clones: &Clones) -> Disk {
         let mut all = lock(&clones.0);
         all.retain(|&(owner, number), _| owner != node || number == records.clones);
@@ -117,7 +122,8 @@ impl Disk {
         })))
     }
 
-    /// Hands over the records whose sync has begun, and returns the number of the latest clone among all so far.
+    /// Hands over the records whose sync has begun, and returns the number of the latest clone among all so
+    /// far.
     pub(crate) fn drain_syncing_records(&self, take: impl FnMut(Record)) -> u64 {
         let mut state = lock(&self.0);
         state.syncing.drain(..).for_each(take);

@@ -1,8 +1,8 @@
 //! Checks that the replicas of a data type keep the edits that they have acknowledged.
 //!
-//! A replica's version is a map of counters, such as a version vector. An edit raises some counters, and a replica includes that edit if
-//! its own counts are at least as high. `AcknowledgedEdits` observes the run, and `find_lost_edit` inspects the simulated nodes
-//! (`Hosted`) at its end.
+//! A replica's version is a map of counters, such as a version vector. An edit raises some counters, and a
+//! replica includes that edit if its own counts are at least as high. `AcknowledgedEdits` observes the run,
+//! and `find_lost_edit` inspects the simulated nodes (`Hosted`) at its end.
 use std::{collections::BTreeMap, sync::Arc};
 
 use synod_lab_core::protocol::{Answer, Nodes, Observer, Step, StepKind, Violation};
@@ -21,7 +21,8 @@ pub(crate) fn raised_counters(before: &Version, after: Version) -> Vec<(CounterI
     after.into_iter().filter(|(counter, count)| *count > before.get(counter).copied().unwrap_or(0)).collect()
 }
 
-/// Collects the acknowledged edits, and copies them into each node, because `find_lost_edit` receives only the nodes.
+/// Collects the acknowledged edits, and copies them into each node, because `find_lost_edit` receives only
+/// the nodes.
 #[derive(Clone, Default)]
 pub(crate) struct AcknowledgedEdits {
     acknowledged: Acknowledged,
@@ -57,8 +58,8 @@ impl Observer<Hosted> for AcknowledgedEdits {
     }
 }
 
-/// Names a node that lacks an acknowledged edit. A node that failed permanently may have lost edits on which those of others depend, so
-/// such a run is not checked.
+/// Names a node that lacks an acknowledged edit. A node that failed permanently may have lost edits on which
+/// those of others depend, so such a run is not checked.
 pub(crate) fn find_lost_edit(nodes: Nodes<'_, Hosted>) -> Option<String> {
     let nodes_up = nodes.iter().count() as u64;
     let cluster_size = |node: &Hosted| node.observed.nodes;

@@ -57,11 +57,11 @@ impl Observer<Hosted> for UserInvariants {
 
 /// These methods give the checks a look at the adapter `L`.
 impl Cluster {
-    /// Adds an invariant over the nodes that are up, each with its number. It is checked after each step of any node, and is violated
-    /// if it returns an error or panics.
+    /// Adds an invariant over the nodes that are up, each with its number. It is checked after each step of
+    /// any node, and is violated if it returns an error or panics.
     ///
-    /// Each run gets a clone of the closure, so a `move` closure can remember earlier steps. It sees the nodes' memory, of which a
-    /// crash takes back what was not yet synced.
+    /// Each run gets a clone of the closure, so a `move` closure can remember earlier steps. It sees the
+    /// nodes' memory, of which a crash takes back what was not yet synced.
     ///
     /// # Panics
     /// Panics if `L` is not the type that the cluster boots.
@@ -80,11 +80,11 @@ impl Cluster {
         self
     }
 
-    /// Names the voters that a node knows of, for a library that has learners or changes its members. During joint consensus, return
-    /// either of the two sets.
+    /// Names the voters that a node knows of, for a library that has learners or changes its members. During
+    /// joint consensus, return either of the two sets.
     ///
-    /// A majority of a leader's voters must then confirm its reads. Any node may become a voter, so no fault ends a node permanently, and
-    /// liveness is checked with all nodes healed, within 60 s.
+    /// A majority of a leader's voters must then confirm its reads. Any node may become a voter, so no fault
+    /// ends a node permanently, and liveness is checked with all nodes healed, within 60 s.
     ///
     /// # Panics
     /// Panics if `L` is not the type that the cluster boots.

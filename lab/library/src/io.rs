@@ -1,12 +1,14 @@
-//! `Io`, through which a library under test sends messages, syncs its disk, and reads the clock and random numbers.
+//! `Io`, through which a library under test sends messages, syncs its disk, and reads the clock and random
+//! numbers.
 //!
-//! The simulator holds a message back until the sender's earlier records are durable. A node therefore learns that a sync is complete by
-//! sending itself `Message::Synced`.
+//! The simulator holds a message back until the sender's earlier records are durable. A node therefore learns
+//! that a sync is complete by sending itself `Message::Synced`.
 //!
-//! A library may also persist its whole storage with `Disk::save`, which keeps a numbered clone in memory. `Io` frees old clones once a
-//! newer one is durable.
+//! A library may also persist its whole storage with `Disk::save`, which keeps a numbered clone in memory.
+//! `Io` frees old clones once a newer one is durable.
 //!
-//! `Hosted` is the simulated node that runs the library. `Boot` has what it starts with, including `life`, the number of its incarnation.
+//! `Hosted` is the simulated node that runs the library. `Boot` has what it starts with, including `life`,
+//! the number of its incarnation.
 use std::{
     collections::{BTreeMap, VecDeque},
     fmt,
@@ -66,17 +68,20 @@ const MAX_BYTES: usize = 64 << 20;
 const MAX_CLONES: u64 = 256;
 
 impl Io {
-    /// Sends a message, which leaves when every sync that began before it is complete. `kind` names it in diagrams, timelines and spans.
+    /// Sends a message, which leaves when every sync that began before it is complete. `kind` names it in
+    /// diagrams, timelines and spans.
     ///
     /// # Panics
-    /// Panics if there is no such node, or this node has sent 10,000 messages or 64 MiB since its latest tick.
+    /// Panics if there is no such node, or this node has sent 10,000 messages or 64 MiB since its latest
+    /// tick.
     #[track_caller]
     pub fn send(&mut self, to: u64, kind: &'static str, message: impl AsRef<[u8]>) {
         let (to, message) = self.prepare_message(to, kind, message.as_ref());
         self.out.send(to, message);
     }
 
-    /// Sends a message that waits for no sync, as a library does that [syncs in the background](Io::sync_in_background).
+    /// Sends a message that waits for no sync, as a library does that [syncs in the
+    /// background](Io::sync_in_background).
     ///
     /// # Panics
     /// Panics as [`send`](Io::send) does.
@@ -86,7 +91,8 @@ impl Io {
         self.out.send_early(to, message);
     }
 
-    /// Begins a [sync](Disk::sync), and calls [`Library::synced`](crate::Library::synced) with this number when it is complete.
+    /// Begins a [sync](Disk::sync), and calls [`Library::synced`](crate::Library::synced) with this number
+    /// when it is complete.
     pub fn sync_in_background(&mut self, number: u64) {
         self.disk.sync();
         self.persist();
@@ -98,8 +104,9 @@ impl Io {
         self.tick * self.ticks
     }
 
-    /// Reads the node's clock, as a lease must: unlike [`elapsed`](Io::elapsed), it goes on while the node is paused. It never goes
-    /// back within one life, and its zero differs between nodes. Faults make it drift and jump.
+    /// Reads the node's clock, as a lease must: unlike [`elapsed`](Io::elapsed), it goes on while the node is
+    /// paused. It never goes back within one life, and its zero differs between nodes. Faults make it drift
+    /// and jump.
     pub fn now(&mut self) -> Duration {
         self.out.now() - Time::ZERO
     }
@@ -116,7 +123,8 @@ impl Io {
             nodes: boot.nodes,
             incarnation: boot.life,
             disk: boot.disk.clone(),
-            // The seed is inverted, so that this stream starts elsewhere than one that the library derives from `Boot::seed`.
+            // The seed is inverted, so that this stream starts elsewhere than one that the library derives
+            // from `Boot::seed`.
             random: !boot.seed,
             tick,
             ticks: 0,
@@ -158,7 +166,8 @@ impl Io {
         self.bytes_since_tick = 0;
     }
 
-    /// Puts the records whose sync has begun into the list of effects. This precedes every output, which then waits for them.
+    /// Puts the records whose sync has begun into the list of effects. This precedes every output, which then
+    /// waits for them.
     pub(crate) fn persist(&mut self) {
         let latest_clone = self.disk.drain_syncing_records(|record| self.out.persist(record));
         if latest_clone >= self.last_awaited_clone + MAX_CLONES {
@@ -174,8 +183,8 @@ impl Io {
         self.out.send(NodeId(self.id as u32), Message::Synced { life: self.incarnation, nth });
     }
 
-    /// Returns the library's number for its oldest sync up to the `nth` one of this life. [`Message::Synced`] may be late,
-    /// repeated or from an earlier life, and the library sees none of that.
+    /// Returns the library's number for its oldest sync up to the `nth` one of this life. [`Message::Synced`]
+    /// may be late, repeated or from an earlier life, and the library sees none of that.
     pub(crate) fn next_synced(&mut self, life: u64, nth: u64) -> Option<u64> {
         while life == self.incarnation && self.completed_syncs < nth {
             let sync = self.pending_syncs.pop_front()?;

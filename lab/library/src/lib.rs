@@ -1,6 +1,7 @@
 //! Tests an existing sans-IO library, unchanged, with lost messages, partitions, crashes and disk faults.
 //!
-//! Write an adapter that implements [`Library`], and one trait for what the library is. Synod brings the clients and the checks.
+//! Write an adapter that implements [`Library`], and one trait for what the library is. Synod brings the
+//! clients and the checks.
 //!
 //! | trait | test | what is checked |
 //! |---|---|---|
@@ -9,8 +10,8 @@
 //! | [`Membership`] | [`Cluster::membership`] | every node comes to see the live nodes, and no others |
 //! | [`DataType`] | [`Cluster::data_type`] | edits show, all replicas converge, and with a [`version`](DataType::version), acknowledged edits survive |
 //!
-//! An adapter needs no `Clone`, `Eq`, `Hash` or `Serialize`. The simulator is compiled once, in this crate, so a changed adapter
-//! compiles in seconds. `docs/your-library.md` in Synod's repository is the guide.
+//! An adapter needs no `Clone`, `Eq`, `Hash` or `Serialize`. The simulator is compiled once, in this crate,
+//! so a changed adapter compiles in seconds. `docs/your-library.md` in Synod's repository is the guide.
 //!
 //! ```
 //! use synod_lab_library::{Boot, Cluster, DataType, Io, Library};

@@ -1,11 +1,13 @@
 //! Wraps a third-party library, such as raft-rs, as a [`Node`], so that the simulator can test it.
 //!
-//! The user writes an adapter for the library, which is a replicated log, a service, a membership protocol or a replicated data type.
-//! `Hosted` calls the adapter through `dyn`, so the harnesses are compiled once for all libraries. Each step has three parts:
+//! The user writes an adapter for the library, which is a replicated log, a service, a membership protocol or
+//! a replicated data type. `Hosted` calls the adapter through `dyn`, so the harnesses are compiled once for
+//! all libraries. Each step has three parts:
 //!
-//! 1. The adapter gets the input: a message, a request, a tick, or a periodic action of an operator (`chore`).
-//! 2. The node flushes the library, which hands its queued writes and messages to `Io`. They become the step's effects. With
-//!    `batch_inputs`, the flush may wait for a timer.
+//! 1. The adapter gets the input: a message, a request, a tick, or a periodic action of an operator
+//!    (`chore`).
+//! 2. The node flushes the library, which hands its queued writes and messages to `Io`. They become the
+//!    step's effects. With `batch_inputs`, the flush may wait for a timer.
 //! 3. The node copies the library's role, members or value into `Observed`, where the invariants read them.
 use std::{
     collections::BTreeMap,
@@ -34,12 +36,12 @@ use crate::{
 
 /// A running library, and what the checks know of it.
 ///
-/// `Node` asks for `Clone`, `Eq` and `Hash`, which only the model checker needs. They cover the observed part alone, and a clone
-/// cannot take a step.
+/// `Node` asks for `Clone`, `Eq` and `Hash`, which only the model checker needs. They cover the observed part
+/// alone, and a clone cannot take a step.
 pub(crate) struct Hosted {
     pub(crate) observed: Observed,
-    /// The check of membership sets this from the heal until it has finished, because a node cannot see the heal. Only the end of the run
-    /// depends on the flag.
+    /// The check of membership sets this from the heal until it has finished, because a node cannot see the
+    /// heal. Only the end of the run depends on the flag.
     pub(crate) awaits_check: AtomicBool,
     /// The check of a data type keeps the acknowledged edits of all nodes here. No step depends on them.
     pub(crate) acknowledged: Mutex<Acknowledged>,
@@ -69,7 +71,8 @@ pub(crate) struct Observed {
 pub(crate) struct Running {
     pub(crate) adapter: AnyAdapter,
     io: Io,
-    /// The user's description of the test, which all nodes share: how to boot an adapter, the tick interval, and the chores.
+    /// The user's description of the test, which all nodes share: how to boot an adapter, the tick interval,
+    /// and the chores.
     cluster: Arc<Cluster>,
     batches_inputs: bool,
     /// Whether `Timer::Flush` is armed.
@@ -100,7 +103,8 @@ impl Node for Hosted {
         let id = id.0.into();
         let nodes = settings.get(NODES);
         let incarnation = records.boots;
-        // A library persists either bytes, which are in `records`, or clones of a Rust value, which `settings.clones` keeps.
+        // A library persists either bytes, which are in `records`, or clones of a Rust value, which
+        // `settings.clones` keeps.
         let disk = Disk::recovered(id, records, &settings.clones);
         let seed = digest(&(settings.get(SEED), id, incarnation));
         let boot = Boot { id, nodes, life: incarnation, seed, disk, values: settings.values.clone() };
@@ -150,9 +154,11 @@ impl Node for Hosted {
             match message {
                 Message::Library { bytes, .. } => adapter.library().receive(from.0.into(), &bytes.0, io),
                 Message::Reconnected => adapter.library().reconnected(from.0.into(), io),
-                // The node has sent this message to itself. Messages wait for earlier writes, so its `nth` fsync is now complete.
+                // The node has sent this message to itself. Messages wait for earlier writes, so its `nth`
+                // fsync is now complete.
                 Message::Synced { life: incarnation, nth } => {
-                    // The library learns of each completed sync once and in order, even if this message is late or repeated.
+                    // The library learns of each completed sync once and in order, even if this message is
+                    // late or repeated.
                     while let Some(library_sync_id) = io.next_synced(*incarnation, *nth) {
                         adapter.library().synced(library_sync_id, io);
                     }
@@ -191,7 +197,8 @@ impl Node for Hosted {
             io.note_call(from);
             match (adapter, request, &observed.view) {
                 (AnyAdapter::Log(log), Request::Store(command), _) => {
-                    // A key-value store runs on the log. A read uses the library's own reads if it can. All else is proposed as an entry.
+                    // A key-value store runs on the log. A read uses the library's own reads if it can. All
+                    // else is proposed as an entry.
                     io.read_or_propose(&mut **log, from, command)
                 }
                 (AnyAdapter::Service(service), Request::Own(request_json), _) => {
@@ -215,14 +222,16 @@ impl Node for Hosted {
                             format_args!("has the same value after {MAX_INEFFECTIVE_EDITS} edits"),
                         );
                     }
-                    // These are the version counters that the edit increased. A later check uses them to detect that the edit was lost.
+                    // These are the version counters that the edit increased. A later check uses them to
+                    // detect that the edit was lost.
                     let raised = edits::raised_counters(&observed.version, replica.version());
                     let response = if *ineffective_edits > 0 {
                         Response::Unchanged
                     } else if raised.is_empty() {
                         Response::Shows(value)
                     } else {
-                        // The sweep tells the user if this flag is never set, because lost edits could then not be detected.
+                        // The sweep tells the user if this flag is never set, because lost edits could then
+                        // not be detected.
                         cluster.has_tracked_an_edit.store(true, Relaxed);
                         Response::Edited { value, node: io.id, raised }
                     };
@@ -239,7 +248,8 @@ impl Node for Hosted {
         self.observed.view.clone()
     }
 
-    /// Asks the simulator for TCP-like links, by returning the message with which it reports a new connection.
+    /// Asks the simulator for TCP-like links, by returning the message with which it reports a new
+    /// connection.
     fn reconnected(settings: &Settings) -> Option<Message> {
         (settings.get(TCP) != 0).then_some(Message::Reconnected)
     }
@@ -259,7 +269,8 @@ impl Hosted {
         let running =
             self.running.as_mut().expect("a library cannot be cloned, so no model checker can run it");
         let running = running.get_mut().unwrap_or_else(PoisonError::into_inner);
-        // The library emits its effects through `Io`, so `Io` holds the step's list until the swap at the end.
+        // The library emits its effects through `Io`, so `Io` holds the step's list until the swap at the
+        // end.
         mem::swap(out, &mut running.io.out);
         let flush = input(running, &mut self.observed);
         let Running { adapter, io, cluster, batches_inputs, is_flush_due, .. } = running;
@@ -273,7 +284,8 @@ impl Hosted {
         if let Some(voters) = cluster.voters.as_ref().map(|voters_of| voters_of(adapter.as_any()))
             && voters != self.observed.voters
         {
-            // It is unknown which set of voters confirms the pending reads, so they are exempted from that check.
+            // It is unknown which set of voters confirms the pending reads, so they are exempted from that
+            // check.
             io.note_new_voters();
             self.observed.voters = voters;
         }
@@ -287,7 +299,8 @@ impl Observed {
         matches!(self.view, View::Log { role: Role::Leader, .. })
     }
 
-    /// Reads the library's state after a step, emits events for what changed, and checks that the decided index has not fallen.
+    /// Reads the library's state after a step, emits events for what changed, and checks that the decided
+    /// index has not fallen.
     fn update(&mut self, adapter: &AnyAdapter, io: &mut Io) {
         let was_leader = self.leads();
         let before = mem::replace(&mut self.view, view(adapter, io));
@@ -302,7 +315,8 @@ impl Observed {
             _ => {}
         }
         if let AnyAdapter::Log(log) = adapter {
-            // `answer_reads` answers the reads that are due, and says whether there were any and all began while the node led.
+            // `answer_reads` answers the reads that are due, and says whether there were any and all began
+            // while the node led.
             self.answered_as_leader = io.answer_reads() && self.leads() && was_leader;
             let before = self.decided;
             let now = log.decided().unwrap_or(self.decided);

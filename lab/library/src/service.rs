@@ -1,8 +1,10 @@
 //! Libraries with requests and a model of their own, and the answers that a node can give to a call.
 //!
-//! `Request::Own` and `Response::Shows` carry a service's requests and replies as JSON. `Judged` is the verdict on a history.
+//! `Request::Own` and `Response::Shows` carry a service's requests and replies as JSON. `Judged` is the
+//! verdict on a history.
 //!
-//! `Hosted` is the simulated node that runs the library. That node holds the user's code in an `AnyAdapter`, which erases its type.
+//! `Hosted` is the simulated node that runs the library. That node holds the user's code in an `AnyAdapter`,
+//! which erases its type.
 use std::{any::Any, sync::Arc};
 
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
@@ -26,8 +28,8 @@ pub trait Service: Library {
     /// Clients send requests of this type, which is also the [`Model::Op`].
     type Request: DeserializeOwned;
 
-    /// Takes a client's call, which [`Io::reply`] answers now or later. The same call may arrive again, also at other nodes, and must
-    /// take effect only once.
+    /// Takes a client's call, which [`Io::reply`] answers now or later. The same call may arrive again, also
+    /// at other nodes, and must take effect only once.
     fn call(&mut self, call: Call, request: Self::Request, io: &mut Io);
 
     /// Says whether this node believes that it leads. Faults prefer leaders.
@@ -102,8 +104,8 @@ where
                     let wrong = |why| format!("the reply {text} is not an `Output` of the model: {why}");
                     (call.client.0.into(), Some((at.0, serde_json::from_str(text).map_err(wrong)?)))
                 }
-                // A history allows a client only one open call, and this client may call again. So an unanswered call gets a unique
-                // client id.
+                // A history allows a client only one open call, and this client may call again. So an
+                // unanswered call gets a unique client id.
                 _ => (ordinal << 32, None),
             };
             history.push(lin::Call { client, call: call.called.0, op, returned });
@@ -127,7 +129,8 @@ fn describe_unexplained_call(ClientCall { client, request, returned, .. }: &Clie
 }
 
 impl Cluster {
-    /// Tests a service against a model. `boot` starts a node, also after a crash, and `request` turns a random number into a request.
+    /// Tests a service against a model. `boot` starts a node, also after a crash, and `request` turns a
+    /// random number into a request.
     pub fn service<S, M>(
         name: &'static str,
         boot: impl Fn(&Boot) -> S + Send + Sync + 'static,
@@ -151,10 +154,11 @@ impl Cluster {
     }
 }
 
-/// The answers to a call. Each does nothing at a node where the call does not wait, so every replica may reply when it applies one.
+/// The answers to a call. Each does nothing at a node where the call does not wait, so every replica may
+/// reply when it applies one.
 impl Io {
-    /// Returns the call that this node got last: within [`Log::propose`](crate::Log::propose) and [`Log::read`](crate::Log::read), the
-    /// present one.
+    /// Returns the call that this node got last: within [`Log::propose`](crate::Log::propose) and
+    /// [`Log::read`](crate::Log::read), the present one.
     pub fn call(&self) -> Call {
         self.latest_call
     }
@@ -177,8 +181,9 @@ impl Io {
         }
     }
 
-    /// Refuses a call, so that its client tries again without waiting for its timeout: at the node `to` at once, or with `None` at the
-    /// next node after a pause. This promises nothing about the call, which may still take effect.
+    /// Refuses a call, so that its client tries again without waiting for its timeout: at the node `to` at
+    /// once, or with `None` at the next node after a pause. This promises nothing about the call, which may
+    /// still take effect.
     ///
     /// # Panics
     /// Panics if there is no such node.
@@ -192,7 +197,8 @@ impl Io {
         }
     }
 
-    /// Records that this call waits for an answer here. A delayed copy of an older call does not replace its client's newer one.
+    /// Records that this call waits for an answer here. A delayed copy of an older call does not replace its
+    /// client's newer one.
     pub(crate) fn note_call(&mut self, caller: Caller) {
         self.latest_call = Call { client: caller.client.0, number: caller.number };
         if self.waiting.get(&caller.client).is_none_or(|other| other.number <= caller.number) {
@@ -205,7 +211,8 @@ impl Io {
         self.waiting.remove(&ClientId(client))
     }
 
-    /// Converts an adapter's node number to an id, and panics if there is no such node. `what` names the thing being sent there.
+    /// Converts an adapter's node number to an id, and panics if there is no such node. `what` names the
+    /// thing being sent there.
     #[track_caller]
     pub(crate) fn checked_node_id(&self, to: u64, what: &str) -> NodeId {
         let nodes = self.nodes;

@@ -1,5 +1,5 @@
-//! `Boot`, the parameters with which a node of a library under test starts, and `Settings`, the values that a seed has drawn for all
-//! nodes.
+//! `Boot`, the parameters with which a node of a library under test starts, and `Settings`, the values that a
+//! seed has drawn for all nodes.
 use std::{
     collections::BTreeMap,
     fmt,
@@ -13,8 +13,9 @@ use crate::disk::{Clones, Disk};
 /// These two settings describe the run, and no test draws them.
 pub(crate) const NODES: &str = "nodes";
 pub(crate) const SEED: &str = "seed";
-/// These two settings belong to every cluster, and a test may set them to 0 or 1. The first lets a node handle several inputs as one
-/// batch. The second makes links deliver in order and without gaps until a connection breaks.
+/// These two settings belong to every cluster, and a test may set them to 0 or 1. The first lets a node
+/// handle several inputs as one batch. The second makes links deliver in order and without gaps until a
+/// connection breaks.
 pub(crate) const BATCH_INPUTS: &str = "batch_inputs";
 pub(crate) const TCP: &str = "tcp";
 
@@ -66,8 +67,9 @@ impl Boot {
 
 /// The configuration that all nodes of a run share.
 ///
-/// This one value outlives all crashes, so it also holds `clones`, the copies of their storage that nodes made with `Disk::save`.
-/// Equality and hashing ignore them. `clone` drops them, because cloned settings are for another run.
+/// This one value outlives all crashes, so it also holds `clones`, the copies of their storage that nodes
+/// made with `Disk::save`. Equality and hashing ignore them. `clone` drops them, because cloned settings are
+/// for another run.
 #[derive(Serialize, Deserialize)]
 #[serde(transparent)]
 pub(crate) struct Settings {

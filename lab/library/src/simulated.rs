@@ -1,8 +1,8 @@
-//! `AnyLibrary` presents a third-party library to the lab as an algorithm, with its workloads, checks and labels. `Hosted` is the
-//! simulated node that wraps the library.
+//! `AnyLibrary` presents a third-party library to the lab as an algorithm, with its workloads, checks and
+//! labels. `Hosted` is the simulated node that wraps the library.
 //!
-//! The members of [`Simulated`] take no `self`, so they ask for the [`cluster_under_test`]. Its kind of library selects the
-//! workload and the checks.
+//! The members of [`Simulated`] take no `self`, so they ask for the [`cluster_under_test`]. Its kind of
+//! library selects the workload and the checks.
 use std::sync::LazyLock;
 
 use synod_kv::{Skew, Values, Workload, operation};
@@ -29,14 +29,16 @@ use crate::{
 
 pub(crate) struct AnyLibrary;
 
-/// An untimed run has only a dozen calls, so a stale read shows only if they share their key. Timed runs draw their workload.
+/// An untimed run has only a dozen calls, so a stale read shows only if they share their key. Timed runs draw
+/// their workload.
 static ONE_KEY: LazyLock<Workload> = LazyLock::new(|| {
     let keys = 1;
     let reads_percent = 50;
     Workload::new(keys, Skew::Uniform, reads_percent, Values::Unique)
 });
 
-/// Returns the settings for a cluster of this size, with the value that `pick` chooses among each setting's candidates.
+/// Returns the settings for a cluster of this size, with the value that `pick` chooses among each setting's
+/// candidates.
 fn settings(nodes: u32, seed: u64, mut pick: impl FnMut(&[u64]) -> u64) -> Settings {
     let cluster = cluster_under_test();
     let picked = cluster.settings.iter().map(|(name, values)| (*name, pick(values)));
@@ -77,7 +79,8 @@ impl Algorithm for AnyLibrary {
 
 impl Simulated for AnyLibrary {
     const FAULTS: &'static [Fault] = &Fault::WITH_DISCONNECT;
-    /// A library counts ticks and processes its inputs in batches, so untimed runs must fire these two timers as often as it needs.
+    /// A library counts ticks and processes its inputs in batches, so untimed runs must fire these two timers
+    /// as often as it needs.
     const TICK_AND_FLUSH: Option<[Timer; 2]> = Some([Timer::Tick, Timer::Flush]);
     /// A clone of a hosted node cannot take steps.
     const CAN_BE_CLONED: bool = false;
@@ -87,7 +90,8 @@ impl Simulated for AnyLibrary {
         settings(nodes, draws.below(1_000_000), |values| values[draws.below(values.len() as u64) as usize])
     }
 
-    /// Chooses random workload parameters for one seed, and one of the cluster sizes that the test lists, if it lists any.
+    /// Chooses random workload parameters for one seed, and one of the cluster sizes that the test lists, if
+    /// it lists any.
     fn drawn_load(_: u32, draws: &mut Draws) -> WorkloadParams {
         let cluster = cluster_under_test();
         let mut params =
@@ -166,7 +170,8 @@ impl Simulated for AnyLibrary {
         let cluster = cluster_under_test();
         let own = cluster.invariants.clone();
         match cluster.kind {
-            // Nodes that have applied equally many entries must have executed the same calls, and no term may have two leaders.
+            // Nodes that have applied equally many entries must have executed the same calls, and no term may
+            // have two leaders.
             LibraryKind::Log | LibraryKind::Service => Box::new((Agreement::default(), own)),
             // This observer collects the edits that `find_lost_edit` looks for at the end.
             LibraryKind::DataType => Box::new((AcknowledgedEdits::default(), own)),
@@ -182,7 +187,8 @@ impl Simulated for AnyLibrary {
     /// Requires that a majority of the voters confirms each read that a leader answers without the log.
     fn confirmed_reads() -> Option<ConfirmedReads<Hosted>> {
         let is_read = |request: &Request| matches!(request, Request::Store(command) if synod_kv::Store::is_read_only(command));
-        // `observed` is the simulator's knowledge of the library. A quorum is needed only if the node's latest step answered such a read.
+        // `observed` is the simulator's knowledge of the library. A quorum is needed only if the node's
+        // latest step answered such a read.
         let majority = |node: &Hosted| {
             let all = || node.observed.voters.iter().map(|id| NodeId(*id as u32)).collect::<Vec<_>>();
             node.observed.answered_as_leader.then(|| Quorum::majority_of(&all()))
@@ -237,7 +243,8 @@ impl Simulated for AnyLibrary {
             request: |request| Some(format!("{request:?}")),
             response: |response| Some(format!("{response:?}")),
             message: |message| {
-                // `Synced` is no message of the library: a node sends it to itself, to learn when a sync is complete.
+                // `Synced` is no message of the library: a node sends it to itself, to learn when a sync is
+                // complete.
                 let look = if matches!(message, Message::Synced { .. }) { Look::Faint } else { Look::Plain };
                 Some((message.kind().to_owned(), look))
             },

@@ -1,10 +1,12 @@
 //! The key–value store that runs on a library's log, with its sessions and the calls that wait for it.
 //!
-//! Sessions make a retried call take effect only once. A ticket identifies a read that bypasses the log: the adapter gets it in
-//! `Log::read`, and returns it in `may_read`. Confirmed Reads is the check that a majority confirmed each read that a leader answers.
+//! Sessions make a retried call take effect only once. A ticket identifies a read that bypasses the log: the
+//! adapter gets it in `Log::read`, and returns it in `may_read`. Confirmed Reads is the check that a majority
+//! confirmed each read that a leader answers.
 //!
-//! The adapter is the user's implementation of `Log` for the library, and `Io` is its handle to the simulated node. `note` reports an
-//! event to the invariants over all nodes, and `violate` fails the run with the named property.
+//! The adapter is the user's implementation of `Log` for the library, and `Io` is its handle to the simulated
+//! node. `note` reports an event to the invariants over all nodes, and `violate` fails the run with the named
+//! property.
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
@@ -50,13 +52,14 @@ type Entry = (ClientId, u64, Command);
 
 /// The methods for the adapter of a [`Log`].
 impl Io {
-    /// Returns the index of the latest entry that was applied. It is 0 after each boot, so the adapter applies its log again.
+    /// Returns the index of the latest entry that was applied. It is 0 after each boot, so the adapter
+    /// applies its log again.
     pub fn applied(&self) -> u64 {
         self.store.applied
     }
 
-    /// Applies a decided entry, and answers its client. Indexes count from 1, without gaps. Pass an empty entry for one that the
-    /// library made itself, such as a leader's no-op.
+    /// Applies a decided entry, and answers its client. Indexes count from 1, without gaps. Pass an empty
+    /// entry for one that the library made itself, such as a leader's no-op.
     pub fn apply(&mut self, index: u64, entry: &[u8]) {
         let applied = self.store.applied;
         if index != applied + 1 {
@@ -81,7 +84,8 @@ impl Io {
         self.restored(index);
     }
 
-    /// Replaces the store by the result of these entries, for a library that makes the snapshot up to `index` from entries itself.
+    /// Replaces the store by the result of these entries, for a library that makes the snapshot up to `index`
+    /// from entries itself.
     pub fn restore_from_entries<'a>(&mut self, index: u64, entries: impl IntoIterator<Item = &'a [u8]>) {
         self.store.state = State::default();
         for entry in entries {
@@ -97,7 +101,8 @@ impl Io {
         }
     }
 
-    /// Notes that the store was replaced by its state after the entry `index`, which must not lie before the applied one.
+    /// Notes that the store was replaced by its state after the entry `index`, which must not lie before the
+    /// applied one.
     fn restored(&mut self, index: u64) {
         let applied = std::mem::replace(&mut self.store.applied, index);
         if index < applied {
@@ -138,7 +143,8 @@ impl Io {
     pub(crate) fn read_or_propose(&mut self, log: &mut dyn Log, caller: Caller, command: &Command) {
         let Caller { client, number, .. } = caller;
         if synod_kv::Store::is_read_only(command) {
-            // The ticket names the call, so that a confirmation from before a restart cannot release another read.
+            // The ticket names the call, so that a confirmation from before a restart cannot release another
+            // read.
             self.store.tickets += 1;
             let ticket = format!("{client}.{number}/n{}.{}", self.id, self.store.tickets);
             let command = command.clone();
@@ -159,7 +165,8 @@ impl Io {
         self.store.reads.values_mut().for_each(|read| read.began_as_leader = false);
     }
 
-    /// Answers the reads whose index is applied. Says whether there were any, and the node began them all as the leader.
+    /// Answers the reads whose index is applied. Says whether there were any, and the node began them all as
+    /// the leader.
     pub(crate) fn answer_reads(&mut self) -> bool {
         if self.store.reads.is_empty() {
             return false;

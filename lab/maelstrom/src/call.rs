@@ -8,7 +8,8 @@ use crate::{
     message::truncate_for_report,
 };
 
-/// One request of a client, with its reply. Times are strictly increasing over a run, so they also give the order of events.
+/// One request of a client, with its reply. Times are strictly increasing over a run, so they also give the
+/// order of events.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Call {
     /// The logical client. A client whose call has an unknown outcome continues under a new number.
@@ -67,7 +68,8 @@ impl Call {
         self.outcome == Outcome::Ok && self.kind() == kind
     }
 
-    /// Says whether the node served the call. In a key–value store, a missing key (code 20) and a failed comparison (22) count too.
+    /// Says whether the node served the call. In a key–value store, a missing key (code 20) and a failed
+    /// comparison (22) count too.
     pub fn is_served(&self) -> bool {
         match (self.outcome, self.kind()) {
             (Outcome::Failed(KEY_DOES_NOT_EXIST), "read") => self.request.get("key").is_some(),

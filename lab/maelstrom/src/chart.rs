@@ -1,10 +1,11 @@
-//! Draws `latency.svg` for a Maelstrom test: the latency of each call over the whole run, with the faults and the violation.
+//! Draws `latency.svg` for a Maelstrom test: the latency of each call over the whole run, with the faults and
+//! the violation.
 use std::{collections::BTreeSet, io, time::Duration};
 
 use crate::{Action, CheckedRun, Outcome, Test};
 
-/// The SVG template, with the legend. The pixel sizes in this file must match its plot. The latency axis is logarithmic, and covers six
-/// decades from 0.1 ms.
+/// The SVG template, with the legend. The pixel sizes in this file must match its plot. The latency axis is
+/// logarithmic, and covers six decades from 0.1 ms.
 const TEMPLATE: &str = include_str!("chart.svg");
 const PLOT_LEFT: u32 = 60;
 const PLOT_BOTTOM: f64 = 330.0;
@@ -26,7 +27,8 @@ pub(crate) fn write(test: &Test, result: &CheckedRun, out: &mut dyn io::Write) -
         let seconds = millis as f64 / 1000.0;
         writeln!(out, r#"<text class="second" x="{x}" y="350">{seconds} s</text>"#)?;
     }
-    // Shade each fault among the plan's executed items. A plan's times are microseconds since `run.origin`, when all nodes were ready.
+    // Shade each fault among the plan's executed items. A plan's times are microseconds since `run.origin`,
+    // when all nodes were ready.
     for item in &run.played {
         let Action::Fault(fault, until) = &item.action else { continue };
         let [from, to] = [item.at, *until].map(|at| x(run.origin + Duration::from_micros(at.min(plan.end))));
@@ -39,7 +41,8 @@ pub(crate) fn write(test: &Test, result: &CheckedRun, out: &mut dyn io::Write) -
     for call in &run.calls {
         let tenths_of_ms = (call.ended - call.began).as_secs_f64() * 1e4;
         let decades = tenths_of_ms.log10().clamp(0.0, 6.0);
-        // A served call succeeded, or found a missing key or a failed comparison. A call with an unknown outcome may have taken effect.
+        // A served call succeeded, or found a missing key or a failed comparison. A call with an unknown
+        // outcome may have taken effect.
         let dots = if call.is_served() {
             &mut served
         } else if call.outcome == Outcome::Unknown {

@@ -1,11 +1,13 @@
 //! Model checking of a stepped program: every order of its messages, timers and faults within a budget.
 //!
-//! The program returns its state with each step and accepts any earlier state back, so `synod-model-check` can explore it like a node
-//! in Rust. The search is breadth first, so a counterexample is a shortest one. `docs/stepped-mode.md` is the guide.
+//! The program returns its state with each step and accepts any earlier state back, so `synod-model-check`
+//! can explore it like a node in Rust. The search is breadth first, so a counterexample is a shortest one.
+//! `docs/stepped-mode.md` is the guide.
 //!
-//! A stepped program is an external process that handles one input at a time and reports when it is done. Its steps are cached, and the
-//! model's nodes reach that cache through the thread-local `SEARCH_CONTEXT`. To detect lost updates, the checker lets the cluster recover
-//! without faults, and then sends each node a last read.
+//! A stepped program is an external process that handles one input at a time and reports when it is done. Its
+//! steps are cached, and the model's nodes reach that cache through the thread-local `SEARCH_CONTEXT`. To
+//! detect lost updates, the checker lets the cluster recover without faults, and then sends each node a last
+//! read.
 mod steps;
 mod clients;
 mod model;
@@ -73,7 +75,8 @@ impl CheckReport {
 }
 
 impl Test {
-    /// Model-checks the test's program. Its stderr is appended to `log`. `progress` gets the counts now and then.
+    /// Model-checks the test's program. Its stderr is appended to `log`. `progress` gets the counts now and
+    /// then.
     pub fn check(&self, bounds: Bounds, log: Option<&Path>, progress: &(dyn Fn(Counts) + Sync)) -> Checked {
         self.check_report(bounds, log, progress).checked
     }
@@ -100,8 +103,9 @@ impl Test {
         self.search(bounds, &start, progress).unwrap_or_else(CheckReport::not_run)
     }
 
-    /// Model-checks the program that `start` starts. `start` returns a function that sends the process one input and reads its output.
-    /// Its argument is true for the process of the search, and false for a second one that repeats the steps to check determinism.
+    /// Model-checks the program that `start` starts. `start` returns a function that sends the process one
+    /// input and reads its output. Its argument is true for the process of the search, and false for a second
+    /// one that repeats the steps to check determinism.
     pub fn check_with(
         &self,
         bounds: Bounds,
@@ -150,7 +154,8 @@ impl Test {
         let limits = Limits { states: Some(most_states), ..Limits::default() };
         // The search context is thread-local.
         let threads = 1;
-        // `NodeState` wraps the program's state as a node of the model. `Invariants` reports failed steps, and checks the last reads.
+        // `NodeState` wraps the program's state as a node of the model. `Invariants` reports failed steps,
+        // and checks the last reads.
         let result = Cluster::<NodeState, Invariants>::new(scope, Some(history_check)).check(
             Engine::Bfs,
             threads,
@@ -166,7 +171,8 @@ impl Test {
 
         let mut checked =
             Checked { counts: result.counts, steps: steps.executed.len(), ..Checked::default() };
-        // A second process repeats the steps. If any differs, the program has hidden state, and no result of the search counts.
+        // A second process repeats the steps. If any differs, the program has hidden state, and no result of
+        // the search counts.
         if let Some(difference) = steps.repeat(start_replay_process()?) {
             let remedy = "Keep all state in the node's state, take time and random numbers from the library, and sort \
                           what comes out of a hash table";
@@ -180,8 +186,8 @@ impl Test {
             let violation_message = &counterexample.violation.story;
             checked.ending = violation_message.lines().map(str::to_owned).collect();
         }
-        // The violated property is `STEP_FAILS` if the program failed in a step, and `NO_LAST_READ` if a node left its last read
-        // unanswered. Any other text is a finding of the workload's checker.
+        // The violated property is `STEP_FAILS` if the program failed in a step, and `NO_LAST_READ` if a node
+        // left its last read unanswered. Any other text is a finding of the workload's checker.
         let property = result.counterexample.as_ref().map(|it| &*it.violation.property);
         checked.problem = match (property, steps.failure) {
             (Some(STEP_FAILS) | None, Some(failure)) if failure.verdict == Verdict::Unknown => {
@@ -197,7 +203,8 @@ impl Test {
                 let why = "the search reached its limit without a violation; lower the budget, or raise --max-states";
                 Some((Verdict::Unknown, why.into()))
             }
-            // A complete search without a violation may still prove too little, for example if no request was served.
+            // A complete search without a violation may still prove too little, for example if no request was
+            // served.
             (None, None) => clients
                 .inconclusive_reason()
                 .map(|why| (Verdict::Unknown, format!("{why}; raise --timers or --requests"))),

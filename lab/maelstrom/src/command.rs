@@ -1,7 +1,8 @@
 //! `synod maelstrom`: the command line, which is Maelstrom's with a few more options.
 //!
-//! A plan is the list of a test's requests and faults, drawn from the seed or read with `--replay`. `investigate` runs and checks it, and
-//! shrinks a failure; `report.first` is the unshrunk run. `Broken` means that a node failed to start, exited or broke the protocol.
+//! A plan is the list of a test's requests and faults, drawn from the seed or read with `--replay`.
+//! `investigate` runs and checks it, and shrinks a failure; `report.first` is the unshrunk run. `Broken`
+//! means that a node failed to start, exited or broke the protocol.
 mod options;
 mod check;
 
@@ -42,11 +43,13 @@ enum Error {
     Environment(String),
 }
 
-/// The exit codes that differ from the other subcommands' are Maelstrom's, so that scripts written for it keep working.
+/// The exit codes that differ from the other subcommands' are Maelstrom's, so that scripts written for it
+/// keep working.
 const EXIT_USAGE: u8 = 254;
 const EXIT_FAILED: u8 = 255;
 
-/// Runs the command with the arguments that follow `program`, such as `synod maelstrom`, and returns the exit code.
+/// Runs the command with the arguments that follow `program`, such as `synod maelstrom`, and returns the exit
+/// code.
 pub fn main(program: &str, mut words: Vec<OsString>) -> u8 {
     if let Some(note) = replace_long_dashes(&mut words) {
         eprintln!("note: {note}");
@@ -57,7 +60,8 @@ pub fn main(program: &str, mut words: Vec<OsString>) -> u8 {
         .and_then(|matches| MaelstromArgs::from_arg_matches(&matches).map(|args| (args.command, matches)));
     let result = match parsed {
         Ok((Command::Test(args), matches)) => {
-            // `--consistency-models` is parsed again from its raw text, because clap's field keeps only part of each model.
+            // `--consistency-models` is parsed again from its raw text, because clap's field keeps only part
+            // of each model.
             let args = args.with_models(&matches);
             run_tests(&args, &|overrides| rerun_command(program, &words, overrides))
         }
@@ -154,11 +158,13 @@ fn run_tests(args: &TestArgs, rerun_command: &dyn Fn(&[&str]) -> String) -> Resu
                 write!(stdout(), "{}{}", if nth > 0 { "\n" } else { "" }, report.text(&test, rerun_command))
             }
         };
-        // A plan file of the format `synod.plan/1` implies `Timing::Fixed`: nodes start together, with equal clocks.
+        // A plan file of the format `synod.plan/1` implies `Timing::Fixed`: nodes start together, with equal
+        // clocks.
         if report.first.verdict == Verdict::Invalid && test.timing == Timing::Fixed && args.timing.is_none() {
             eprintln!("note: a synod.plan/1 runs in lockstep, as no real network does; try --timing seeded");
         }
-        // An inconclusive run lets the remaining seeds go on, unless a node could not be tested. Any failure ends the series.
+        // An inconclusive run lets the remaining seeds go on, unless a node could not be tested. Any failure
+        // ends the series.
         match report.first.verdict {
             Verdict::Valid => {}
             Verdict::Unknown if report.first.run.broken.is_none() => worst = Verdict::Unknown,
@@ -168,7 +174,8 @@ fn run_tests(args: &TestArgs, rerun_command: &dyn Fn(&[&str]) -> String) -> Resu
     Ok(worst)
 }
 
-/// Reads a saved plan, and gives `test` the timing and start-up mode of that file. An explicit `timing` overrides the file's.
+/// Reads a saved plan, and gives `test` the timing and start-up mode of that file. An explicit `timing`
+/// overrides the file's.
 fn read_plan(path: &Path, timing: Option<Timing>, test: &mut Test) -> Result<Plan, Error> {
     let text = fs::read_to_string(path).map_err(|error| error.to_string());
     let plan = text.and_then(|text| {

@@ -1,10 +1,12 @@
 //! The event loop, which is the same in real time and in virtual time.
 //!
-//! A run starts the nodes, waits for their replies to `init`, plays the plan, heals all faults, and makes the final reads.
+//! A run starts the nodes, waits for their replies to `init`, plays the plan, heals all faults, and makes the
+//! final reads.
 //!
-//! The nodes are external programs that speak Maelstrom's protocol, and a `Host` runs them. The plan is the list of timed requests and
-//! faults. Services are the built-in stores, such as `lin-kv`. An incarnation of a node lasts from boot to crash. A program
-//! prints a hello to ask for the stepped mode, in which it reports the end of each step itself.
+//! The nodes are external programs that speak Maelstrom's protocol, and a `Host` runs them. The plan is the
+//! list of timed requests and faults. Services are the built-in stores, such as `lin-kv`. An incarnation of a
+//! node lasts from boot to crash. A program prints a hello to ask for the stepped mode, in which it reports
+//! the end of each step itself.
 mod clients;
 mod faults;
 mod routing;
@@ -54,7 +56,8 @@ pub struct Run {
     pub(crate) stray_replies: Option<(String, u64)>,
     /// The first reply that breaks the protocol, and that Maelstrom's clients would only ignore.
     pub(crate) ignored_reply: Option<String>,
-    /// Why Maelstrom would refuse a message that belongs to no call of the workload, or the envelope of a reply.
+    /// Why Maelstrom would refuse a message that belongs to no call of the workload, or the envelope of a
+    /// reply.
     pub(crate) schema_violation: Option<String>,
     /// The time at which the plan began.
     pub(crate) origin: Duration,
@@ -96,7 +99,8 @@ enum Event<'a> {
     FaultEnds(&'a Fault),
     PlanEnds,
     FinalReads,
-    /// Clients repeat the final reads that were incomplete. The field is the time after which they stop trying.
+    /// Clients repeat the final reads that were incomplete. The field is the time after which they stop
+    /// trying.
     Retries(Duration),
     /// A node has started up.
     Starts(usize),
@@ -166,7 +170,8 @@ pub(crate) struct Engine<'a> {
     has_plan_ended: bool,
     /// Whether [`Event::Retries`] is yet to come.
     will_retry: bool,
-    /// The source of start delays, clock offsets and jitter. It is `Fixed` in real time, where the machine provides these.
+    /// The source of start delays, clock offsets and jitter. It is `Fixed` in real time, where the machine
+    /// provides these.
     timing: Timing,
     /// The departure time of the latest message of each node, service and client.
     last_departure: Vec<Duration>,
@@ -181,8 +186,9 @@ pub(crate) struct Engine<'a> {
 }
 
 impl Test {
-    /// Plays a plan. `start` starts programs in virtual time, and without it they run in real time. The stderr of each node is
-    /// appended to a file in `logs`. `progress` gets each new second of the test's clock.
+    /// Plays a plan. `start` starts programs in virtual time, and without it they run in real time. The
+    /// stderr of each node is appended to a file in `logs`. `progress` gets each new second of the test's
+    /// clock.
     pub fn run(
         &self,
         plan: &Plan,
@@ -254,8 +260,8 @@ impl<'a> Engine<'a> {
             if is_done || self.run.asked_for_stepped_mode && self.stops_at_hello {
                 break;
             }
-            // In virtual time this jumps to `due`. In real time it returns earlier if a node prints a line, which then belongs to no
-            // known input.
+            // In virtual time this jumps to `due`. In real time it returns earlier if a node prints a line,
+            // which then belongs to no known input.
             let (now, printed) = self.host.wait(due);
             if now.as_secs() > self.now.as_secs() {
                 progress(now.as_secs());

@@ -55,7 +55,8 @@ const MARGIN: usize = 2000;
 /// Spans take about a kilobyte a step, so they cover only the start of a long run.
 const STEPS_IN_SPANS: usize = 10_000;
 
-/// Makes the folder for the nodes' logs, and returns it. An earlier run's files are removed, and all others are kept.
+/// Makes the folder for the nodes' logs, and returns it. An earlier run's files are removed, and all others
+/// are kept.
 pub(crate) fn prepare(folder: &Path) -> io::Result<PathBuf> {
     for folder in [&folder.join(SHRUNK), folder] {
         let logs = fs::read_dir(folder.join(LOGS)).into_iter().flatten().flatten().map(|entry| entry.path());
@@ -142,8 +143,8 @@ pub(crate) fn write(
     let end_time = run.length;
     // A run is `broken` if it ended early because a node could not be tested any further.
     let early_end_step = || run.broken.as_ref().and_then(|_| trace.step_at(end_time));
-    // The window has the first steps of the run. If those miss the step of interest, it ends just after the failure, or else begins just
-    // before the first fault.
+    // The window has the first steps of the run. If those miss the step of interest, it ends just after the
+    // failure, or else begins just before the first fault.
     let (focus_step, max_steps_before) = match violation_step.or_else(early_end_step) {
         Some(step) => (step, max_steps - MARGIN),
         None => (first_fault.unwrap_or(0), MARGIN),
@@ -153,8 +154,8 @@ pub(crate) fn write(
         trace_file_bytes(&header, trace, window.clone(), trace.length).map_err(io::Error::other)?;
     create(folder, trace_file, &|out| out.write_all(&window_trace))?;
 
-    // The timeline treats its last step as the violation, so its trace ends there. A total of 0 omits the marker for the steps that
-    // follow.
+    // The timeline treats its last step as the violation, so its trace ends there. A total of 0 omits the
+    // marker for the steps that follow.
     let trace_to_violation =
         violation_step.map(|step| trace_file_bytes(&header, trace, window.start..step + 1, 0));
     let lines = trace_to_violation.transpose().map_err(io::Error::other)?.unwrap_or(window_trace);
@@ -181,8 +182,8 @@ pub(crate) fn write(
     create(folder, jaeger, &|out| jaeger_json::write(out, &spans))
 }
 
-/// Encodes the steps in `window` as a trace file, with markers for the omitted ones. Earlier boots, crashes and faults are kept, so that
-/// a reader knows which nodes are up and which faults are active.
+/// Encodes the steps in `window` as a trace file, with markers for the omitted ones. Earlier boots, crashes
+/// and faults are kept, so that a reader knows which nodes are up and which faults are active.
 fn trace_file_bytes(
     header: &Header,
     trace: &Trace,

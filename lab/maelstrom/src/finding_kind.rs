@@ -1,6 +1,7 @@
 //! The names of the problems that the checkers of Maelstrom's workloads report in `Finding::kind`.
 //!
-//! The module `properties` maps each name to the property that it violates. The names are strings, because they are also written to JSON.
+//! The module `properties` maps each name to the property that it violates. The names are strings, because
+//! they are also written to JSON.
 use std::fmt::Display;
 
 /// A reply lacks a field, or has one of the wrong type.

@@ -1,7 +1,9 @@
-//! `Host` starts, steps and kills the node programs of a Maelstrom test. It gives the event loop one interface to real and virtual time.
+//! `Host` starts, steps and kills the node programs of a Maelstrom test. It gives the event loop one
+//! interface to real and virtual time.
 //!
-//! Virtual time has two drivers: `traced` intercepts the system calls of an unchanged program, and `stepped` runs a cooperating program
-//! that says when a step is done. A step's `Output` has the lines that the program printed and the time of its next timer.
+//! Virtual time has two drivers: `traced` intercepts the system calls of an unchanged program, and `stepped`
+//! runs a cooperating program that says when a step is done. A step's `Output` has the lines that the program
+//! printed and the time of its next timer.
 use std::{
     sync::mpsc::{self, Receiver, SyncSender},
     time::{Duration, Instant},
@@ -47,9 +49,11 @@ pub(crate) trait Host {
     fn start(&mut self, node: usize, launch: &Launch) -> Result<(), Stopped>;
     fn kill(&mut self, node: usize);
     fn pause(&mut self, node: usize, is_paused: bool);
-    /// Gives the node a line of input, or with `None` only the time. In real time, the output comes later, from `wait`.
+    /// Gives the node a line of input, or with `None` only the time. In real time, the output comes later,
+    /// from `wait`.
     fn step(&mut self, node: usize, clock: Duration, line: Option<&str>) -> Result<Output, Stopped>;
-    /// Waits until this time. Returns earlier, with the time and the node, if a program prints a line or ends by itself.
+    /// Waits until this time. Returns earlier, with the time and the node, if a program prints a line or ends
+    /// by itself.
     fn wait(&mut self, until: Duration) -> (Duration, Option<NodeOutput>);
 }
 

@@ -1,8 +1,9 @@
-//! Runs one test of `synod maelstrom`: chooses the mode, plays a `Plan` of timed requests and faults, and checks the history. A failure
-//! in virtual time is then repeated and shrunk.
+//! Runs one test of `synod maelstrom`: chooses the mode, plays a `Plan` of timed requests and faults, and
+//! checks the history. A failure in virtual time is then repeated and shrunk.
 //!
-//! The programs under test run in one of three modes: `Virtual`, in which a tracer controls their clocks; `Stepped`, in which they report
-//! the end of each step themselves, also in virtual time; or `Real`, on the wall clock.
+//! The programs under test run in one of three modes: `Virtual`, in which a tracer controls their clocks;
+//! `Stepped`, in which they report the end of each step themselves, also in virtual time; or `Real`, on the
+//! wall clock.
 use std::{
     fs, io,
     path::{Path, PathBuf},
@@ -62,15 +63,16 @@ pub struct Report {
 }
 
 impl CheckedRun {
-    /// Returns the time of the last reply to the calls that show the first violation. Timeouts count only if there is no reply.
+    /// Returns the time of the last reply to the calls that show the first violation. Timeouts count only if
+    /// there is no reply.
     pub(crate) fn violated_at(&self) -> Option<Duration> {
         let calls = self.findings.violations.first()?.calls.iter();
         let calls = calls.filter_map(|call| self.run.calls.get(*call));
         calls.max_by_key(|call| (call.reply.is_some(), call.ended)).map(|call| call.ended)
     }
 
-    /// Names the failure, so that another run can be compared with it. Returns `None` if the run passed or is not worth repeating,
-    /// as when a program is missing or floods its output.
+    /// Names the failure, so that another run can be compared with it. Returns `None` if the run passed or is
+    /// not worth repeating, as when a program is missing or floods its output.
     fn failure(&self) -> Option<String> {
         let early_stop_reason = self.run.broken.as_ref().map(|broken| &broken.why);
         match early_stop_reason {
@@ -80,12 +82,14 @@ impl CheckedRun {
         }
     }
 
-    /// Returns the faults, and the requests that the checker names. These often fail by themselves, which saves most of the shrinking.
+    /// Returns the faults, and the requests that the checker names. These often fail by themselves, which
+    /// saves most of the shrinking.
     fn suspects(&self, failure: &str) -> Vec<Planned> {
         let finding = self.findings.violations.iter().find(|finding| finding.kind == failure);
         let is_named =
             |(_, call): &&(usize, usize)| finding.is_some_and(|finding| finding.calls.contains(call));
-        // `first_call_of_request` pairs the index of each played request with the index of the first call that it caused.
+        // `first_call_of_request` pairs the index of each played request with the index of the first call
+        // that it caused.
         let named_requests: Vec<usize> =
             self.run.first_call_of_request.iter().filter(is_named).map(|(item, _)| *item).collect();
         let is_kept = |(index, item): &(usize, &Planned)| {
@@ -101,8 +105,9 @@ impl CheckedRun {
 }
 
 impl Test {
-    /// Runs the plan in the test's mode, or in the best one that works. `progress` gets a line about what is being done, which ends with a
-    /// line break if it should stay in view. With a `folder`, the history, the nodes' logs, a timeline and spans are written there.
+    /// Runs the plan in the test's mode, or in the best one that works. `progress` gets a line about what is
+    /// being done, which ends with a line break if it should stay in view. With a `folder`, the history, the
+    /// nodes' logs, a timeline and spans are written there.
     ///
     /// The executable must call [`traced::launch_if_asked`] first in `main`.
     ///
@@ -125,11 +130,12 @@ impl Test {
             (None, _) => (Mode::Virtual, "because this system can trace the program".to_owned()),
         };
         let mut test = self.clone();
-        // Unless the user chose the mode, the first run may show that the program needs another. The test then starts once more in that
-        // mode.
+        // Unless the user chose the mode, the first run may show that the program needs another. The test
+        // then starts once more in that mode.
         loop {
             let began = Instant::now();
-            // The mode's driver is the function that starts a program in virtual time (`Start`). Real time has none.
+            // The mode's driver is the function that starts a program in virtual time (`Start`). Real time
+            // has none.
             let first = test.play(plan, mode.driver(), folder, progress)?;
             let stop_reason = first.run.broken.as_ref().map(|broken| &broken.why);
             (mode, why) = match stop_reason.filter(|reason| matches!(reason, Stopped::Unsupported(_))) {
@@ -153,7 +159,8 @@ impl Test {
         }
     }
 
-    /// Plays and checks a plan once, and writes its files if there is a folder. Without a driver, the programs run in real time.
+    /// Plays and checks a plan once, and writes its files if there is a folder. Without a driver, the
+    /// programs run in real time.
     ///
     /// # Errors
     /// Fails if a file cannot be written.

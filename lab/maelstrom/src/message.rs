@@ -33,7 +33,8 @@ pub(crate) struct ReservedFields {
 }
 
 impl ReservedFields {
-    /// Reads the fields from a body in JSON. A missing field is null, and so are all fields of an invalid body.
+    /// Reads the fields from a body in JSON. A missing field is null, and so are all fields of an invalid
+    /// body.
     pub(crate) fn of(body: &str) -> ReservedFields {
         serde_json::from_str(body).unwrap_or_default()
     }
@@ -62,7 +63,8 @@ impl Message {
         let fields: BTreeMap<Cow<'_, str>, &RawValue> = serde_json::from_str(line).unwrap_or_default();
         fields.iter().all(|(name, value)| match &**name {
             "id" => value.get().parse::<i64>().is_ok(),
-            // In the stepped mode, Synod adds the key `synod` to each input. A node may reuse that envelope for its reply.
+            // In the stepped mode, Synod adds the key `synod` to each input. A node may reuse that envelope
+            // for its reply.
             name => ["src", "dest", "body", "synod"].contains(&name),
         })
     }

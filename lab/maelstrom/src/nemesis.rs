@@ -40,7 +40,8 @@ pub enum Fault {
     Cut(Vec<usize>),
     /// The others do not hear these nodes.
     OneWay(Vec<usize>),
-    /// All nodes stand in a ring in this order, and each reaches only the nearest ones that give it a majority.
+    /// All nodes stand in a ring in this order, and each reaches only the nearest ones that give it a
+    /// majority.
     Ring(Vec<usize>),
     /// These nodes are down.
     Kill(Vec<usize>),

@@ -1,4 +1,5 @@
-//! The simulated network of a Maelstrom test, which decides how long each message takes, and which ones are lost or duplicated.
+//! The simulated network of a Maelstrom test, which decides how long each message takes, and which ones are
+//! lost or duplicated.
 use std::time::Duration;
 
 use clap::ValueEnum;
@@ -16,7 +17,8 @@ pub enum Latency {
     Exponential,
 }
 
-/// The links between nodes and services. Maelstrom's built-in services, such as `lin-kv`, are numbered after the nodes.
+/// The links between nodes and services. Maelstrom's built-in services, such as `lin-kv`, are numbered after
+/// the nodes.
 pub(crate) struct Network<'a> {
     test: &'a Test,
     /// The faults that have begun and not ended.
@@ -32,11 +34,13 @@ impl<'a> Network<'a> {
         Network { test, faults: Vec::new(), messages_per_link: vec![0; endpoints * endpoints], endpoints }
     }
 
-    /// Returns the delay of each copy of the next message on a link: none if it is lost, and two if it is duplicated.
+    /// Returns the delay of each copy of the next message on a link: none if it is lost, and two if it is
+    /// duplicated.
     pub(crate) fn delays(&mut self, from: usize, to: usize) -> Vec<Duration> {
         let nth = &mut self.messages_per_link[from * self.endpoints + to];
         *nth += 1;
-        // Each message has its own random stream, keyed by its link and number. `around(mean)` is uniform from zero to twice the mean.
+        // Each message has its own random stream, keyed by its link and number. `around(mean)` is uniform
+        // from zero to twice the mean.
         let mut random = Random::new(self.test.seed, &[purpose::LINKS, from as u64, to as u64, *nth]);
         let mut copies = 1;
         let mut max_extra_delay = Duration::ZERO;

@@ -6,7 +6,8 @@ use serde_json::Value;
 
 use crate::{Fault, Random, Test, Timing, random::purpose};
 
-/// The two versions have the same fields. Start times, clock offsets and jitter are fixed in the first, and seeded in the second.
+/// The two versions have the same fields. Start times, clock offsets and jitter are fixed in the first, and
+/// seeded in the second.
 const FIXED_TIMING_SCHEMA: &str = "synod.plan/1";
 const SEEDED_TIMING_SCHEMA: &str = "synod.plan/2";
 /// No time in a plan is later than a day.
@@ -34,8 +35,8 @@ pub struct Planned {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Action {
-    /// The client with this index sends this body. If that client is waiting for a reply, the next free one does; if all wait, the
-    /// request is skipped.
+    /// The client with this index sends this body. If that client is waiting for a reply, the next free one
+    /// does; if all wait, the request is skipped.
     Request(usize, Value),
     /// A fault lasts until this time.
     Fault(Fault, u64),
@@ -55,7 +56,8 @@ fn has_same_shape(request: &Value, sample: &Value) -> bool {
 }
 
 impl Plan {
-    /// Draws requests at the test's rate, and for each class of faults a series of faults with calm times between them.
+    /// Draws requests at the test's rate, and for each class of faults a series of faults with calm times
+    /// between them.
     pub fn draw(test: &Test) -> Plan {
         let end = micros(test.time_limit);
         let mut items = Vec::new();
@@ -113,8 +115,8 @@ impl Plan {
         if file["schema"] == FIXED_TIMING_SCHEMA { Timing::Fixed } else { Timing::Seeded }
     }
 
-    /// Returns whether the run that wrote a plan file held a node's messages until it had answered `init`. A replay needs this as its
-    /// [`Test::waits_for_init`].
+    /// Returns whether the run that wrote a plan file held a node's messages until it had answered `init`. A
+    /// replay needs this as its [`Test::waits_for_init`].
     pub fn waits_for_init(text: &str) -> bool {
         let file: Value = serde_json::from_str(text.trim_start_matches('\u{feff}')).unwrap_or_default();
         file["waits_for_init"] == true
@@ -123,7 +125,8 @@ impl Plan {
     /// Reads a plan file, and checks that it fits the test.
     ///
     /// # Errors
-    /// Fails if the text is not a plan, or is one for another workload or a larger cluster, or has a request that the workload never makes.
+    /// Fails if the text is not a plan, or is one for another workload or a larger cluster, or has a request
+    /// that the workload never makes.
     pub fn read(text: &str, test: &Test) -> Result<Plan, String> {
         let text = text.trim_start_matches('\u{feff}');
         let file: Value = serde_json::from_str(text).map_err(|error| format!("this is not JSON: {error}"))?;
@@ -139,8 +142,8 @@ impl Plan {
         if plan.end > MAX_TIME_MICROS {
             return Err("the plan is longer than a day".into());
         }
-        // A checker must not pass over a request that it does not understand. Workloads have no schema of their requests, so each request
-        // must look like one of 200 samples.
+        // A checker must not pass over a request that it does not understand. Workloads have no schema of
+        // their requests, so each request must look like one of 200 samples.
         let mut random = Random::new(0, &[]);
         let mut draw_request = test.workload.requests(test);
         let samples: Vec<Value> = (0..200).map(|_| draw_request(&mut random)).collect();

@@ -1,7 +1,7 @@
 //! Gives each property of a test a verdict of its own.
 //!
-//! The checkers report findings, each with a `kind` such as "lost value"; this module maps kinds to properties. `unknown` lists reasons
-//! why a run proves too little.
+//! The checkers report findings, each with a `kind` such as "lost value"; this module maps kinds to
+//! properties. `unknown` lists reasons why a run proves too little.
 use synod_protocol::verdicts::{Verdict, Verdicts};
 
 use crate::{CheckedRun, Findings, Test, finding_kind};
@@ -18,7 +18,8 @@ const ILL_FORMED: [&str; 4] = [
     finding_kind::ODD_REPLY,
 ];
 
-/// These findings are warnings unless the test has `--strict`. They go beyond the workload's property, so each is a property of its own.
+/// These findings are warnings unless the test has `--strict`. They go beyond the workload's property, so
+/// each is a property of its own.
 const STRICT: [&str; 7] = [
     finding_kind::INVENTED_VALUE,
     finding_kind::DUPLICATE_VALUE,
@@ -38,7 +39,8 @@ impl Test {
         verdicts
     }
 
-    /// Returns the property that a finding of this kind violates. A kind that belongs to none stands for itself.
+    /// Returns the property that a finding of this kind violates. A kind that belongs to none stands for
+    /// itself.
     pub(crate) fn property_of(&self, kind: &str) -> String {
         let properties = self.workload.properties();
         let named = properties.iter().find(|property| kind == finding_kind::violation_of(property));
@@ -48,7 +50,8 @@ impl Test {
             (finding_kind::UNAVAILABLE, ..) => AVAILABILITY,
             (_, Some(property), _) => property,
             _ if STRICT.contains(&kind) => kind,
-            // A workload's only property takes all other findings, except that an isolation level is violated only by "not LEVEL".
+            // A workload's only property takes all other findings, except that an isolation level is violated
+            // only by "not LEVEL".
             (_, None, [only]) if !self.workload.name().starts_with("txn-") => only,
             _ => kind,
         }

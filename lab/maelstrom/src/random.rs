@@ -8,7 +8,8 @@ use synod_protocol::mix64;
 pub struct Random(u64);
 
 impl Random {
-    /// Returns the stream for one purpose. Separate streams keep a run the same where the shrinker has not changed it.
+    /// Returns the stream for one purpose. Separate streams keep a run the same where the shrinker has not
+    /// changed it.
     pub fn new(seed: u64, purpose: &[u64]) -> Random {
         Random(purpose.iter().fold(mix64(seed), |state, part| mix64(state ^ mix64(*part))))
     }

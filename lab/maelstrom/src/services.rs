@@ -1,7 +1,7 @@
 //! The stores and the timestamp oracle that nodes can use.
 //!
-//! These are Maelstrom's services: `lin-kv` is linearizable, `seq-kv` is sequentially consistent, `lww-kv` has two last-write-wins
-//! replicas, and `lin-tso` hands out increasing timestamps.
+//! These are Maelstrom's services: `lin-kv` is linearizable, `seq-kv` is sequentially consistent, `lww-kv`
+//! has two last-write-wins replicas, and `lin-tso` hands out increasing timestamps.
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
@@ -23,11 +23,13 @@ pub struct Services {
     keys: BTreeMap<(usize, String), Versions>,
     /// The number of changes to each service, which also serves as its current version number.
     changes: [usize; 4],
-    /// For each node, the highest version number of `seq-kv` that it has seen. The node never reads an older state.
+    /// For each node, the highest version number of `seq-kv` that it has seen. The node never reads an older
+    /// state.
     seen: Vec<usize>,
 }
 
-/// Values with the number of the change that wrote them. `seq-kv` keeps recent ones in order, and `lww-kv` one for each replica.
+/// Values with the number of the change that wrote them. `seq-kv` keeps recent ones in order, and `lww-kv`
+/// one for each replica.
 type Versions = Vec<(usize, Option<Value>)>;
 
 impl Services {
@@ -82,7 +84,8 @@ impl Services {
                 versions[slot] = versions[1 - slot].clone();
             }
         } else if name == "seq-kv" {
-            // A request that changes nothing may take effect in any state that its node has not yet left behind.
+            // A request that changes nothing may take effect in any state that its node has not yet left
+            // behind.
             let oldest = self.seen[node].max(changes.saturating_sub(STATES_KEPT - 1));
             let read_version = oldest + self.random.below(*changes - oldest + 1);
             let value_at_version = versions

@@ -1,10 +1,13 @@
-//! Shrinks a failing `Plan`, the timed requests and faults of a Maelstrom test, by removing items while it still fails (delta debugging).
+//! Shrinks a failing `Plan`, the timed requests and faults of a Maelstrom test, by removing items while it
+//! still fails (delta debugging).
 use crate::{Action, Plan};
 
-/// The idle times to try before the first item and after the last, in microseconds. The long one lets the nodes elect a leader.
+/// The idle times to try before the first item and after the last, in microseconds. The long one lets the
+/// nodes elect a leader.
 const MARGINS: [u64; 2] = [1_000, 2_000_000];
 
-/// Returns the smallest failing plan that was found. `fails` returns `None` when the time for shrinking is over.
+/// Returns the smallest failing plan that was found. `fails` returns `None` when the time for shrinking is
+/// over.
 pub(crate) fn shrink(plan: Plan, fails: &mut dyn FnMut(&Plan) -> Option<bool>) -> Plan {
     let mut best = plan;
     let _ = search(&mut best, fails);

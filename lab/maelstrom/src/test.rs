@@ -17,7 +17,8 @@ pub struct Test {
     pub clients: usize,
     /// The seed of requests, faults, delays and, in virtual time, the programs' random numbers.
     pub seed: u64,
-    /// Whether the nodes run unchanged in virtual time, stepped by a library, or in real time. `None` prefers virtual time.
+    /// Whether the nodes run unchanged in virtual time, stepped by a library, or in real time. `None` prefers
+    /// virtual time.
     pub mode: Option<Mode>,
     /// The time during which clients make requests.
     pub time_limit: Duration,
@@ -27,11 +28,12 @@ pub struct Test {
     pub latency: Duration,
     /// The distribution of the latency.
     pub latency_distribution: Latency,
-    /// Where start times, clock offsets and jitter come from. [`Test::new`] fixes them, so that its runs stay as they were. The
-    /// command line draws them, which finds more bugs and raises fewer false alarms.
+    /// Where start times, clock offsets and jitter come from. [`Test::new`] fixes them, so that its runs stay
+    /// as they were. The command line draws them, which finds more bugs and raises fewer false alarms.
     pub timing: Timing,
-    /// Whether messages to a node wait until it has answered `init`. A node that handles each message in a thread of its own needs that.
-    /// The command line turns it on, and [`Test::new`] leaves it off, so that its runs stay as they were.
+    /// Whether messages to a node wait until it has answered `init`. A node that handles each message in a
+    /// thread of its own needs that. The command line turns it on, and [`Test::new`] leaves it off, so that
+    /// its runs stay as they were.
     pub waits_for_init: bool,
     /// The classes of faults.
     pub nemeses: Vec<Nemesis>,
@@ -49,7 +51,8 @@ pub struct Test {
     pub shrink_for: Duration,
     /// The most bytes of messages that a run keeps: those in flight, and the replies in the history.
     pub most_kept_bytes: u64,
-    /// Whether the run prints each message on stderr as it is sent, and as it is received. Repetitions of the run print none.
+    /// Whether the run prints each message on stderr as it is sent, and as it is received. Repetitions of the
+    /// run print none.
     pub logs_network: (bool, bool),
 }
 

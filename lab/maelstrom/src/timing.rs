@@ -1,8 +1,11 @@
-//! The small times that no option sets: when nodes start, how their clocks differ, and when a message leaves its sender.
+//! The small times that no option sets: when nodes start, how their clocks differ, and when a message leaves
+//! its sender.
 //!
-//! Each draw depends only on the seed and on its node and moment, so the shrinker can remove one request and leave the others' times as they are.
+//! Each draw depends only on the seed and on its node and moment, so the shrinker can remove one request and
+//! leave the others' times as they are.
 //!
-//! A `purpose` constant keeps each kind of draw in its own random stream. `around(mean)` draws uniformly from zero to twice the mean.
+//! A `purpose` constant keeps each kind of draw in its own random stream. `around(mean)` draws uniformly from
+//! zero to twice the mean.
 use std::time::Duration;
 
 use clap::ValueEnum;
@@ -19,11 +22,13 @@ pub enum Timing {
     Fixed,
 }
 
-/// Every message takes some time, so that nodes which answer each other for ever cannot stop the virtual clock.
+/// Every message takes some time, so that nodes which answer each other for ever cannot stop the virtual
+/// clock.
 const FIXED_HOP: Duration = Duration::from_micros(200);
 const MIN_HOP: Duration = Duration::from_micros(120);
 const MEAN_STARTUP: Duration = Duration::from_millis(50);
-/// Two clocks differ by less than a message takes, because under Maelstrom all nodes read one machine's clock.
+/// Two clocks differ by less than a message takes, because under Maelstrom all nodes read one machine's
+/// clock.
 const MEAN_CLOCK_OFFSET: Duration = Duration::from_micros(50);
 /// A gap separates two messages of one sender, and a stall is an occasional long gap.
 const MEAN_GAP: Duration = Duration::from_micros(50);
@@ -44,9 +49,11 @@ impl Timing {
         }
     }
 
-    /// Returns when a message arrives if there is no latency. `last_departure` is when the sender's latest message left, and is updated.
+    /// Returns when a message arrives if there is no latency. `last_departure` is when the sender's latest
+    /// message left, and is updated.
     ///
-    /// All jitter is at the sender, so its messages keep their order, and none is overtaken by its own consequences.
+    /// All jitter is at the sender, so its messages keep their order, and none is overtaken by its own
+    /// consequences.
     pub(crate) fn arrival(
         self,
         seed: u64,

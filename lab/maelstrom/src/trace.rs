@@ -1,7 +1,7 @@
 //! Records a Maelstrom test as a `Trace` of Synod's `Step`s, from which timelines and spans are made.
 //!
-//! A `Step` is generic over a `Node`, so `ExternalNode` stands in for the external programs. Maelstrom's built-in services, such as
-//! `lin-kv`, appear as further nodes.
+//! A `Step` is generic over a `Node`, so `ExternalNode` stands in for the external programs. Maelstrom's
+//! built-in services, such as `lin-kv`, appear as further nodes.
 use std::{
     borrow::Cow,
     collections::BTreeMap,
@@ -25,13 +25,14 @@ use crate::{
     message::{ReservedFields, truncate_for_report},
 };
 
-/// A trace keeps this many steps, and this many bytes of messages, from the start of the run. Only an excerpt, such as the steps
-/// before a violation, is written to a file.
+/// A trace keeps this many steps, and this many bytes of messages, from the start of the run. Only an
+/// excerpt, such as the steps before a violation, is written to a file.
 const MAX_STEPS: usize = 1_000_000;
 const MAX_BYTES: usize = 256 << 20;
 /// An excerpt has at most about this many bytes of messages on each side of its focus.
 const MAX_EXCERPT_BYTES: usize = 16 << 20;
-/// At most this many message types are interned, because a program could invent one for each message. Later ones are shown as `message`.
+/// At most this many message types are interned, because a program could invent one for each message. Later
+/// ones are shown as `message`.
 const MAX_KINDS: usize = 256;
 
 /// The types of a trace. No value of this type exists, because the nodes are other processes.
@@ -70,8 +71,8 @@ pub(crate) struct Body(pub(crate) Arc<str>);
 
 impl Serialize for Body {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        // A body that `serde_json` cannot read back (deep nesting, huge numbers, half surrogates) is replaced by a summary. The brackets
-        // imitate the levels of nesting that the enclosing step adds.
+        // A body that `serde_json` cannot read back (deep nesting, huge numbers, half surrogates) is replaced
+        // by a summary. The brackets imitate the levels of nesting that the enclosing step adds.
         if serde_json::from_str::<Value>(&format!("[[[[[[[[[[{}]]]]]]]]]]", self.0)).is_err() {
             return json!({"type": "unreadable", "text": truncate_for_report(&self.0)}).serialize(serializer);
         }
@@ -140,8 +141,8 @@ impl Trace {
         after.checked_sub(1).filter(|_| after < self.steps.len() || after as u64 == self.length)
     }
 
-    /// Chooses up to `max` steps to write. The range starts at 0 if it then includes the step `focus`, or if that step was not kept.
-    /// Otherwise it starts up to `max_before` steps before `focus`.
+    /// Chooses up to `max` steps to write. The range starts at 0 if it then includes the step `focus`, or if
+    /// that step was not kept. Otherwise it starts up to `max_before` steps before `focus`.
     pub(crate) fn excerpt(&self, max: usize, focus: usize, max_before: usize) -> Range<usize> {
         let first = count_steps_that_fit(&mut self.steps.iter().take(max));
         if focus < first || focus >= self.steps.len() {
@@ -175,7 +176,8 @@ impl Trace {
         self.push(at, Place::Node(node), StepKind::Handled { clock, packet, input, effects, view: () })
     }
 
-    /// Returns the id of a node or service. A service gets one when it is first used, so that timelines have no empty lanes.
+    /// Returns the id of a node or service. A service gets one when it is first used, so that timelines have
+    /// no empty lanes.
     pub(crate) fn id(&mut self, at: Duration, name: &str) -> NodeId {
         if let Some(index) = self.names.iter().position(|known| known == name) {
             return NodeId(index as u32 + 1);

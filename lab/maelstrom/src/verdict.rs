@@ -1,5 +1,5 @@
-//! The verdict on a Maelstrom test, the findings behind it, and the checks that all workloads share: the form of replies, availability
-//! and timeouts.
+//! The verdict on a Maelstrom test, the findings behind it, and the checks that all workloads share: the form
+//! of replies, availability and timeouts.
 use std::time::Duration;
 
 use serde_json::{Map, Value};
@@ -68,7 +68,8 @@ impl Findings {
         add(&mut self.doubts, kind, calls, text);
     }
 
-    /// Adds the violation that a reply lacks a field or has one of the wrong type. `expected` is like "an integer `value`".
+    /// Adds the violation that a reply lacks a field or has one of the wrong type. `expected` is like "an
+    /// integer `value`".
     pub fn malformed(&mut self, call: usize, expected: &str) {
         self.violate(finding_kind::MALFORMED_REPLY, &[call], &|| format!("the reply needs {expected}"));
     }
@@ -95,7 +96,8 @@ impl Test {
             findings.notes.push(format!("clients ignored {count} of the replies; {first_example}"));
         }
         match run.broken.as_ref().map(|broken| &broken.why) {
-            // A step took too long, as it may on a slow machine, or needed something that virtual time lacks. Neither proves a bug.
+            // A step took too long, as it may on a slow machine, or needed something that virtual time lacks.
+            // Neither proves a bug.
             Some(Stopped::Spins(_) | Stopped::Unsupported(_)) => return (Verdict::Unknown, findings),
             Some(_) => return (Verdict::Broken, findings),
             None => {}
@@ -103,7 +105,8 @@ impl Test {
         if let Some(what) = &run.schema_violation {
             findings.warn(finding_kind::REFUSED_REPLY, &[], &|| format!("Maelstrom would refuse {what}"));
         }
-        // `ignored_reply` describes a reply that breaks the protocol, and that Maelstrom's clients would silently drop.
+        // `ignored_reply` describes a reply that breaks the protocol, and that Maelstrom's clients would
+        // silently drop.
         run.ignored_reply
             .iter()
             .for_each(|what| findings.warn(finding_kind::ODD_REPLY, &[], &|| what.clone()));
@@ -174,7 +177,8 @@ impl Test {
         if calls.is_empty() {
             return findings.unknown.push("no request was made; raise --rate or --time-limit".into());
         }
-        // A call is served if it succeeds, or if a key–value store reports a missing key or a failed comparison.
+        // A call is served if it succeeds, or if a key–value store reports a missing key or a failed
+        // comparison.
         let served = calls.iter().filter(|call| call.is_served()).count();
         let availability = served as f64 / calls.len() as f64;
         findings.figures.insert("availability".into(), availability.into());
@@ -194,8 +198,8 @@ impl Test {
     }
 }
 
-/// Checks a reply against Maelstrom's schema, which allows only `fields` and the standard ones. Returns the kind of the finding and the
-/// offending part.
+/// Checks a reply against Maelstrom's schema, which allows only `fields` and the standard ones. Returns the
+/// kind of the finding and the offending part.
 pub(crate) fn schema_violation(body: &Value, fields: &[&str]) -> Option<(&'static str, String)> {
     let is_known = |name: &str| ["type", "msg_id", "in_reply_to"].contains(&name) || fields.contains(&name);
     if let Some(extra) = body.as_object()?.keys().find(|name| !is_known(name)) {
@@ -246,7 +250,8 @@ pub(crate) fn outcomes(calls: &[Call]) -> Vec<(&str, OutcomeCounts)> {
     counts
 }
 
-/// Returns the median, the 95th and 99th percentile and the maximum in milliseconds, or null if there are no times.
+/// Returns the median, the 95th and 99th percentile and the maximum in milliseconds, or null if there are no
+/// times.
 pub(crate) fn quantiles(times: &mut dyn Iterator<Item = Duration>) -> Value {
     let mut micros: Vec<u64> = times.map(crate::plan::micros).collect();
     micros.sort_unstable();

@@ -1,4 +1,5 @@
-//! Maelstrom's workloads. A `Workload` generates the clients' requests, and checks their history (`Call`s), adding errors to `Findings`.
+//! Maelstrom's workloads. A `Workload` generates the clients' requests, and checks their history (`Call`s),
+//! adding errors to `Findings`.
 mod echo;
 mod unique_ids;
 mod set;
@@ -26,7 +27,8 @@ pub trait Workload {
     /// Returns the name that `-w` takes.
     fn name(&self) -> &'static str;
 
-    /// Returns the names of the properties that [`check`](Workload::check) checks. Reports give each a verdict.
+    /// Returns the names of the properties that [`check`](Workload::check) checks. Reports give each a
+    /// verdict.
     fn properties(&self) -> Vec<String> {
         vec![self.name().to_owned()]
     }
@@ -54,7 +56,8 @@ pub trait Workload {
         false
     }
 
-    /// Says whether the nodes get 10 s without faults at the end, followed by [final reads](Workload::final_read).
+    /// Says whether the nodes get 10 s without faults at the end, followed by [final
+    /// reads](Workload::final_read).
     fn has_final_reads(&self) -> bool {
         false
     }
@@ -84,7 +87,8 @@ pub trait Session {
         None
     }
 
-    /// Returns a request that repeats the final read, if that still lacks something. A free client is asked four times a second, for 10 s.
+    /// Returns a request that repeats the final read, if that still lacks something. A free client is asked
+    /// four times a second, for 10 s.
     fn retry(&mut self) -> Option<Value> {
         None
     }
@@ -146,8 +150,8 @@ impl Name {
         self.with_models(options, models)
     }
 
-    /// Also accepts consistency models that Synod does not implement. `ModelBounds` gives each a stronger model, and a
-    /// weaker one if there is any.
+    /// Also accepts consistency models that Synod does not implement. `ModelBounds` gives each a stronger
+    /// model, and a weaker one if there is any.
     pub(crate) fn with_models(self, options: Options, models: Vec<models::ModelBounds>) -> Rc<dyn Workload> {
         match self {
             Name::Echo => Rc::new(echo::Echo),

@@ -16,6 +16,7 @@ pub mod traced;
 
 pub use program::{Launch, MOST_BYTES, MOST_LINES, Output, Program, Stopped};
 
-/// Begins the reason why a program stopped, if it exited by itself. The grader of the open labs looks for it in the judge's feedback.
+/// Begins the reason why a program stopped, if it exited by itself. The grader of the open labs looks for it
+/// in the judge's feedback.
 #[doc(hidden)]
 pub const EXITED_WITH_CODE: &str = "exited with code";

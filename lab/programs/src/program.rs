@@ -1,7 +1,8 @@
 //! The types that all drivers share.
 //!
-//! A driver runs an external program as a node: in real time, in virtual time under ptrace, or stepped, where the program itself reports
-//! its timers and the end of each step. A life is one run of the process, from its start to its crash.
+//! A driver runs an external program as a node: in real time, in virtual time under ptrace, or stepped, where
+//! the program itself reports its timers and the end of each step. A life is one run of the process, from its
+//! start to its crash.
 use std::{ffi::OsString, fmt, io, path::PathBuf, time::Duration};
 
 /// A program that prints more lines than this in one step floods its output.
@@ -30,7 +31,8 @@ pub struct Launch {
 pub trait Program {
     /// Advances the clock to `now`, sends the program `line` if there is one, and runs it until it is idle.
     ///
-    /// `now` is the time since the start of the test, and never decreases. Without a line, `now` is at least [`Output::wake`].
+    /// `now` is the time since the start of the test, and never decreases. Without a line, `now` is at least
+    /// [`Output::wake`].
     ///
     /// # Errors
     /// Fails if the program cannot take another step.
@@ -48,7 +50,8 @@ pub struct Output {
     pub records: Vec<String>,
 }
 
-/// Why a program cannot go on. `Display` gives the predicate of a sentence about the node: "n2 exited with code 1".
+/// Why a program cannot go on. `Display` gives the predicate of a sentence about the node: "n2 exited with
+/// code 1".
 #[derive(Debug)]
 pub enum Stopped {
     /// The program could not be started.
@@ -66,7 +69,8 @@ pub enum Stopped {
         /// The reason, such as "has no `name`".
         why: String,
     },
-    /// The program needs something that virtual time lacks, such as "a timer signal". It may still run in real time.
+    /// The program needs something that virtual time lacks, such as "a timer signal". It may still run in
+    /// real time.
     Unsupported(String),
 }
 

@@ -1,4 +1,5 @@
-//! Runs a node's external program as an ordinary child process, in real time. One thread each serves its stdin, stdout and stderr.
+//! Runs a node's external program as an ordinary child process, in real time. One thread each serves its
+//! stdin, stdout and stderr.
 use std::{
     fs::File,
     io::{self, BufRead, BufReader, Read, Write},
@@ -10,7 +11,8 @@ use std::{
 
 use crate::{Launch, MOST_BYTES, Stopped};
 
-/// The log of a program keeps this many bytes of stderr from its start, and [`TAIL_BYTES`] bytes from its end.
+/// The log of a program keeps this many bytes of stderr from its start, and [`TAIL_BYTES`] bytes from its
+/// end.
 const HEAD_BYTES: u64 = 256 << 20;
 const TAIL_BYTES: usize = 8192;
 
@@ -25,7 +27,8 @@ pub enum Printed {
     End,
 }
 
-/// A running program. It ends with its children when this value is dropped, and on Unix also when Synod is killed.
+/// A running program. It ends with its children when this value is dropped, and on Unix also when Synod is
+/// killed.
 ///
 /// A child that starts a process group of its own, as a daemon does, only sees the end of its stdin.
 #[derive(Debug)]
@@ -171,7 +174,8 @@ mod group {
         unistd::Pid,
     };
 
-    /// A process group, led by a shell that kills the group when its stdin ends. That also happens if Synod dies without cleaning up.
+    /// A process group, led by a shell that kills the group when its stdin ends. That also happens if Synod
+    /// dies without cleaning up.
     #[derive(Debug)]
     pub(super) struct Group(Child);
 

@@ -1,7 +1,8 @@
-//! Programs that say when a step is done. Their timers and durable records are messages to the address `synod`.
+//! Programs that say when a step is done. Their timers and durable records are messages to the address
+//! `synod`.
 //!
-//! `docs/stepped-mode.md` describes the protocol. [`start`] keeps a program's timers in virtual time. [`Session`] only exchanges lines,
-//! for a caller that chooses the timers itself, such as a model checker.
+//! `docs/stepped-mode.md` describes the protocol. [`start`] keeps a program's timers in virtual time.
+//! [`Session`] only exchanges lines, for a caller that chooses the timers itself, such as a model checker.
 use std::{
     collections::{BTreeMap, HashMap},
     time::Duration,
@@ -80,7 +81,8 @@ impl Stepped {
             // A seed of 53 bits is exact in languages that read every number as a float.
             extra += &format!(",\"seed\":{},\"records\":{records}", self.random.draw() >> 11);
         }
-        // The session adds the `extra` fields to the message under the key `synod`, and reads until the program ends its step.
+        // The session adds the `extra` fields to the message under the key `synod`, and reads until the
+        // program ends its step.
         let step = self.session.exchange(line, &extra)?;
         output.lines.extend(step.lines);
         output.records.extend(step.records);

@@ -1,12 +1,14 @@
 //! Unchanged programs in virtual time, on Linux on x86-64, without root.
 //!
-//! A program learns the time, waits and draws random numbers only through the kernel. This driver stands between the two:
+//! A program learns the time, waits and draws random numbers only through the kernel. This driver stands
+//! between the two:
 //!
-//! 1. A seccomp filter stops the program at those system calls, and ptrace lets the driver answer in the kernel's place.
-//! 2. One thread runs at a time, until it would wait. The driver parks that thread and runs the next one, so the order of threads is the
-//!    same in every run.
-//! 3. The program is idle when all threads of all its processes are parked. That ends the step, and the earliest deadline of a parked
-//!    thread is the step's [`wake`](crate::Output::wake).
+//! 1. A seccomp filter stops the program at those system calls, and ptrace lets the driver answer in the
+//!    kernel's place.
+//! 2. One thread runs at a time, until it would wait. The driver parks that thread and runs the next one, so
+//!    the order of threads is the same in every run.
+//! 3. The program is idle when all threads of all its processes are parked. That ends the step, and the
+//!    earliest deadline of a parked thread is the step's [`wake`](crate::Output::wake).
 //!
 //! Computing takes no virtual time, and a thread is never interrupted between two system calls.
 use crate::{Launch, Program, Stopped};
@@ -34,10 +36,11 @@ mod system {
     }
 }
 
-/// Becomes the traced program if [`start`] started this process, and returns otherwise. It must be the first call in `main`.
+/// Becomes the traced program if [`start`] started this process, and returns otherwise. It must be the first
+/// call in `main`.
 ///
-/// A process has to install its filter itself, just before `exec`. `pre_exec` is unsafe, so [`start`] runs the current executable again
-/// for that job.
+/// A process has to install its filter itself, just before `exec`. `pre_exec` is unsafe, so [`start`] runs
+/// the current executable again for that job.
 pub fn launch_if_asked() {
     system::launch_if_asked();
 }

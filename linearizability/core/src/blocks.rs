@@ -1,17 +1,19 @@
-//! Checks registers and keys where most values were written once (Gibbons & Korach 1997, §4, and the cases that it leaves open).
+//! Checks registers and keys where most values were written once (Gibbons & Korach 1997, §4, and the cases
+//! that it leaves open).
 //!
-//! If a value was written once, each read of it identifies its write. The write, its reads, the swap or append that replaced it, the reads
-//! of *that* value, and so on, are consecutive in every linearization. They form a *block*, which takes effect like one operation. Only the
-//! order of the blocks remains to be found, and most blocks are alike: they overwrite any value, and leave one that no later operation
-//! needs. So the search has almost no choices, for any number of clients or lost responses: an unanswered write took effect if some
-//! operation saw it, and need not have otherwise.
+//! If a value was written once, each read of it identifies its write. The write, its reads, the swap or
+//! append that replaced it, the reads of *that* value, and so on, are consecutive in every linearization.
+//! They form a *block*, which takes effect like one operation. Only the order of the blocks remains to be
+//! found, and most blocks are alike: they overwrite any value, and leave one that no later operation needs.
+//! So the search has almost no choices, for any number of clients or lost responses: an unanswered write took
+//! effect if some operation saw it, and need not have otherwise.
 //!
-//! The hard cases are values that were written more than once, above all the null of each delete. Their reads stay separate operations, and
-//! so do failed swaps, unless the key certainly held a different value.
+//! The hard cases are values that were written more than once, above all the null of each delete. Their reads
+//! stay separate operations, and so do failed swaps, unless the key certainly held a different value.
 //!
-//! A *swap* is a compare-and-set, and a *miss* is one that failed. A *core* is a set of operations that has no linearization. A block has
-//! a *zone* if its first return precedes its last call: it must then span that whole interval. `local` is an operation's index within its
-//! object.
+//! A *swap* is a compare-and-set, and a *miss* is one that failed. A *core* is a set of operations that has
+//! no linearization. A block has a *zone* if its first return precedes its last call: it must then span that
+//! whole interval. `local` is an operation's index within its object.
 mod chains;
 mod model;
 mod order;
@@ -82,8 +84,8 @@ pub(crate) fn begin<'a>(
     }
 }
 
-/// Returns whether many of the first writes have the same values: then it is seldom known which write a read saw, and blocks are not worth
-/// the time to build them.
+/// Returns whether many of the first writes have the same values: then it is seldom known which write a read
+/// saw, and blocks are not worth the time to build them.
 fn has_few_values(operations: Operations<'_>) -> bool {
     let mut writes = 0;
     let mut values = 0_u64;
@@ -94,7 +96,8 @@ fn has_few_values(operations: Operations<'_>) -> bool {
             _ => continue,
         };
         writes += 1;
-        // A 64-bit set of hashes estimates how many values differ. Values from many clients may differ only in their leading digits.
+        // A 64-bit set of hashes estimates how many values differ. Values from many clients may differ only
+        // in their leading digits.
         values |= 1 << (value.0.wrapping_mul(0x9E37_79B9) >> 26);
         if writes == 32 {
             break;
@@ -118,7 +121,8 @@ struct Blocks<'a> {
 }
 
 impl<'a> Blocks<'a> {
-    /// Builds the blocks. With `with_misses`, the search also places the failed swaps that do not fit into every order.
+    /// Builds the blocks. With `with_misses`, the search also places the failed swaps that do not fit into
+    /// every order.
     fn new(operations: Operations<'a>, with_misses: bool) -> Result<Self, Impossible> {
         let versions = Versions::new(operations)?;
         let explained = |impossible| match impossible {
@@ -153,7 +157,8 @@ impl<'a> Blocks<'a> {
         }
     }
 
-    /// Returns operations that have no linearization, if the search could not get past this part of the timeline.
+    /// Returns operations that have no linearization, if the search could not get past this part of the
+    /// timeline.
     fn core(&self, index: u32) -> Vec<u32> {
         let mut until = match self.timeline.parts[index as usize] {
             Part::Whole(block) | Part::First(block) | Part::Rest(block) => {

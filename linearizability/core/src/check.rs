@@ -1,14 +1,16 @@
 //! Checks a history in stages. Each stage decides what it can:
 //!
 //! 1. [`constant`]: objects that are only read.
-//! 2. [`ties`]: a client that calls at the time of its last response gets finer times, and then the stages below.
-//! 3. [`fast`]: a shortcut without a search, where no value was put in twice, or a bank has a wrong total. From here on each object is
-//!    checked by itself.
-//! 4. [`blocks`]: a search over writes together with their reads, where most values of a register were written once.
+//! 2. [`ties`]: a client that calls at the time of its last response gets finer times, and then the stages
+//!    below.
+//! 3. [`fast`]: a shortcut without a search, where no value was put in twice, or a bank has a wrong total.
+//!    From here on each object is checked by itself.
+//! 4. [`blocks`]: a search over writes together with their reads, where most values of a register were
+//!    written once.
 //! 5. [`search`](crate::search): the general search, which hands over to a [`specialized`] one if it stalls.
 //!
-//! An *object* is an independent part of the history, such as one key. `stuck` is the operation whose return a search could not get past.
-//! `turns::decide` runs the searches of all objects in turns.
+//! An *object* is an independent part of the history, such as one key. `stuck` is the operation whose return
+//! a search could not get past. `turns::decide` runs the searches of all objects in turns.
 use crate::{
     History, Options, Verdict, Violation, Why,
     blocks::{self, Begun},
@@ -37,8 +39,8 @@ pub fn check(history: &History, options: &Options) -> Verdict {
 pub struct Checked {
     /// The result of [`check`].
     pub verdict: Verdict,
-    /// The operation at which the search reached a bound. With several objects, it is the one that was called first. `None` if the history
-    /// was decided, or if the search does not proceed in time order.
+    /// The operation at which the search reached a bound. With several objects, it is the one that was called
+    /// first. `None` if the history was decided, or if the search does not proceed in time order.
     pub reached: Option<usize>,
 }
 
@@ -92,8 +94,8 @@ pub(crate) fn check_as_timed(history: &History, options: &Options) -> Checked {
     Checked { verdict, reached }
 }
 
-/// Returns the unexplained violation of a history by its times alone, if it has one, or the bound that was reached; and the steps that this
-/// took.
+/// Returns the unexplained violation of a history by its times alone, if it has one, or the bound that was
+/// reached; and the steps that this took.
 pub(crate) fn refute(history: &History, options: &Options) -> (Result<Option<Violation>, Why>, u64) {
     let objects = Objects::of(history);
     let (decision, steps) = turns::decide(&objects, options);

@@ -1,4 +1,5 @@
-//! Checks objects that are only read, and whose initial value is unknown: each one holds what its first read found.
+//! Checks objects that are only read, and whose initial value is unknown: each one holds what its first read
+//! found.
 use crate::{History, Verdict, Violation, hash::FastMap, history::Answer, sort};
 
 /// Returns an order of all reads, or two that contradict each other.

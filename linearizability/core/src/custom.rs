@@ -1,10 +1,12 @@
 //! The check for user-defined models.
 //!
-//! It uses the same search and bounds as the built-in types, but not their polynomial algorithms. [`Model::object`] partitions the
-//! operations, and [`Model::is_read_only`] marks those that the search can linearize eagerly.
+//! It uses the same search and bounds as the built-in types, but not their polynomial algorithms.
+//! [`Model::object`] partitions the operations, and [`Model::is_read_only`] marks those that the search can
+//! linearize eagerly.
 //!
-//! A *tie* is a call at the very time of the same client's last response. The `in_turn` functions keep each client's program order across
-//! ties. A *class* is a distinct pair of request and response. `stuck` is the operation whose return the search could not get past.
+//! A *tie* is a call at the very time of the same client's last response. The `in_turn` functions keep each
+//! client's program order across ties. A *class* is a distinct pair of request and response. `stuck` is the
+//! operation whose return the search could not get past.
 use std::{borrow::Cow, collections::BTreeMap};
 
 use crate::{
@@ -30,7 +32,8 @@ pub(crate) mod explain;
 /// One operation of one client on an object that a [`Model`] describes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Call<Op, Output> {
-    /// The client that called. A client has one operation at a time, so it needs a new id after a call without a response.
+    /// The client that called. A client has one operation at a time, so it needs a new id after a call
+    /// without a response.
     pub client: u64,
     /// When it was called, in any unit.
     pub call: u64,
@@ -40,7 +43,8 @@ pub struct Call<Op, Output> {
     pub returned: Option<(u64, Output)>,
 }
 
-/// Checks whether calls are linearizable with respect to a model. The verdict identifies operations by their indices in `calls`.
+/// Checks whether calls are linearizable with respect to a model. The verdict identifies operations by their
+/// indices in `calls`.
 ///
 /// ```
 /// # use synod_linearizability_core as synod_linearizability;
@@ -73,12 +77,14 @@ pub struct Call<Op, Output> {
 /// # Ok::<(), synod_linearizability::HistoryError>(())
 /// ```
 ///
-/// The reason of a violation names the wrong response, and the state that the other operations lead to. The counterexample keeps every
-/// earlier operation on that object that is not [read-only](Model::is_read_only), because a correct response could look wrong without one.
-/// So print the reason and `calls[violation.stuck]`, or let a [`Recorder`](crate::Recorder) take the calls and print the nearest ones.
+/// The reason of a violation names the wrong response, and the state that the other operations lead to. The
+/// counterexample keeps every earlier operation on that object that is not [read-only](Model::is_read_only),
+/// because a correct response could look wrong without one. So print the reason and `calls[violation.stuck]`,
+/// or let a [`Recorder`](crate::Recorder) take the calls and print the nearest ones.
 ///
 /// # Errors
-/// Fails if an operation returns before its call, or a client has two operations at once. Errors call operation `i` line `i + 1`.
+/// Fails if an operation returns before its call, or a client has two operations at once. Errors call
+/// operation `i` line `i + 1`.
 pub fn check_model<M>(
     model: &M,
     calls: &[Call<M::Op, M::Output>],
@@ -161,8 +167,8 @@ fn out_of_turn<Op, Output>(calls: &[Call<Op, Output>], order: &[usize]) -> Optio
     })
 }
 
-/// Verifies that `order` is a linearization of these calls. It shares no code with the search, and takes linear time, apart from the
-/// branches of a nondeterministic model.
+/// Verifies that `order` is a linearization of these calls. It shares no code with the search, and takes
+/// linear time, apart from the branches of a nondeterministic model.
 ///
 /// # Errors
 /// Returns the first defect of the order.
@@ -225,7 +231,8 @@ fn split<M: Model>(model: &M, calls: &[Call<M::Op, M::Output>]) -> Vec<Vec<u32>>
     objects
 }
 
-/// Checks the times of each client's operations. Returns whether some client called at the very time of its last response.
+/// Checks the times of each client's operations. Returns whether some client called at the very time of its
+/// last response.
 pub(crate) fn well_formed<Op, Output>(calls: &[Call<Op, Output>]) -> Result<bool, HistoryError> {
     let mut numbers = (0..calls.len()).collect::<Vec<_>>();
     sort::by_key(&mut numbers, |&number| (calls[number].client, calls[number].span().turn(number)));
@@ -265,7 +272,8 @@ struct Custom<'a, M: Model> {
 type Classes<M> = Vec<(<M as Model>::Op, Option<<M as Model>::Output>)>;
 
 impl<'a, M: Model<Op: Send, Output: Send, State: Send> + Sync> Custom<'a, M> {
-    /// Returns the input of a search: the interval of each operation, and the classes that the intervals refer to.
+    /// Returns the input of a search: the interval of each operation, and the classes that the intervals
+    /// refer to.
     fn task(&self, operations: &[u32]) -> (Vec<Interval>, Classes<M>) {
         let mut numbers = FastMap::<(&M::Op, Option<&M::Output>), u32>::default();
         let mut intervals = Vec::with_capacity(operations.len());
@@ -287,7 +295,8 @@ impl<'a, M: Model<Op: Send, Output: Send, State: Send> + Sync> Custom<'a, M> {
         Problem::new(&intervals, Transitions::new(self.model, classes))
     }
 
-    /// Looks for an order that respects real time, and the order of each client even where its times are equal.
+    /// Looks for an order that respects real time, and the order of each client even where its times are
+    /// equal.
     fn order_in_turn(&self, near: &[usize], options: &Options) -> Result<Option<Vec<usize>>, Why> {
         let mut asked = Vec::new();
         let mut classes = Vec::new();

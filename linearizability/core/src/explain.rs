@@ -1,10 +1,12 @@
 //! Reduces a refuted history to a small counterexample and a one-sentence reason.
 //!
-//! [`first`] finds the first wrong response. [`shrink`](mod@shrink) removes the operations that the contradiction does not need, unless
-//! [`narrow`] knows from the data type where to look. [`found`] says what is wrong with the response.
+//! [`first`] finds the first wrong response. [`shrink`](mod@shrink) removes the operations that the
+//! contradiction does not need, unless [`narrow`] knows from the data type where to look. [`found`] says what
+//! is wrong with the response.
 //!
-//! A *cut* is what remains of it after some removals, and `stuck` is the operation whose return the search could not get past. `local` is
-//! an operation's index within its object, and `number` its index in the history.
+//! A *cut* is what remains of it after some removals, and `stuck` is the operation whose return the search
+//! could not get past. `local` is an operation's index within its object, and `number` its index in the
+//! history.
 pub(crate) mod first;
 pub(crate) mod found;
 mod narrow;
@@ -29,7 +31,8 @@ use crate::{
     sort,
 };
 
-/// Turns a refutation of this object into a small counterexample and a sentence. `wrong` is the first wrong response, if it is known.
+/// Turns a refutation of this object into a small counterexample and a sentence. `wrong` is the first wrong
+/// response, if it is known.
 pub(crate) fn explain(
     history: &History,
     object: &Object,
@@ -49,13 +52,15 @@ pub(crate) fn explain(
     }
     let cut = shrink(history, object, refutation.core, options);
     let found = cut.stuck().unwrap_or_else(|| {
-        // The search of the kept operations took too long. So blame the operation that stopped the first search, or else the last return.
+        // The search of the kept operations took too long. So blame the operation that stopped the first
+        // search, or else the last return.
         let returned = |&&local: &&u32| Some(cut.get(local).returned).filter(|&at| at < u64::MAX);
         let last = *cut.kept.iter().max_by_key(returned).expect("nothing at all is linearizable");
         let operation = if cut.kept.contains(&refutation.stuck) { refutation.stuck } else { last };
         Stuck { operation, states: refutation.states }
     });
-    // A search knows the responses of operations that are still open, and so it may get stuck before the first wrong one.
+    // A search knows the responses of operations that are still open, and so it may get stuck before the
+    // first wrong one.
     let Stuck { operation, states } = match wrong.filter(|wrong| cut.kept.contains(wrong)) {
         Some(wrong) if wrong != found.operation => Stuck { operation: wrong, states: Vec::new() },
         _ => found,
@@ -88,8 +93,8 @@ fn no_order(history: &History, stuck: usize, count: usize) -> String {
     }
 }
 
-/// Returns the suffix for a reason, which names the state before the operation. Only a read returns that state, so the reason says "before
-/// it" for the others.
+/// Returns the suffix for a reason, which names the state before the operation. Only a read returns that
+/// state, so the reason says "before it" for the others.
 pub(crate) fn before_it(op: &Op) -> &'static str {
     if matches!(op, Op::Read | Op::Get | Op::GetVersioned) { "" } else { " before it" }
 }
@@ -128,8 +133,8 @@ fn shortened(state: &str) -> String {
 /// A value that no history holds.
 const SOMETHING_ELSE: &str = "neither null nor anything that an operation mentions";
 
-/// Returns an order of an object's operations up to the return of `stuck`: those that return later may return at any time. Empty if it
-/// would take too long to find.
+/// Returns an order of an object's operations up to the return of `stuck`: those that return later may return
+/// at any time. Empty if it would take too long to find.
 pub(crate) fn prefix_before(history: &History, object: &Object, stuck: u32, options: &Options) -> Vec<usize> {
     if !options.has_time() {
         return Vec::new();
@@ -156,8 +161,8 @@ pub(crate) fn prefix_before(history: &History, object: &Object, stuck: u32, opti
 /// The maximum number of steps for the check of one cut. A cut that takes longer to check is not made.
 const STEPS: u64 = 100_000;
 
-/// Returns the step limit for checking this many operations. Each step copies the contents of a set or queue, so their limit falls as the
-/// operations grow.
+/// Returns the step limit for checking this many operations. Each step copies the contents of a set or queue,
+/// so their limit falls as the operations grow.
 fn steps(history: &History, operations: usize) -> u64 {
     let is_copied =
         history.is_read_whole() || matches!(history.data_type(), DataType::Queue | DataType::PriorityQueue);
@@ -177,7 +182,8 @@ enum Attempted {
 
 /// Searches for an order within this number of steps. Also returns how many steps it took.
 fn attempt(model: &AnyObject, task: Task<Op, Output>, steps: u64, options: &Options) -> (Attempted, u64) {
-    // Only the exhaustive sequence tells exactly where the operations get stuck, and it is cheap if they are few.
+    // Only the exhaustive sequence tells exactly where the operations get stuck, and it is cheap if they are
+    // few.
     let sequence = if task.intervals.len() <= 64 { Sequence::Exhaustive } else { Sequence::EarliestReturn };
     let mut search = task.problem(model).search(sequence);
     let attempted = match run_within(&mut *search, steps, options) {

@@ -1,8 +1,8 @@
 //! Checks some types in O(n log n), provided that no value was stored twice.
 //!
-//! Deciding linearizability is NP-complete even for one register (Gibbons & Korach 1997), but only because a read may have seen any of
-//! several writes. With unique values, registers, queues, stacks, priority queues and logs reduce to intervals on a line. For a [`bank`],
-//! one pass refutes a read with a wrong total.
+//! Deciding linearizability is NP-complete even for one register (Gibbons & Korach 1997), but only because a
+//! read may have seen any of several writes. With unique values, registers, queues, stacks, priority queues
+//! and logs reduce to intervals on a line. For a [`bank`], one pass refutes a read with a wrong total.
 //!
 //! Every path here ends in an order, or in a few operations that are not linearizable by themselves, or in
 //! "does not apply"; then the search decides. Monitors of this kind have been published and found unsound
@@ -36,7 +36,8 @@ pub(crate) enum Shortcut {
     Order(Vec<u32>),
     /// Operations that have no linearization, whatever else happened.
     Core(Vec<u32>),
-    /// An ambiguous value, too many removals (dequeues or pops) without a response, or an operation that is not understood here.
+    /// An ambiguous value, too many removals (dequeues or pops) without a response, or an operation that is
+    /// not understood here.
     DoesNotApply,
 }
 

@@ -1,7 +1,7 @@
 //! Generates linearizable histories from a seed, for tests and benchmarks.
 //!
-//! Clients call one operation after the other; each operation takes effect at a moment between its call and its return. So the history is
-//! linearizable by construction, and a checker that denies it is wrong.
+//! Clients call one operation after the other; each operation takes effect at a moment between its call and
+//! its return. So the history is linearizable by construction, and a checker that denies it is wrong.
 use std::collections::BTreeMap;
 
 use crate::{
@@ -45,7 +45,8 @@ pub struct Workload {
     pub unanswered: u64,
     /// How many objects there are; with none, operations have no key, except those of a store.
     pub keys: u64,
-    /// The maximum duration of an operation, in clock units. A fifth of it passes between two operations of a client.
+    /// The maximum duration of an operation, in clock units. A fifth of it passes between two operations of a
+    /// client.
     pub duration: u64,
     /// The seed of all random choices.
     pub seed: u64,
@@ -123,7 +124,8 @@ impl Workload {
             let (call, client) = *next;
             let lasts = random.below(self.duration + 1);
             let moment = call + random.below(lasts + 1);
-            // Spread the remaining unanswered operations evenly over those that are left. Each one so far has added a client id.
+            // Spread the remaining unanswered operations evenly over those that are left. Each one so far has
+            // added a client id.
             let is_answered =
                 random.below(left) >= self.unanswered.saturating_sub(next_client - self.clients);
             let thinks = random.below(self.duration / 5 + 1);
@@ -146,8 +148,8 @@ pub fn operations(data_type: DataType, values: u64) -> impl FnMut(u64, &mut Rand
     }
 }
 
-/// Returns a generator of random operations that never writes, enqueues, pushes, adds or inserts a value twice. The strings that it appends
-/// to a key can be split again.
+/// Returns a generator of random operations that never writes, enqueues, pushes, adds or inserts a value
+/// twice. The strings that it appends to a key can be split again.
 pub fn unique_operations(data_type: DataType) -> impl FnMut(u64, &mut Random) -> Op {
     move |number, random| {
         // A priority queue whose values grew with time would be a queue.

@@ -1,7 +1,8 @@
 //! Renders a history and its verdict as one self-contained HTML page.
 //!
-//! The page shows a lane per client, an interval per operation, the linearization points, and the blamed operation. It draws only the
-//! visible part, so 100,000 operations open as quickly as ten. It loads no external resources.
+//! The page shows a lane per client, an interval per operation, the linearization points, and the blamed
+//! operation. It draws only the visible part, so 100,000 operations open as quickly as ten. It loads no
+//! external resources.
 use std::{collections::BTreeMap, io};
 
 use serde::Serialize;
@@ -56,7 +57,8 @@ impl Times {
     }
 }
 
-/// Returns the largest unit in which the history lasts at least 100, or else the smallest that its clock resolves.
+/// Returns the largest unit in which the history lasts at least 100, or else the smallest that its clock
+/// resolves.
 fn readable(span: u64, per_second: u64) -> (u64, &'static str) {
     let units = [(1, "s"), (1_000, "ms"), (1_000_000, "µs"), (1_000_000_000, "ns")];
     let units = units.into_iter().filter(|(parts, _)| per_second.is_multiple_of(*parts));
@@ -65,8 +67,8 @@ fn readable(span: u64, per_second: u64) -> (u64, &'static str) {
     *units.iter().find(is_long).or(units.last()).expect("every clock can tell seconds")
 }
 
-/// An operation as `page.js` reads it: lane, key index, call time, return time, label, line in the file, linearization point, and
-/// position in the linearization.
+/// An operation as `page.js` reads it: lane, key index, call time, return time, label, line in the file,
+/// linearization point, and position in the linearization.
 type Row = (usize, usize, u64, Option<u64>, String, usize, Option<u64>, Option<usize>);
 
 /// Writes the page. Equal histories and verdicts give equal bytes.
@@ -185,8 +187,9 @@ fn page<'a>(title: &'a str, history: &History, verdict: &Verdict, text_of: Label
 /// The number of operations around the blamed one that are drawn for a long counterexample.
 const TOGETHER: usize = 20;
 
-/// Returns the operations of a counterexample, each with the ranks of its call and its return among their times. Ranks keep what came
-/// before what, and drop the distances, so that operations that are hours apart fit into one picture.
+/// Returns the operations of a counterexample, each with the ranks of its call and its return among their
+/// times. Ranks keep what came before what, and drop the distances, so that operations that are hours apart
+/// fit into one picture.
 fn together(rows: &[Row], counterexample: &[usize], stuck: usize) -> Vec<(usize, usize, usize)> {
     let mut shown = counterexample.to_vec();
     sort::by_key(&mut shown, |index| index.abs_diff(stuck));

@@ -33,8 +33,9 @@ use crate::{Op, Output, Value};
 
 /// A sequential specification: the object as it would be with a single client.
 ///
-/// Steps are set-valued, so that a model may be nondeterministic. [`check_model`](crate::check_model) checks calls against a model, and has
-/// an example. A [`Recorder`](crate::Recorder) collects the calls of threads or tasks.
+/// Steps are set-valued, so that a model may be nondeterministic. [`check_model`](crate::check_model) checks
+/// calls against a model, and has an example. A [`Recorder`](crate::Recorder) collects the calls of threads
+/// or tasks.
 pub trait Model {
     /// A request.
     type Op: Clone + Eq + Hash;
@@ -46,8 +47,8 @@ pub trait Model {
     /// Returns the state before the first operation.
     fn initial(&self) -> Self::State;
 
-    /// Pushes onto `next` every state that can follow `state` when `op` returns `output`. Pushes none if `op` cannot return that. If
-    /// `output` is `None`, every possible response counts.
+    /// Pushes onto `next` every state that can follow `state` when `op` returns `output`. Pushes none if `op`
+    /// cannot return that. If `output` is `None`, every possible response counts.
     fn step(
         &self,
         state: &Self::State,
@@ -58,16 +59,17 @@ pub trait Model {
 
     /// Returns whether `op`, with this output, leaves **every** state unchanged in which it is possible.
     ///
-    /// It is not enough that it changes nothing in some state: a write of 3 to a register that holds 3 may be needed later, a read may not.
-    /// Returning `true` for such an operation makes the checker unsound.
+    /// It is not enough that it changes nothing in some state: a write of 3 to a register that holds 3 may be
+    /// needed later, a read may not. Returning `true` for such an operation makes the checker unsound.
     fn is_read_only(&self, op: &Self::Op, output: Option<&Self::Output>) -> bool {
         let _ = (op, output);
         false
     }
 
-    /// Returns the object that an operation accesses. Operations on different objects never influence each other, so each object is checked
-    /// separately (locality, Herlihy & Wing 1990 §3.1), from the [initial](Model::initial) state. The default puts all operations on one
-    /// object, which is slower but always correct.
+    /// Returns the object that an operation accesses. Operations on different objects never influence each
+    /// other, so each object is checked separately (locality, Herlihy & Wing 1990 §3.1), from the
+    /// [initial](Model::initial) state. The default puts all operations on one object, which is slower but
+    /// always correct.
     fn object(&self, op: &Self::Op) -> u64 {
         let _ = op;
         0
@@ -110,8 +112,8 @@ pub(crate) trait Object {
         0
     }
 
-    /// Returns operations that lead from the initial state to this one. Only containers with a fast path, which beats the search, implement
-    /// this.
+    /// Returns operations that lead from the initial state to this one. Only containers with a fast path,
+    /// which beats the search, implement this.
     fn ops_to_rebuild(&self, state: &Self::State) -> Option<Vec<Op>> {
         let _ = state;
         None

@@ -1,8 +1,8 @@
 //! Checks a history online.
 //!
-//! The caller feeds events in the order in which they happen, and the monitor knows no other time. It reports a violation at the response
-//! that causes it. It stores only the frontier: for each object, the possible states at the call of its oldest open operation, and the
-//! calls since then.
+//! The caller feeds events in the order in which they happen, and the monitor knows no other time. It reports
+//! a violation at the response that causes it. It stores only the frontier: for each object, the possible
+//! states at the call of its oldest open operation, and the calls since then.
 use std::fmt;
 
 use crate::{
@@ -89,7 +89,8 @@ impl Alarm {
     pub fn explanation(&self) -> String {
         let Alarm { client, key, op, output, states, .. } = self;
         let key = key.as_ref().map(|key| format!(" of {key}")).unwrap_or_default();
-        // The states are only examples, because the search skips the unanswered writes that no response has shown.
+        // The states are only examples, because the search skips the unanswered writes that no response has
+        // shown.
         let examples = match &states[..] {
             [] => String::new(),
             states => format!("; possible states{} include {}", before_it(op), states.join(", ")),
@@ -123,7 +124,8 @@ impl Monitor {
         }
     }
 
-    /// Sets the initial value of a register or key (default: none), or of each account of a bank (default: 10).
+    /// Sets the initial value of a register or key (default: none), or of each account of a bank (default:
+    /// 10).
     #[must_use]
     pub fn initial(mut self, initial: Value) -> Self {
         self.initial = Some(initial);
@@ -137,17 +139,18 @@ impl Monitor {
         self
     }
 
-    /// Limits the model steps for each response (default: 200,000). If a response needs more, there is no alarm. Its object is then no
-    /// longer monitored, and counts as [undecided](Monitor::undecided).
+    /// Limits the model steps for each response (default: 200,000). If a response needs more, there is no
+    /// alarm. Its object is then no longer monitored, and counts as [undecided](Monitor::undecided).
     #[must_use]
     pub fn steps(mut self, steps: u64) -> Self {
         self.steps = steps;
         self
     }
 
-    /// Limits the average steps for each response (default: no limit), so that the total work is linear in the length of the history. Each
-    /// stored operation counts as a step too. Abandoned writes can make every later response dearer, without one reaching the limit of
-    /// [`steps`](Self::steps). An object that exceeds the average by the allowance of 1,000 responses becomes [undecided](Self::undecided).
+    /// Limits the average steps for each response (default: no limit), so that the total work is linear in
+    /// the length of the history. Each stored operation counts as a step too. Abandoned writes can make every
+    /// later response dearer, without one reaching the limit of [`steps`](Self::steps). An object that
+    /// exceeds the average by the allowance of 1,000 responses becomes [undecided](Self::undecided).
     #[must_use]
     pub fn average_steps(mut self, steps: u64) -> Self {
         self.average_steps = steps;
@@ -157,7 +160,8 @@ impl Monitor {
     /// Records a call.
     ///
     /// # Errors
-    /// Fails if the client has an open operation, or the type has no such operation. Errors give event numbers as lines.
+    /// Fails if the client has an open operation, or the type has no such operation. Errors give event
+    /// numbers as lines.
     pub fn call(&mut self, client: u64, key: Option<Value>, op: Op) -> Result<(), HistoryError> {
         let event = self.events + 1;
         let line = event as usize;
@@ -222,8 +226,8 @@ impl Monitor {
         }
     }
 
-    /// Records that a client will get no response. Its operation may take effect at any time from its call on, or never. The client may
-    /// call again.
+    /// Records that a client will get no response. Its operation may take effect at any time from its call
+    /// on, or never. The client may call again.
     pub fn gave_up(&mut self, client: u64) {
         self.events += 1;
         if let Some((index, call)) = self.open.remove(&client)
@@ -239,7 +243,8 @@ impl Monitor {
         self.undecided
     }
 
-    /// Returns the number of stored operations: the open ones, the abandoned ones, and those called since the oldest open one.
+    /// Returns the number of stored operations: the open ones, the abandoned ones, and those called since the
+    /// oldest open one.
     pub fn held(&self) -> usize {
         self.objects.iter().filter_map(|object| object.watch.as_ref()).map(|watch| watch.held()).sum()
     }

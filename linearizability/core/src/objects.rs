@@ -1,8 +1,8 @@
-//! Splits a history by object. A history is linearizable if and only if its restriction to each object is (locality, Herlihy & Wing 1990
-//! §3.1).
+//! Splits a history by object. A history is linearizable if and only if its restriction to each object is
+//! (locality, Herlihy & Wing 1990 §3.1).
 //!
-//! An object is one key, or one element of a set. An *open* operation never got a response. A *class* is a distinct pair of request and
-//! response; operations of one class differ only in their times and clients.
+//! An object is one key, or one element of a set. An *open* operation never got a response. A *class* is a
+//! distinct pair of request and response; operations of one class differ only in their times and clients.
 use crate::{
     History, Op, Output, Value,
     hash::FastMap,
@@ -16,7 +16,8 @@ use crate::{
 #[derive(Clone, Debug)]
 pub(crate) struct Object {
     pub(crate) key: Symbol,
-    /// Their numbers in the history, in call order. Reads without a response are left out: they have no observable effect.
+    /// Their numbers in the history, in call order. Reads without a response are left out: they have no
+    /// observable effect.
     pub(crate) operations: Vec<u32>,
 }
 
@@ -60,8 +61,8 @@ impl AsRef<[u32]> for Object {
     }
 }
 
-/// Merges the objects' orders into one. An operation takes effect at the latest call up to it in its object's order, which lies between its
-/// own call and return.
+/// Merges the objects' orders into one. An operation takes effect at the latest call up to it in its object's
+/// order, which lies between its own call and return.
 pub(crate) fn merged<T: AsRef<[u32]>>(
     objects: &[T],
     orders: &[Vec<u32>],

@@ -5,20 +5,21 @@ use crate::Why;
 
 /// Bounds on a check. Beyond one of them the verdict is [`Unknown`](crate::Verdict::Unknown).
 ///
-/// Without bounds a check always decides; in the worst case (many operations open at once, few values) it needs
-/// time and memory exponential in the number of open operations.
+/// Without bounds a check always decides; in the worst case (many operations open at once, few values) it
+/// needs time and memory exponential in the number of open operations.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Options {
-    /// The maximum number of model steps, over all objects. The same limit gives the same verdict on every machine.
+    /// The maximum number of model steps, over all objects. The same limit gives the same verdict on every
+    /// machine.
     pub steps: Option<u64>,
     /// The maximum estimated memory of the search, in bytes.
     pub memory: Option<usize>,
-    /// The time limit of the check, including the shrinking of a counterexample, which stops early at the limit. This is the only bound
-    /// that makes the verdict depend on the machine.
+    /// The time limit of the check, including the shrinking of a counterexample, which stops early at the
+    /// limit. This is the only bound that makes the verdict depend on the machine.
     pub timeout: Option<Duration>,
-    /// Whether to shrink a violation to a few operations, and explain it in a sentence (default: true). Otherwise the counterexample is the
-    /// one that the check found.
+    /// Whether to shrink a violation to a few operations, and explain it in a sentence (default: true).
+    /// Otherwise the counterexample is the one that the check found.
     pub explain: bool,
     /// When the timeout began to run; `None` until a check starts it.
     since: Option<Instant>,
@@ -50,7 +51,8 @@ impl Options {
         self
     }
 
-    /// Returns the same bounds with the time that is left since a moment, for several checks that share one timeout.
+    /// Returns the same bounds with the time that is left since a moment, for several checks that share one
+    /// timeout.
     ///
     /// ```
     /// # use synod_linearizability_core as synod_linearizability;
@@ -66,12 +68,14 @@ impl Options {
         Options { timeout, since: None, ..self.clone() }
     }
 
-    /// Starts the clock, unless it runs already. All checks that are given the result, or a clone of it, share one timeout.
+    /// Starts the clock, unless it runs already. All checks that are given the result, or a clone of it,
+    /// share one timeout.
     pub fn started(&self) -> Self {
         Options { since: self.since.or_else(|| self.timeout.map(|_| Instant::now())), ..self.clone() }
     }
 
-    /// Returns the memory or time bound that work holding `bytes` has reached, if any. Every part of a check calls this.
+    /// Returns the memory or time bound that work holding `bytes` has reached, if any. Every part of a check
+    /// calls this.
     ///
     /// The last twentieth of the time is kept back, to free the memory and to write the verdict.
     #[doc(hidden)]

@@ -9,9 +9,11 @@ use crate::{
     custom::explain::abridged, html, sort,
 };
 
-/// Records the calls of threads or async tasks, and checks them for linearizability. Clones share one history.
+/// Records the calls of threads or async tasks, and checks them for linearizability. Clones share one
+/// history.
 ///
-/// Call [`call`](Self::call) before each request, and [`returned`](PendingCall::returned) after its response. After a timeout, drop the
+/// Call [`call`](Self::call) before each request, and [`returned`](PendingCall::returned) after its response.
+/// After a timeout, drop the
 /// [`PendingCall`]: the request may still take effect. At the end, call [`check`](Self::check).
 ///
 /// ```
@@ -42,10 +44,11 @@ use crate::{
 /// assert!(rejection.explanation.contains("read returned null, but"));
 /// ```
 ///
-/// For a store with keys, use [`call_on`](Self::call_on). For a data type of your own, record the `Op` and `Output` of your [`Model`], and
-/// use [`check_model`](Self::check_model).
+/// For a store with keys, use [`call_on`](Self::call_on). For a data type of your own, record the `Op` and
+/// `Output` of your [`Model`], and use [`check_model`](Self::check_model).
 ///
-/// Calls and responses take their times from one counter under a lock, so the history has their real order without a clock.
+/// Calls and responses take their times from one counter under a lock, so the history has their real order
+/// without a clock.
 #[derive(Clone, Debug)]
 pub struct Recorder<O = Op, R = Output>(Arc<Mutex<State<O, R>>>);
 
@@ -61,18 +64,20 @@ struct State<O, R> {
 
 type Keyed<O, R> = (Call<O, R>, Option<Value>);
 
-/// A call that waits for its response. If it is dropped, its outcome is unknown: it may take effect at any later time, or never.
+/// A call that waits for its response. If it is dropped, its outcome is unknown: it may take effect at any
+/// later time, or never.
 #[derive(Debug)]
 #[must_use = "without `returned`, the call has an unknown outcome"]
 pub struct PendingCall<O = Op, R = Output>(Recorder<O, R>, usize);
 
-/// A history that is not linearizable, or could not be checked. `Debug` prints the explanation, so that `unwrap` shows it well.
+/// A history that is not linearizable, or could not be checked. `Debug` prints the explanation, so that
+/// `unwrap` shows it well.
 #[derive(Clone, thiserror::Error)]
 #[error("{explanation}")]
 #[non_exhaustive]
 pub struct Rejection {
-    /// The violation, or the reason why there is no verdict, as plain text. Of a long counterexample, it lists only the operations
-    /// nearest to the wrong response.
+    /// The violation, or the reason why there is no verdict, as plain text. Of a long counterexample, it
+    /// lists only the operations nearest to the wrong response.
     pub explanation: String,
     /// The page of [`html::write`]. It is empty if the checker could not take the history.
     pub html: String,
@@ -93,7 +98,8 @@ impl<O, R> Recorder<O, R> {
     /// Checks the calls so far against a model of your own.
     ///
     /// # Errors
-    /// Fails if the calls are not linearizable, none has a response, some have keys, or the search reaches a bound of `options`.
+    /// Fails if the calls are not linearizable, none has a response, some have keys, or the search reaches a
+    /// bound of `options`.
     pub fn check_model<M>(&self, model: &M, options: &Options) -> Result<(), Rejection>
     where
         M: Model<Op = O, Output = R, State: Send> + Sync,
@@ -151,7 +157,8 @@ impl Recorder {
     /// Checks the calls so far against the built-in data type that they imply.
     ///
     /// # Errors
-    /// Fails if the calls are not linearizable, none has a response, they fit no data type, or the search reaches a bound of `options`.
+    /// Fails if the calls are not linearizable, none has a response, they fit no data type, or the search
+    /// reaches a bound of `options`.
     pub fn check(&self, options: &Options) -> Result<(), Rejection> {
         let history = self.history().map_err(|error| match error {
             HistoryError::MissingField { function, .. } => {

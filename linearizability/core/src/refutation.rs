@@ -1,6 +1,7 @@
 //! The raw result of a fast path or search that found no linearization.
 //!
-//! An *object* is an independent part of a history, such as one key. An *open* operation never got a response.
+//! An *object* is an independent part of a history, such as one key. An *open* operation never got a
+//! response.
 use crate::{
     DataType,
     fast::Operations,
@@ -20,7 +21,8 @@ pub(crate) struct Refutation {
 }
 
 impl Refutation {
-    /// Makes a refutation from operations without a linearization. The last one counts as stuck, because only a search could tell exactly.
+    /// Makes a refutation from operations without a linearization. The last one counts as stuck, because only
+    /// a search could tell exactly.
     pub(crate) fn of(mut core: Vec<u32>) -> Self {
         let stuck = *core.last().expect("nothing at all is linearizable");
         core.sort_unstable();
@@ -28,8 +30,9 @@ impl Refutation {
     }
 }
 
-/// Returns the operations that were called before `stuck` returned. One that returned later may have seen later operations, which are
-/// missing here. So it is left out if it changes nothing, or if it found a value that no operation had stored by then.
+/// Returns the operations that were called before `stuck` returned. One that returned later may have seen
+/// later operations, which are missing here. So it is left out if it changes nothing, or if it found a value
+/// that no operation had stored by then.
 pub(crate) fn called_by(operations: Operations<'_>, stuck: u32) -> Vec<u32> {
     // The model of etcd relies on all responses, also on later ones.
     if operations.history.data_type() == DataType::EtcdStore {

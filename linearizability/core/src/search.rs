@@ -1,10 +1,11 @@
-//! The search of Wing & Gong (1993) with Lowe's memo (2017), over windowed configurations. [`wgl`](crate::wgl) is the plain
-//! version, to be read first.
+//! The search of Wing & Gong (1993) with Lowe's memo (2017), over windowed configurations.
+//! [`wgl`](crate::wgl) is the plain version, to be read first.
 //!
-//! The search builds an order one operation at a time. A *configuration* sums up such a prefix by three things: the first return whose
-//! operation is not linearized yet (the *blocking* return), the set of operations that are open at that return and already linearized,
-//! and the state of the object. Two prefixes with the same configuration can be continued in the same ways, so the search enters each
-//! configuration once.
+//! The search builds an order one operation at a time. A *configuration* sums up such a prefix by three
+//! things: the first return whose operation is not linearized yet (the *blocking* return), the set of
+//! operations that are open at that return and already linearized, and the state of the object. Two prefixes
+//! with the same configuration can be continued in the same ways, so the search enters each configuration
+//! once.
 //!
 //! Two reductions keep the tree small; each is sound, and near misses of them are not:
 //!
@@ -16,16 +17,18 @@
 //!
 //! # Operations without a response
 //!
-//! They may take effect at any time after their calls, or never. A long history has thousands of them, of which any subset may have taken
-//! effect. So the search begins with less than all that is possible ([`Stage`]): it forgets which of them took effect on the way to a
-//! configuration, and lets few of them follow one another. An order that is found this way is valid. If there is none, the search lets each
-//! of them take effect any number of times: a history that has no linearization even then has none at all. Only a history that neither of
-//! the two decides is searched with nothing left out. If few operations have no response, nothing is left out from the start.
+//! They may take effect at any time after their calls, or never. A long history has thousands of them, of
+//! which any subset may have taken effect. So the search begins with less than all that is possible
+//! ([`Stage`]): it forgets which of them took effect on the way to a configuration, and lets few of them
+//! follow one another. An order that is found this way is valid. If there is none, the search lets each of
+//! them take effect any number of times: a history that has no linearization even then has none at all. Only
+//! a history that neither of the two decides is searched with nothing left out. If few operations have no
+//! response, nothing is left out from the start.
 //!
 //! # Terms
 //!
-//! Operations of one *class* have the same request and response. A *kind* is a class of operations without a response. A *slot* is the
-//! bit that an answered operation occupies in the mask `K` while it is open.
+//! Operations of one *class* have the same request and response. A *kind* is a class of operations without a
+//! response. A *slot* is the bit that an answered operation occupies in the mask `K` while it is open.
 pub(crate) mod window;
 pub(crate) mod bytes;
 pub(crate) mod mask;
@@ -67,7 +70,8 @@ pub(crate) enum Outcome {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Eager {
     Reads,
-    /// A deliberate bug that the tests must catch: any operation that leaves the current state unchanged goes first.
+    /// A deliberate bug that the tests must catch: any operation that leaves the current state unchanged goes
+    /// first.
     #[cfg(test)]
     UnchangedHere,
 }
@@ -83,11 +87,13 @@ pub(crate) enum Representative {
 
 /// A depth-first search for a linearization of one object. It branches in [`AnySearch::run`].
 pub(crate) struct Search<'a, K> {
-    /// The calls and returns in time order, with each operation's slot (or kind, if it is unanswered) and class.
+    /// The calls and returns in time order, with each operation's slot (or kind, if it is unanswered) and
+    /// class.
     window: Window,
     transitions: Transitions<'a>,
     rules: Rules,
-    /// The current stage. Its `is_held_back` records that the stage skipped a possibility, so that its failure refutes nothing.
+    /// The current stage. Its `is_held_back` records that the stage skipped a possibility, so that its
+    /// failure refutes nothing.
     stages: Stages,
     at: Position<K>,
     open: Open<K>,
@@ -222,7 +228,8 @@ impl<'a, K: Mask> Search<'a, K> {
         loop {
             self.advance();
             if self.at.event == self.window.events.len() {
-                // The unlimited stage may use an unanswered operation twice, and such an order is no linearization.
+                // The unlimited stage may use an unanswered operation twice, and such an order is no
+                // linearization.
                 let is_order = self.stages.current != Stage::Unlimited || self.has_each_once();
                 if !is_order {
                     self.give_up_stage();
@@ -260,21 +267,23 @@ impl<'a, K: Mask> Search<'a, K> {
 
     /// Returns whether the current configuration was not entered before.
     fn is_new(&mut self) -> bool {
-        // A stage may limit how many unanswered operations follow one another. At that limit the search has fewer candidates, so the memo
-        // must not take this visit for one below the limit. The lowest bit of the state tells the two apart.
+        // A stage may limit how many unanswered operations follow one another. At that limit the search has
+        // fewer candidates, so the memo must not take this visit for one below the limit. The lowest bit of
+        // the state tells the two apart.
         let is_last_in_row = matches!(self.stages.current, Stage::InARow(max) if self.at.in_a_row >= max);
         let state = self.at.state << 1 | u32::from(is_last_in_row);
         let configuration = (self.at.event as u32, state, self.at.linearized.clone());
         self.seen.insert(configuration, &self.unanswered, &self.window.kinds)
     }
 
-    /// Returns whether an operation without a response may be next. If this stage skips a possibility here, it notes that a later stage is
-    /// needed.
+    /// Returns whether an operation without a response may be next. If this stage skips a possibility here,
+    /// it notes that a later stage is needed.
     fn may_take_unanswered(&mut self) -> bool {
         let is_allowed = match self.stages.current {
             Stage::InARow(max) => {
                 let is_any_left = self.unanswered.is_any_left();
-                // Another path to here may have used up fewer of them and lead to an order, but this stage does not try it.
+                // Another path to here may have used up fewer of them and lead to an order, but this stage
+                // does not try it.
                 self.stages.is_held_back |=
                     self.unanswered.is_any_used_up() || is_any_left && self.at.in_a_row >= max;
                 self.at.in_a_row < max
@@ -434,7 +443,8 @@ impl<'a, K: Mask> Search<'a, K> {
 }
 
 impl<K: Mask + Send> AnySearch for Search<'_, K> {
-    /// The search branches here: it tries the next candidate of the last frame, and backtracks when none is left.
+    /// The search branches here: it tries the next candidate of the last frame, and backtracks when none is
+    /// left.
     fn run(&mut self, steps: u64) -> Outcome {
         let end = self.steps.saturating_add(steps);
         while self.steps < end {
@@ -473,8 +483,8 @@ impl<K: Mask + Send> AnySearch for Search<'_, K> {
         Outcome::OutOfSteps
     }
 
-    /// Returns the operation at the latest return that the search could not get past. After an exhaustive search that is the earliest
-    /// moment at which no linearization was left.
+    /// Returns the operation at the latest return that the search could not get past. After an exhaustive
+    /// search that is the earliest moment at which no linearization was left.
     fn stuck(&self) -> Option<u32> {
         match self.window.events.get(self.furthest.event) {
             Some(&Event::Return(operation)) => Some(operation),

@@ -1,6 +1,7 @@
 //! Finds orders that respect each client's session order, regardless of the timestamps.
 //!
-//! With real time as well, such an order is a linearization of a history with ties. Without it, it shows sequential consistency.
+//! With real time as well, such an order is a linearization of a history with ties. Without it, it shows
+//! sequential consistency.
 //!
 //! A *tie* is a call with the same timestamp as that client's previous response.
 pub mod bounds;
@@ -25,9 +26,9 @@ pub(crate) use sequential::{CustomOp, judge_in_time, search_in_time};
 pub enum Judgement {
     /// The history satisfies the model.
     Holds {
-        /// Linearizable: see [`Verdict::Linearizable`](crate::Verdict::Linearizable). Sequential: an order that explains all responses,
-        /// which `verify_sequential` checks. For weaker models, a total commit order that satisfies the model. Operations without a
-        /// response may be missing.
+        /// Linearizable: see [`Verdict::Linearizable`](crate::Verdict::Linearizable). Sequential: an order
+        /// that explains all responses, which `verify_sequential` checks. For weaker models, a total commit
+        /// order that satisfies the model. Operations without a response may be missing.
         order: Vec<usize>,
     },
     /// The history violates the model.
@@ -56,8 +57,8 @@ impl Judgement {
 pub struct Contradiction {
     /// The explanation, in a sentence or two.
     pub reason: String,
-    /// A few operations that violate the model by themselves, whatever else happened. Unless an exhaustive search found them, they are
-    /// minimal: removing one, with the reads of its value, removes the violation.
+    /// A few operations that violate the model by themselves, whatever else happened. Unless an exhaustive
+    /// search found them, they are minimal: removing one, with the reads of its value, removes the violation.
     pub operations: Vec<usize>,
 }
 

@@ -1,8 +1,9 @@
 //! Searches that know their data type: sets, locks, counters and banks.
 //!
-//! The general search tries every order of the open operations. Where operations commute, as increments do, or operations on different
-//! elements of a set, it gets lost among orders that all end alike. A [`Specialist`] does not tell these orders apart. But each of its
-//! steps costs more, so it takes over only when the general search has stalled.
+//! The general search tries every order of the open operations. Where operations commute, as increments do,
+//! or operations on different elements of a set, it gets lost among orders that all end alike. A
+//! [`Specialist`] does not tell these orders apart. But each of its steps costs more, so it takes over only
+//! when the general search has stalled.
 mod frontier;
 mod lock;
 mod set;

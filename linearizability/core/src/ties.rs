@@ -1,20 +1,23 @@
 //! Handles clients whose next call has the same timestamp as their last response.
 //!
-//! A client has one operation at a time, so its response precedes its next call, even if a coarse clock gives both the same time. Equal
-//! times of different clients imply no order, and every search treats them as concurrent. To model both, a moment at which a client gets a
-//! response and calls again is *stretched* ([`moments`]): the response comes first, then the call, and the events of other clients span the
-//! whole moment.
+//! A client has one operation at a time, so its response precedes its next call, even if a coarse clock gives
+//! both the same time. Equal times of different clients imply no order, and every search treats them as
+//! concurrent. To model both, a moment at which a client gets a response and calls again is *stretched*
+//! ([`moments`]): the response comes first, then the call, and the events of other clients span the whole
+//! moment.
 //!
-//! That is exact if only one client has such a tie at a moment. If several do, the order of their responses and calls is unknown, and no
-//! timestamps can express that. But a history is linearizable if and only if it is for some order of these responses. The checker looks for
-//! one:
+//! That is exact if only one client has such a tie at a moment. If several do, the order of their responses
+//! and calls is unknown, and no timestamps can express that. But a history is linearizable if and only if it
+//! is for some order of these responses. The checker looks for one:
 //!
-//! 1. All of these clients are answered, and then all of them call. Where little happens at one moment, this is enough.
+//! 1. All of these clients are answered, and then all of them call. Where little happens at one moment, this
+//!    is enough.
 //! 2. The ties are ignored. A history that has no order even then is not linearizable.
-//! 3. The search for sequential orders respects the order of each client as it is, and also respects real time here. It decides where each
-//!    value was written once, or where there are not many operations.
-//! 4. Otherwise there is the order from step 2, in which some operations of a client are exchanged. The responses at shared moments get an
-//!    order near it. If that is refuted, the moments that the refutation is about are ignored again, and get another order next.
+//! 3. The search for sequential orders respects the order of each client as it is, and also respects real
+//!    time here. It decides where each value was written once, or where there are not many operations.
+//! 4. Otherwise there is the order from step 2, in which some operations of a client are exchanged. The
+//!    responses at shared moments get an order near it. If that is refuted, the moments that the refutation
+//!    is about are ignored again, and get another order next.
 //!
 //! A `Plan` says how the ties of one shared moment are ordered: `InStep` is step 1, and `Ignored` is step 2.
 use crate::{
@@ -39,7 +42,8 @@ pub(crate) trait Tied: Sized {
     fn check_how_far(&self, options: &Options) -> Checked {
         self.check_as_timed(options).into()
     }
-    /// Returns whether some order of all operations respects each client's order and real time. `near` is an order that may be close to it.
+    /// Returns whether some order of all operations respects each client's order and real time. `near` is an
+    /// order that may be close to it.
     fn check_in_turn(&self, near: &[usize], options: &Options) -> Verdict;
 }
 
@@ -86,7 +90,8 @@ struct Attempt<'a, H> {
 }
 
 impl<H: Tied> Attempt<'_, H> {
-    /// Returns the history with each moment stretched by its plan, or `None` if the times leave no room for that.
+    /// Returns the history with each moment stretched by its plan, or `None` if the times leave no room for
+    /// that.
     fn planned(&self, plans: &[Plan]) -> Option<H> {
         let (times, clock) = self.moments.stretched(plans)?;
         Some(self.history.retimed(&times, clock))
@@ -102,8 +107,8 @@ impl<H: Tied> Attempt<'_, H> {
         planned.check_as_timed(&self.within(STEPS, MEMORY).explain(false))
     }
 
-    /// Looks for an order of the responses at shared moments, near an order of all operations that ignores the ties there. None if that
-    /// leads nowhere.
+    /// Looks for an order of the responses at shared moments, near an order of all operations that ignores
+    /// the ties there. None if that leads nowhere.
     fn repair(&self, mut order: Vec<usize>) -> Option<Verdict> {
         let mut plans = vec![Plan::Ignored; self.moments.len()];
         let mut attempts = vec![0; self.moments.len()];
@@ -118,7 +123,8 @@ impl<H: Tied> Attempt<'_, H> {
             for (moment, plan) in plans.iter_mut().enumerate().filter(|(_, plan)| **plan == Plan::Ignored) {
                 *plan = self.moments.near(moment, &positions, attempts[moment]);
             }
-            // The latest moment that a refutation is about is ignored again; if that does not help, the two before it, and so on.
+            // The latest moment that a refutation is about is ignored again; if that does not help, the two
+            // before it, and so on.
             let mut ignored = 1;
             order = loop {
                 left = left.checked_sub(1)?;

@@ -90,8 +90,8 @@ fn keeps_real_time(history: &History, order: &[usize]) -> Result<(), OrderError>
     Ok(())
 }
 
-/// Replays the order on the model, and checks each response. A *constant* history has only reads and an unknown initial value, so its
-/// reads need only agree.
+/// Replays the order on the model, and checks each response. A *constant* history has only reads and an
+/// unknown initial value, so its reads need only agree.
 pub(crate) fn gives_the_answers(history: &History, order: &[usize]) -> Result<(), OrderError> {
     if history.is_constant() {
         return constant::contradiction(history)

@@ -1,20 +1,25 @@
-//! The algorithm of Wing, Gong and Lowe (WGL), written to be read. [`check_model`](crate::check_model) is tested against it.
+//! The algorithm of Wing, Gong and Lowe (WGL), written to be read. [`check_model`](crate::check_model) is
+//! tested against it.
 //!
-//! Wing and Gong (*Testing and Verifying Concurrent Objects*, 1993) keep the calls and returns of a history in time order, and build a
-//! linearization from its start:
+//! Wing and Gong (*Testing and Verifying Concurrent Objects*, 1993) keep the calls and returns of a history
+//! in time order, and build a linearization from its start:
 //!
-//! 1. An operation is *minimal* if its call comes before the first return. Only such an operation can be linearized next.
-//! 2. If the model allows the response of a minimal operation, *lift* its call and return out of the history, and start from the front.
-//! 3. If no minimal operation is left to try, backtrack: *unlift* the latest operation, and try those after it.
+//! 1. An operation is *minimal* if its call comes before the first return. Only such an operation can be
+//!    linearized next.
+//! 2. If the model allows the response of a minimal operation, *lift* its call and return out of the history,
+//!    and start from the front.
+//! 3. If no minimal operation is left to try, backtrack: *unlift* the latest operation, and try those after
+//!    it.
 //!
-//! Lowe (*Testing for Linearizability*, 2017) adds a memo. The rest of the search depends only on the *configuration*: which operations
-//! are linearized, and the state that they led to. So no configuration is entered twice. Ten concurrent increments have 3,628,800 orders,
-//! but only 1,024 configurations.
+//! Lowe (*Testing for Linearizability*, 2017) adds a memo. The rest of the search depends only on the
+//! *configuration*: which operations are linearized, and the state that they led to. So no configuration is
+//! entered twice. Ten concurrent increments have 3,628,800 orders, but only 1,024 configurations.
 //!
 //! This version differs from the papers in four ways:
 //!
 //! * The history is an ordered set of events instead of a doubly linked list.
-//! * An unanswered operation has no return event. So the search may linearize it at any time after its call, and never has to.
+//! * An unanswered operation has no return event. So the search may linearize it at any time after its call,
+//!   and never has to.
 //! * A step of the model may have several outcomes, and the search tries each.
 //! * Times may be equal. Operations that touch are concurrent, unless they belong to one client.
 use std::collections::{BTreeMap, BTreeSet, HashSet};
@@ -23,8 +28,9 @@ use crate::{Call, HistoryError, Model, custom::well_formed};
 
 /// Returns a linearization as indices into `calls`, or `None` if there is none.
 ///
-/// The search has no bounds and no shortcuts. Its memory is at least quadratic in the number of calls, and each unanswered call can double
-/// it. Use [`check_model`](crate::check_model) for more than a few hundred calls.
+/// The search has no bounds and no shortcuts. Its memory is at least quadratic in the number of calls, and
+/// each unanswered call can double it. Use [`check_model`](crate::check_model) for more than a few hundred
+/// calls.
 ///
 /// ```
 /// # use synod_linearizability_core as synod_linearizability;
@@ -146,8 +152,8 @@ fn successors<M: Model>(
     states.into_iter().map(with_state).collect()
 }
 
-/// Returns whether an earlier operation of the same client is not linearized yet. Rule 1 misses that if the client called at the very time
-/// of its last response.
+/// Returns whether an earlier operation of the same client is not linearized yet. Rule 1 misses that if the
+/// client called at the very time of its last response.
 fn overtakes_its_client<Op, Output>(
     calls: &[Call<Op, Output>],
     linearized: &[bool],

@@ -1,10 +1,11 @@
 //! The built-in data types, and sets of them for inferring a history's type.
 use std::{fmt, str::FromStr};
 
-/// A built-in sequential specification, against which a history is checked. Each variant lists its [`Op`](crate::Op)s.
+/// A built-in sequential specification, against which a history is checked. Each variant lists its
+/// [`Op`](crate::Op)s.
 ///
-/// The checker infers the type from the operations. Name it if they fit several types, as reads alone do, or to choose a reentrant lock.
-/// By default, registers and containers start empty, and counters start at 0.
+/// The checker infers the type from the operations. Name it if they fit several types, as reads alone do, or
+/// to choose a reentrant lock. By default, registers and containers start empty, and counters start at 0.
 ///
 /// ```
 /// # use synod_linearizability_histories as synod_linearizability;
@@ -20,13 +21,15 @@ pub enum DataType {
     Register,
     /// A register with compare-and-set: `Read`, `Write`, `Cas`.
     CasRegister,
-    /// A store with keys: `Get`, `Put`, `Append`, `Delete`, `Cas`, `Inc`. Its model, `model::KeyValue`, is also that of the registers.
+    /// A store with keys: `Get`, `Put`, `Append`, `Delete`, `Cas`, `Inc`. Its model, `model::KeyValue`, is
+    /// also that of the registers.
     KeyValue,
     /// A FIFO queue: `Enq`, `Deq`.
     Queue,
     /// A stack: `Push`, `Pop`.
     Stack,
-    /// A set: `Add`, `Remove`, `Contains`. If a history has a `Read` of the whole set, its model is `model::WholeSet`.
+    /// A set: `Add`, `Remove`, `Contains`. If a history has a `Read` of the whole set, its model is
+    /// `model::WholeSet`.
     Set,
     /// A priority queue: `Insert`, `DeleteMin`.
     PriorityQueue,
@@ -42,14 +45,17 @@ pub enum DataType {
     ReentrantLock,
     /// A lock whose `Acquire` returns an increasing fencing token, and that only its owner may `Release`.
     FencedLock,
-    /// Keys whose version counts their writes: `GetVersioned`, `PutIfVersion`, `CasIfVersion`, and plain reads and writes.
+    /// Keys whose version counts their writes: `GetVersioned`, `PutIfVersion`, `CasIfVersion`, and plain
+    /// reads and writes.
     VersionedKeyValue,
-    /// All keys of etcd as one object, with its revisions, ranges, transactions, leases and compaction: `Etcd`.
+    /// All keys of etcd as one object, with its revisions, ranges, transactions, leases and compaction:
+    /// `Etcd`.
     EtcdStore,
 }
 
 impl DataType {
-    /// The general types, for which random histories can be generated. If a history fits several, the first is the narrowest.
+    /// The general types, for which random histories can be generated. If a history fits several, the first
+    /// is the narrowest.
     pub const ALL: [DataType; 13] = [
         DataType::Register,
         DataType::CasRegister,

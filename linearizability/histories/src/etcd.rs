@@ -1,8 +1,9 @@
-//! Requests to etcd and its responses, with the members that its robustness tests write. A member that is left out is zero.
+//! Requests to etcd and its responses, with the members that its robustness tests write. A member that is
+//! left out is zero.
 //!
-//! `Response::output` flattens a response into an array, which `shown` reads back: `"revision"` and its number; `"failed"` if a
-//! transaction took its failure branch; for each entry `"key = value"`, its revision and perhaps its version; non-zero counts; and `";"`
-//! after each step of a transaction.
+//! `Response::output` flattens a response into an array, which `shown` reads back: `"revision"` and its
+//! number; `"failed"` if a transaction took its failure branch; for each entry `"key = value"`, its revision
+//! and perhaps its version; non-zero counts; and `";"` after each step of a transaction.
 use serde::Deserialize;
 
 use crate::{Output, Value};
@@ -101,8 +102,8 @@ impl Entry {
     }
 }
 
-/// Returns what a response of [`Response::output`] shows: the revision that its request made, if it certainly made one, and the text and
-/// the revision of each entry with a value.
+/// Returns what a response of [`Response::output`] shows: the revision that its request made, if it certainly
+/// made one, and the text and the revision of each entry with a value.
 pub fn shown<'a>(
     request: &Request,
     reported: &'a [Value],
@@ -133,8 +134,8 @@ impl Response {
         [COMPACTED, FUTURE].into_iter().find(|known| self.client_error.contains(known))
     }
 
-    /// Returns the response to a request of this kind. etcd does not promise that the revision of a compaction or a defragmentation is
-    /// current.
+    /// Returns the response to a request of this kind. etcd does not promise that the revision of a
+    /// compaction or a defragmentation is current.
     pub fn output(&self, kind: Kind, has_versions: bool) -> Output {
         let mut reported = Vec::<Value>::new();
         if !self.client_error.is_empty() {

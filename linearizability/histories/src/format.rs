@@ -1,7 +1,7 @@
 //! Reads histories from text: Synod's own JSON lines, tables, and the formats of Jepsen and Porcupine.
 //!
-//! *Key columns* are those that the user declares to be part of an operation's key. *Unread* columns have names that the reader does not
-//! know.
+//! *Key columns* are those that the user declares to be part of an operation's key. *Unread* columns have
+//! names that the reader does not know.
 //!
 //! # Terms
 //!
@@ -54,17 +54,19 @@ use crate::{DataType, History, HistoryBuilder, HistoryError, Legend, Value, symb
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 #[non_exhaustive]
 pub enum Format {
-    /// One JSON object a line, which is Synod's own format; or an array of them; or a table with the same columns, separated by
-    /// commas.
+    /// One JSON object a line, which is Synod's own format; or an array of them; or a table with the same
+    /// columns, separated by commas.
     Jsonl,
-    /// Jepsen's history: EDN maps with `:process`, `:type`, `:f` and `:value`, one after the other or in one vector; the same in JSON; or
-    /// the table that Jepsen prints, alone or in its log. `:ok` took effect, `:fail` did not, `:info` is unknown.
+    /// Jepsen's history: EDN maps with `:process`, `:type`, `:f` and `:value`, one after the other or in one
+    /// vector; the same in JSON; or the table that Jepsen prints, alone or in its log. `:ok` took effect,
+    /// `:fail` did not, `:info` is unknown.
     Jepsen,
-    /// The console logs of Jepsen that come with Porcupine, of an etcd register. Here `:fail :cas` means that the operation took effect and
-    /// found something else.
+    /// The console logs of Jepsen that come with Porcupine, of an etcd register. Here `:fail :cas` means that
+    /// the operation took effect and found something else.
     Etcd,
-    /// The logs of a key–value store that come with Porcupine: EDN maps with `:key`, where an absent key reads as
-    /// the empty string, or as nil. Also Porcupine's own `Operation`s as JSON, such as the `operations.json` of etcd.
+    /// The logs of a key–value store that come with Porcupine: EDN maps with `:key`, where an absent key
+    /// reads as the empty string, or as nil. Also Porcupine's own `Operation`s as JSON, such as the
+    /// `operations.json` of etcd.
     PorcupineKv,
 }
 
@@ -82,7 +84,8 @@ impl Format {
         }
     }
 
-    /// Detects the format from the beginning of a text. The fallback is JSON lines, whose parser then reports the error.
+    /// Detects the format from the beginning of a text. The fallback is JSON lines, whose parser then reports
+    /// the error.
     pub fn of(text: &str) -> Format {
         Self::detect(text, &Legend::default())
     }
@@ -124,8 +127,8 @@ impl Format {
         }
     }
 
-    /// Returns the columns of a table of operations that [`History::read`] does not know by their names, and ignores. Other texts have
-    /// none.
+    /// Returns the columns of a table of operations that [`History::read`] does not know by their names, and
+    /// ignores. Other texts have none.
     ///
     /// ```
     /// # use synod_linearizability_histories as synod_linearizability;
@@ -224,7 +227,8 @@ impl ReadOptions {
         jepsen::unread_members(&self.translated(rows.as_deref().unwrap_or(text)))
     }
 
-    /// Applies the legend to Jepsen's events, for the reader of transactions. Other texts stay as they are, and so do malformed events.
+    /// Applies the legend to Jepsen's events, for the reader of transactions. Other texts stay as they are,
+    /// and so do malformed events.
     #[doc(hidden)]
     pub fn translated<'a>(&self, text: &'a str) -> Cow<'a, str> {
         let events =
@@ -247,7 +251,8 @@ impl ReadOptions {
         }
         if let Some(initial) = &self.initial {
             builder = builder.initial(initial.clone());
-            // An initial value such as `unset` is a value, as if an operation had written it. `interpret_initial` decides about `nil`.
+            // An initial value such as `unset` is a value, as if an operation had written it.
+            // `interpret_initial` decides about `nil`.
             if initial.characters().contains(char::is_alphabetic) && !csv::is_null(&initial.characters()) {
                 builder.legend.values.push((initial.characters(), false));
             }
@@ -273,8 +278,8 @@ impl History {
         Self::read_into(options.builder(), text, options)
     }
 
-    /// Reads a history with these key columns, and returns its unread columns. The caller must find out whether one of them is a
-    /// key, so this does not refuse a column such as `bucket` for its name.
+    /// Reads a history with these key columns, and returns its unread columns. The caller must find out
+    /// whether one of them is a key, so this does not refuse a column such as `bucket` for its name.
     #[doc(hidden)]
     pub fn read_with_columns(
         text: &str,

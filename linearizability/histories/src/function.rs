@@ -1,7 +1,7 @@
 //! The table of operations: their names, their arguments, and what they may answer.
 //!
-//! Formats, the packed form and the guess of the type all read this table, so that a new operation is one entry
-//! here, one in [`Op`](crate::Op) and one in its model.
+//! Formats, the packed form and the guess of the type all read this table, so that a new operation is one
+//! entry here, one in [`Op`](crate::Op) and one in its model.
 use crate::{DataType, Op, Output, Value, data_type::DataTypes};
 
 /// The kind of an operation, without its arguments.
@@ -49,7 +49,8 @@ fn is_same(one: &str, other: &str) -> bool {
     letters(one).eq(letters(other))
 }
 
-/// Other names that files use for operations. Only names with one meaning belong here: `insert` and `update` have several.
+/// Other names that files use for operations. Only names with one meaning belong here: `insert` and `update`
+/// have several.
 const SYNONYMS: [(&str, Function); 36] = [
     ("r", Read),
     ("w", Write),
@@ -140,7 +141,8 @@ impl Function {
         }
     }
 
-    /// Looks up an operation by its name here or by another usual one, in any case, with its words joined in any way.
+    /// Looks up an operation by its name here or by another usual one, in any case, with its words joined in
+    /// any way.
     pub(crate) fn named(name: &str) -> Option<Self> {
         // Most files use the exact name, which is much quicker to compare.
         let exact = Self::ALL.into_iter().find(|function| function.name() == name);
@@ -150,7 +152,8 @@ impl Function {
         })
     }
 
-    /// Returns whether this is the name of a swap that expects a missing key, and so is given only the new value.
+    /// Returns whether this is the name of a swap that expects a missing key, and so is given only the new
+    /// value.
     pub(crate) fn expects_no_value(name: &str) -> bool {
         is_same(name, "put-if-absent") || is_same(name, "setnx")
     }

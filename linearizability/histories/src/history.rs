@@ -3,8 +3,8 @@
 //! Operations keep the order in which they were given; that index is their number everywhere in this crate.
 //! They are packed into 56 bytes each, values as symbols, so that a million of them are no burden.
 //!
-//! A `Symbol` is an interned value, and `Symbol::NONE` is null. An *object* is a part that can be checked by itself: one key, or one
-//! element of a set.
+//! A `Symbol` is an interned value, and `Symbol::NONE` is null. An *object* is a part that can be checked by
+//! itself: one key, or one element of a set.
 use std::sync::Arc;
 
 use crate::{
@@ -178,7 +178,8 @@ impl History {
         self.operations[number].line as usize
     }
 
-    /// Returns how many lines of its file were left out because they have nothing of an operation: those of a log, say.
+    /// Returns how many lines of its file were left out because they have nothing of an operation: those of a
+    /// log, say.
     pub fn lines_left_out(&self) -> usize {
         self.left_out
     }
@@ -226,8 +227,8 @@ impl History {
         }
     }
 
-    /// Returns a copy in which operations with different labels in `parts` are on different objects, with numbers for keys. `parts` has
-    /// one label for each operation. Returns `None` if that splits no object.
+    /// Returns a copy in which operations with different labels in `parts` are on different objects, with
+    /// numbers for keys. `parts` has one label for each operation. Returns `None` if that splits no object.
     #[doc(hidden)]
     pub fn split(&self, parts: &[u64]) -> Option<History> {
         let mut history = self.clone();
@@ -257,7 +258,8 @@ impl History {
         self
     }
 
-    /// Returns the same history of a set, where each read of the whole set asks only whether it contains this element.
+    /// Returns the same history of a set, where each read of the whole set asks only whether it contains this
+    /// element.
     #[doc(hidden)]
     pub fn asking_for(mut self, element: Symbol) -> History {
         for Packed { class, .. } in &mut self.operations {
@@ -314,7 +316,8 @@ impl History {
         self.accounts
     }
 
-    /// Returns whether each element of a set is an object of its own, since no operation looks at two of them.
+    /// Returns whether each element of a set is an object of its own, since no operation looks at two of
+    /// them.
     #[doc(hidden)]
     #[inline]
     pub fn is_split_by_element(&self) -> bool {

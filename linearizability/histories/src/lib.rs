@@ -9,7 +9,8 @@ pub mod transactions;
 mod error;
 mod verdict;
 
-// The checkers work on the packed form of a history. Hidden items are for them, and may change with any version.
+// The checkers work on the packed form of a history. Hidden items are for them, and may change with any
+// version.
 #[doc(hidden)]
 pub mod history;
 #[doc(hidden)]

@@ -5,8 +5,9 @@ use crate::Value;
 
 /// A client's request to a built-in [`DataType`](crate::DataType). Its response is an [`Output`].
 ///
-/// Arguments are [`Value`]s: convert a number or a string with `into()`. The key belongs to the [`Operation`], and not to the `Op`. A variant
-/// whose documentation names no result returns [`Output::Null`].
+/// Arguments are [`Value`]s: convert a number or a string with `into()`. The key belongs to the
+/// [`Operation`], and not to the `Op`. A variant whose documentation names no result returns
+/// [`Output::Null`].
 ///
 /// ```
 /// # use synod_linearizability_histories as synod_linearizability;
@@ -55,7 +56,8 @@ pub enum Op {
     Insert(Value),
     /// Removes and returns the least value of a priority queue, or null if it is empty.
     DeleteMin,
-    /// Adds to a counter, or to the number under a key, where an absent key counts as 0. Returns the new value, or null.
+    /// Adds to a counter, or to the number under a key, where an absent key counts as 0. Returns the new
+    /// value, or null.
     Inc(i64),
     /// Adds like `Inc`, but returns the previous value, or null.
     FetchAdd(i64),
@@ -82,8 +84,8 @@ pub enum Op {
     GetAndSet(Value),
     /// Returns the array of a key's value and version, or null if it has no value.
     GetVersioned,
-    /// Overwrites a key if it has this version, as in the labs of MIT 6.5840. Returns whether it did, or the version that it found instead,
-    /// or null if all that is known is that it was tried.
+    /// Overwrites a key if it has this version, as in the labs of MIT 6.5840. Returns whether it did, or the
+    /// version that it found instead, or null if all that is known is that it was tried.
     PutIfVersion {
         /// The value that is written.
         value: Value,
@@ -99,7 +101,8 @@ pub enum Op {
         /// How often the key must have been written.
         version: i64,
     },
-    /// A request to etcd, in the JSON of its robustness tests. Returns an array of the revision and the results.
+    /// A request to etcd, in the JSON of its robustness tests. Returns an array of the revision and the
+    /// results.
     Etcd(Value),
 }
 
@@ -197,7 +200,8 @@ pub struct Operation {
     pub op: Op,
     /// When the client called, in any unit.
     pub call: u64,
-    /// The response and its time. `None` means that there was no response, so the operation may or may not have taken effect.
+    /// The response and its time. `None` means that there was no response, so the operation may or may not
+    /// have taken effect.
     pub returned: Option<Return>,
 }
 

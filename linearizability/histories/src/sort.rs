@@ -1,7 +1,8 @@
 //! Stable sorts that are compiled once.
 //!
-//! Each call of a slice's `sort_by_key` compiles a new copy of the whole sort, which takes about half a second of a release build.
-//! These functions sort indices with shared code, and then move the items. They allocate, so inner loops use the slice's own methods.
+//! Each call of a slice's `sort_by_key` compiles a new copy of the whole sort, which takes about half a
+//! second of a release build. These functions sort indices with shared code, and then move the items. They
+//! allocate, so inner loops use the slice's own methods.
 use std::cmp::Ordering;
 
 /// Sorts by a number, about as fast as [`slice::sort_by_key`] does.

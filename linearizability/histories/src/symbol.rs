@@ -1,7 +1,8 @@
 //! Values as one word each, so that a million operations fit into a few tens of megabytes.
 //!
 //! A small natural number stands for itself; everything else is an index into a table. Arrays are nodes of a
-//! trie: two arrays are equal if their nodes are, and all prefixes of a log together cost no more than the log.
+//! trie: two arrays are equal if their nodes are, and all prefixes of a log together cost no more than the
+//! log.
 use crate::{
     Value,
     hash::{FastMap, FastSet},

@@ -38,7 +38,8 @@ pub enum Status {
     Unknown,
 }
 
-/// One operation of a transaction. Each key holds a list, empty at first; or a register, as a list of at most one value.
+/// One operation of a transaction. Each key holds a list, empty at first; or a register, as a list of at most
+/// one value.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Operation {
     /// Adds at the end of a list. No value may be appended to a key twice. A register is overwritten.

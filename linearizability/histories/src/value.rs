@@ -11,7 +11,8 @@ pub enum Value {
 }
 
 impl Value {
-    /// Returns a number if it prints as exactly this text, and otherwise the text. So `0042` and `+42` differ from `42`.
+    /// Returns a number if it prints as exactly this text, and otherwise the text. So `0042` and `+42` differ
+    /// from `42`.
     #[doc(hidden)]
     pub fn parse(text: &str) -> Value {
         let is_padded = text != "0" && text.trim_start_matches('-').starts_with(['0', '+']);

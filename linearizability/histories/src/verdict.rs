@@ -9,7 +9,8 @@ use crate::Value;
 pub enum Verdict {
     /// Each operation seems to take effect at one moment between its call and its return.
     Linearizable {
-        /// One valid order. Operations without a response may be missing: they did not take effect. `verify` checks it.
+        /// One valid order. Operations without a response may be missing: they did not take effect. `verify`
+        /// checks it.
         order: Vec<usize>,
     },
     /// No order explains the responses.
@@ -28,18 +29,21 @@ pub enum Verdict {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Violation {
-    /// The operation whose response no order explains: at its return, and not before, the counterexample stops being linearizable.
+    /// The operation whose response no order explains: at its return, and not before, the counterexample
+    /// stops being linearizable.
     pub stuck: usize,
     /// The object, if it has a key.
     pub key: Option<Value>,
     /// The explanation, in one sentence.
     pub reason: String,
-    /// The defect of that response by itself, if one is evident: a missing value, or the value of a failed write. The reason includes it.
+    /// The defect of that response by itself, if one is evident: a missing value, or the value of a failed
+    /// write. The reason includes it.
     pub mistake: Option<String>,
-    /// A few operations, in call order, that contradict each other. They are not linearizable, whatever else happened.
+    /// A few operations, in call order, that contradict each other. They are not linearizable, whatever else
+    /// happened.
     pub counterexample: Vec<usize>,
-    /// An order of the counterexample's operations up to the moment where it gets stuck, as far as one is easily
-    /// found.
+    /// An order of the counterexample's operations up to the moment where it gets stuck, as far as one is
+    /// easily found.
     pub prefix: Vec<usize>,
 }
 

@@ -1,8 +1,8 @@
 //! Consistency models that are weaker than linearizability.
 //!
-//! None of them looks at real time; what counts is *session order*, the order in which each client called, and *reads-from*, which write
-//! each read saw. A client that never got a response ends there (the format has it continue under a new id), so its last operation may have
-//! taken effect or not.
+//! None of them looks at real time; what counts is *session order*, the order in which each client called,
+//! and *reads-from*, which write each read saw. A client that never got a response ends there (the format has
+//! it continue under a new id), so its last operation may have taken effect or not.
 //!
 //! | model | guarantee |
 //! |---|---|
@@ -12,10 +12,11 @@
 //!
 //! # Causal consistency and the session guarantees, exactly
 //!
-//! All five are checked in the framework of Biswas & Enea (OOPSLA 2019, §2), each operation a transaction of its own. Let `so` be session
-//! order and `wr` reads-from. The history satisfies a model if there is one total order `co` of its operations with `so ∪ wr ⊆ co`, such
-//! that whenever `r` reads key `x` from `w`, and `v ≠ w` is a write of `x` that must be *visible* to `r`, then `v` comes before `w` in
-//! `co`. What must be visible is the model:
+//! All five are checked in the framework of Biswas & Enea (OOPSLA 2019, §2), each operation a transaction of
+//! its own. Let `so` be session order and `wr` reads-from. The history satisfies a model if there is one
+//! total order `co` of its operations with `so ∪ wr ⊆ co`, such that whenever `r` reads key `x` from `w`, and
+//! `v ≠ w` is a write of `x` that must be *visible* to `r`, then `v` comes before `w` in `co`. What must be
+//! visible is the model:
 //!
 //! | model | `v` must be visible to `r` when |
 //! |---|---|
@@ -25,23 +26,25 @@
 //! | monotonic-writes | `v so·wr·so? r`: the client has read a later write of `v`'s client |
 //! | writes-follow-reads | `v (wr·so?)⁺·wr·so? r`: the client has read a write whose client had read `v` before, and so on |
 //!
-//! The initial value is a write before all others. So each model is polynomial: the required pairs `v → w` are
-//! known at once, and `co` exists if and only if they, `so` and `wr` have no cycle.
+//! The initial value is a write before all others. So each model is polynomial: the required pairs `v → w`
+//! are known at once, and `co` exists if and only if they, `so` and `wr` have no cycle.
 //!
-//! *Deviation* from Terry et al.: in their system of replicas, only the last two guarantees constrain the order in which a client's writes
-//! are applied. A history shows no replicas. Here all four assume that writes are ordered as their client issued them, and after what it
-//! had read (`so ∪ wr ⊆ co`, as for all levels in Biswas & Enea). So a client that reads its own *older* value has not read its writes, and
-//! the guarantees differ in what a read may miss.
+//! *Deviation* from Terry et al.: in their system of replicas, only the last two guarantees constrain the
+//! order in which a client's writes are applied. A history shows no replicas. Here all four assume that
+//! writes are ordered as their client issued them, and after what it had read (`so ∪ wr ⊆ co`, as for all
+//! levels in Biswas & Enea). So a client that reads its own *older* value has not read its writes, and the
+//! guarantees differ in what a read may miss.
 //!
 //! # Where they apply
 //!
-//! Sequential consistency applies to every type. The others need to know which write a read saw: registers and stores whose values, where
-//! read, were written once. A successful `cas` reads `from` and writes `to`. A failed one saw something else, an `append` saw what it does
-//! not say, and a value written twice may come from either: such operations are left out, which can hide a violation but not invent one. So
-//! a violation without them is real; otherwise the model is [`Judgement::NotApplicable`].
+//! Sequential consistency applies to every type. The others need to know which write a read saw: registers
+//! and stores whose values, where read, were written once. A successful `cas` reads `from` and writes `to`. A
+//! failed one saw something else, an `append` saw what it does not say, and a value written twice may come
+//! from either: such operations are left out, which can hide a violation but not invent one. So a violation
+//! without them is real; otherwise the model is [`Judgement::NotApplicable`].
 //!
-//! Causal memory (Ahamad et al. 1995) is another model: two readers may see two writes of a key in different orders forever. Stores that
-//! converge do not do that. Neither model implies the other.
+//! Causal memory (Ahamad et al. 1995) is another model: two readers may see two writes of a key in different
+//! orders forever. Stores that converge do not do that. Neither model implies the other.
 use std::{fmt, str::FromStr};
 
 use crate::{
@@ -104,8 +107,8 @@ impl Consistency {
         }
     }
 
-    /// Returns whether every history that satisfies `self` satisfies `other`. The four session guarantees are independent of each other,
-    /// and together weaker than causal consistency.
+    /// Returns whether every history that satisfies `self` satisfies `other`. The four session guarantees are
+    /// independent of each other, and together weaker than causal consistency.
     pub fn implies(self, other: Consistency) -> bool {
         let strength = |model| match model {
             Consistency::Linearizable => 3,
@@ -141,8 +144,9 @@ impl FromStr for Consistency {
 
 /// Checks whether a history satisfies a consistency model.
 ///
-/// Linearizability and sequential consistency are NP-complete in general, so their checks may end undecided at a bound
-/// of `options`. The others take time in proportion to operations times clients (times keys, for writes-follow-reads).
+/// Linearizability and sequential consistency are NP-complete in general, so their checks may end undecided
+/// at a bound of `options`. The others take time in proportion to operations times clients (times keys, for
+/// writes-follow-reads).
 pub fn check_consistency(history: &History, model: Consistency, options: &Options) -> Judgement {
     match model {
         Consistency::Linearizable => linearizable(check(history, options)),
@@ -154,9 +158,9 @@ pub fn check_consistency(history: &History, model: Consistency, options: &Option
     }
 }
 
-/// Returns the models weaker than linearizability, the stronger ones first, each with its judgement: for a history that is known not to be
-/// linearizable. What follows from a stronger model that holds is not checked again, and a model that reaches a bound is violated if a
-/// weaker one is.
+/// Returns the models weaker than linearizability, the stronger ones first, each with its judgement: for a
+/// history that is known not to be linearizable. What follows from a stronger model that holds is not checked
+/// again, and a model that reaches a bound is violated if a weaker one is.
 ///
 /// Each model may take [`Options::steps`], and all of them together [`Options::timeout`].
 pub fn weaker_models(history: &History, options: &Options) -> Vec<(Consistency, Judgement)> {

@@ -1,7 +1,8 @@
-//! Finds the isolation levels that a history of transactions satisfies, in the manner of Elle (Kingsbury & Alvaro, VLDB 2020).
+//! Finds the isolation levels that a history of transactions satisfies, in the manner of Elle (Kingsbury &
+//! Alvaro, VLDB 2020).
 //!
-//! Transactions append to lists and read them. A read of a list reveals the version order, which other histories hide. Adya's dependencies
-//! (1999) follow from it:
+//! Transactions append to lists and read them. A read of a list reveals the version order, which other
+//! histories hide. Adya's dependencies (1999) follow from it:
 //!
 //! ```text
 //! ww   T2 appended to a list next after T1
@@ -9,8 +10,8 @@
 //! rw   T1 read a list and T2 appended to it next
 //! ```
 //!
-//! Where they form a cycle there is an anomaly; the kinds of its dependencies say which one, and so which levels
-//! are ruled out ([`Model`] lists which level proscribes what).
+//! Where they form a cycle there is an anomaly; the kinds of its dependencies say which one, and so which
+//! levels are ruled out ([`Model`] lists which level proscribes what).
 //!
 //! ```
 //! # use synod_linearizability_isolation as synod_linearizability;
@@ -33,20 +34,21 @@
 //!
 //! # Terms
 //!
-//! * The edges between transactions are Adya's dependencies: `ww` (overwrites), `wr` (reads from) and `rw` (overwrites what was read).
-//! * A *junction* is an auxiliary node that joins many transactions to many others; the edge into it carries the kind, and the edges out
-//!   of it are `FREE`.
+//! * The edges between transactions are Adya's dependencies: `ww` (overwrites), `wr` (reads from) and `rw`
+//!   (overwrites what was read).
+//! * A *junction* is an auxiliary node that joins many transactions to many others; the edge into it carries
+//!   the kind, and the edges out of it are `FREE`.
 //!
 //! # What the verdicts mean
 //!
-//! A violation is certain. [`Verdict::Holds`] is certain for the observed history too: there is an order that explains every read.
-//! [`Verdict::NoAnomalyFound`] says less: several transactions appended to a list and no transaction read it afterwards, so the order of
-//! these appends was not seen. (That it is serializable is never in doubt: if the known dependencies have no cycle, any order that they
-//! allow explains the reads.)
+//! A violation is certain. [`Verdict::Holds`] is certain for the observed history too: there is an order that
+//! explains every read. [`Verdict::NoAnomalyFound`] says less: several transactions appended to a list and no
+//! transaction read it afterwards, so the order of these appends was not seen. (That it is serializable is
+//! never in doubt: if the known dependencies have no cycle, any order that they allow explains the reads.)
 //!
 //! - An aborted transaction's appends must not be seen, and its reads do not count.
-//! - A transaction of unknown outcome counts as committed if a committed one read what it appended, and as never
-//!   having happened otherwise.
+//! - A transaction of unknown outcome counts as committed if a committed one read what it appended, and as
+//!   never having happened otherwise.
 //! - Sessions are clients. Real time is from return to call; equal times count as concurrent.
 //!
 //! # What is left out
@@ -55,8 +57,9 @@
 //!
 //! # Registers
 //!
-//! A read of a register does not reveal the order of the writes. A model holds if some order of them has none of the cycles that the model
-//! proscribes. If it takes too long to find out, the verdict is [`Verdict::NoAnomalyFound`]. See [`TransactionHistory::of_registers`].
+//! A read of a register does not reveal the order of the writes. A model holds if some order of them has none
+//! of the cycles that the model proscribes. If it takes too long to find out, the verdict is
+//! [`Verdict::NoAnomalyFound`]. See [`TransactionHistory::of_registers`].
 //!
 //! ```
 //! # use synod_linearizability_isolation as synod_linearizability;

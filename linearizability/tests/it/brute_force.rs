@@ -1,4 +1,5 @@
-//! Linearizability by its definition: is there an order that respects real time and each client's order, and explains every response?
+//! Linearizability by its definition: is there an order that respects real time and each client's order, and
+//! explains every response?
 //!
 //! All orders are tried, with types of its own that share nothing with the crate.
 use synod_linearizability::{DataType, History, Op, Operation, Output, Value};
@@ -91,8 +92,8 @@ impl Objects {
     }
 }
 
-/// Applies an acquire (`takes`) or a release. `contents` has the last fencing token, if the lock has tokens, and then the owner once for
-/// each hold. Any greater token is valid, so the recorded one is returned.
+/// Applies an acquire (`takes`) or a release. `contents` has the last fencing token, if the lock has tokens,
+/// and then the owner once for each hold. Any greater token is valid, so the recorded one is returned.
 fn lock(
     contents: &mut Vec<Value>,
     kind: DataType,

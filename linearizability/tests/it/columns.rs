@@ -6,7 +6,8 @@ use synod_linearizability::{Consistency, Options, check_consistency, consistency
 
 use crate::{html, read, refused, refuted, table};
 
-/// Whether these rows are linearizable: a client, an operation, a key, a value, the start, the end, and a code.
+/// Whether these rows are linearizable: a client, an operation, a key, a value, the start, the end, and a
+/// code.
 #[track_caller]
 fn check_codes(rows: &str, is_linearizable: bool) {
     for column in ["status", "status_code", "http_status", "code"] {

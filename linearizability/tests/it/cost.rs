@@ -1,4 +1,5 @@
-//! Rejecting a history of a user's model costs about as much as accepting it, in steps of the model, and its explanation is short and true.
+//! Rejecting a history of a user's model costs about as much as accepting it, in steps of the model, and its
+//! explanation is short and true.
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use insta::assert_snapshot;

@@ -1,8 +1,8 @@
 //! Compares custom models with the built-in ones, and checks their objects, branches and malformed calls.
 //!
-//! `Model::step` pushes every state that can follow an operation with the given output. `Recipe` generates short random histories, some
-//! of them not linearizable; `unanswered: 5` leaves some calls without a response. The bounds on `linearizable` ensure that
-//! both verdicts occur.
+//! `Model::step` pushes every state that can follow an operation with the given output. `Recipe` generates
+//! short random histories, some of them not linearizable; `unanswered: 5` leaves some calls without a
+//! response. The bounds on `linearizable` ensure that both verdicts occur.
 use synod_linearizability::{
     Call, DataType, History, HistoryError, Model, Op, Operation, Options, OrderError, Output, Value, Verdict,
     check, check_model,

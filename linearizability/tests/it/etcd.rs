@@ -1,7 +1,7 @@
 //! The `operations.json` of etcd's robustness tests.
 //!
-//! The expected result is `✓` (linearizable) or `✗` (not linearizable). The last
-//! argument of `txn`, `put` and `list` is the store's revision in the response. `list(0, ..)` reads the current state.
+//! The expected result is `✓` (linearizable) or `✗` (not linearizable). The last argument of `txn`, `put` and
+//! `list` is the store's revision in the response. `list(0, ..)` reads the current state.
 use insta::assert_snapshot;
 use serde_json::{Value, json};
 
@@ -10,7 +10,8 @@ use crate::{expect, refused};
 /// A request and its response, as JSON.
 type Exchange = (Value, Value);
 
-/// Returns a file of these requests and responses, which follow two puts: `a` is 1 since revision 2, and `b` is 2 since revision 3.
+/// Returns a file of these requests and responses, which follow two puts: `a` is 1 since revision 2, and `b`
+/// is 2 since revision 3.
 fn history(exchanges: &[Exchange]) -> String {
     let start = [put("a", "1", 2), put("b", "2", 3)];
     let line = |(index, (input, output)): (i64, &Exchange)| {
@@ -43,7 +44,8 @@ fn put(key: &str, value: &str, revision: i64) -> Exchange {
     )
 }
 
-/// Returns a read of all keys as of revision `past`, which finds keys, their values and the revisions of these.
+/// Returns a read of all keys as of revision `past`, which finds keys, their values and the revisions of
+/// these.
 fn list(past: i64, found: &[(&str, &str, i64)], revision: i64) -> Exchange {
     let entry = |(key, value, changed): &(&str, &str, i64)| json!({"Key": key, "Value": {"Value": value}, "ModRevision": changed});
     let entries = found.iter().map(entry).collect::<Vec<_>>();

@@ -7,7 +7,8 @@ use synod_linearizability::{History, ReadOptions, transactions::TransactionHisto
 
 use crate::{event_pair, expect, refused};
 
-/// Returns a table of one client on the key `x`, as CSV and as JSON. Rows are separated by `;`, and have the operation and these columns.
+/// Returns a table of one client on the key `x`, as CSV and as JSON. Rows are separated by `;`, and have the
+/// operation and these columns.
 fn table_texts(columns: &str, rows: &str) -> [String; 2] {
     let rows = rows
         .split(';')
@@ -115,8 +116,8 @@ fn a_column_that_may_matter_is_refused() {
     table("value,version,ttl,timeout,bucket,host", "put,1,1.2.3,0,5000,a,b; get,2,1.2.3,0,5000,a,c", "✗");
 }
 
-/// Returns sequential operations of one client on the key `x`, in the JSON of Porcupine, a checker in Go. Each pair has the members of
-/// the input and of the output, with `'` for `"`.
+/// Returns sequential operations of one client on the key `x`, in the JSON of Porcupine, a checker in Go.
+/// Each pair has the members of the input and of the output, with `'` for `"`.
 pub(crate) fn porcupine(operations: &[(&str, &str)]) -> String {
     let line = |(index, (input, output)): (usize, &(&str, &str))| {
         let call = 2 * index;

@@ -1,8 +1,9 @@
 //! Tests that the HTML page is complete and self-contained.
 //!
-//! The page embeds its data as JSON. A row of `operations` is `[lane, key, call, return, label, line, linearization point, position in
-//! the order]`. `stuck` is the row of the blamed operation. `together` has `[row, rank of the call, rank of the return]` for each
-//! operation of the counterexample.
+//! The page embeds its data as JSON. A row of `operations` is `[lane, key, call, return, label, line,
+//! linearization point, position in the
+//! order]`. `stuck` is the row of the blamed operation. `together` has `[row, rank of the call, rank of the
+//! return]` for each operation of the counterexample.
 use serde_json::Value;
 use synod_linearizability::{
     DataType, History, Op, Operation, Options, Output, Verdict, check,

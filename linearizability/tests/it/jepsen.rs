@@ -1,8 +1,10 @@
-//! Random histories as Jepsen and its neighbours write them, read back, and checked beside a search that knows nothing of the crate.
+//! Random histories as Jepsen and its neighbours write them, read back, and checked beside a search that
+//! knows nothing of the crate.
 //!
-//! Clients call a real object, whose responses are true, or now and then one is not. What is written down differs as it does in the wild:
-//! processes have numbers or names, the value may come with the response, `:fail` and `:info`, independent keys, one event a line or all in
-//! a vector, JSON, the table of a log, or two recorders' files one after the other.
+//! Clients call a real object, whose responses are true, or now and then one is not. What is written down
+//! differs as it does in the wild: processes have numbers or names, the value may come with the response,
+//! `:fail` and `:info`, independent keys, one event a line or all in a vector, JSON, the table of a log, or
+//! two recorders' files one after the other.
 use synod_linearizability::{Options, Verdict, check, generate::Random};
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -32,7 +34,8 @@ enum Action {
     Release,
 }
 
-/// Jepsen's completion types: `:ok` took effect, `:fail` did not, and `:info` may have. `Never` has no completion event.
+/// Jepsen's completion types: `:ok` took effect, `:fail` did not, and `:info` may have. `Never` has no
+/// completion event.
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum End {
     Ok,
@@ -53,7 +56,8 @@ struct Operation {
     has_happened: bool,
 }
 
-/// One object: the values that it holds; of a bank, whether they are known, and else by how much they have changed.
+/// One object: the values that it holds; of a bank, whether they are known, and else by how much they have
+/// changed.
 #[derive(Clone, Debug)]
 struct Object {
     kind: Kind,
@@ -217,7 +221,8 @@ fn record(kind: Kind, keys: usize, random: &mut Random) -> Vec<Operation> {
             _ => End::Fail,
         };
         open[client] = None;
-        // After an unknown outcome, a client may continue as a new process. A process whose call never ends cannot call again.
+        // After an unknown outcome, a client may continue as a new process. A process whose call never ends
+        // cannot call again.
         if matches!(operations[number].end, End::Info | End::Never) && random.below(2) == 0 {
             processes[client] += 10;
         } else if operations[number].end == End::Never {
@@ -284,7 +289,8 @@ struct Style {
     is_keyed: bool,
     /// The value comes with the response.
     is_late: bool,
-    /// The syntax: 0 is lines of EDN, 1 an EDN vector, 2 lines of JSON, 3 a table, and 4 lines of EDN with their halves exchanged.
+    /// The syntax: 0 is lines of EDN, 1 an EDN vector, 2 lines of JSON, 3 a table, and 4 lines of EDN with
+    /// their halves exchanged.
     form: u64,
 }
 
@@ -400,7 +406,8 @@ fn is_linearizable(text: &str) -> bool {
     }
 }
 
-/// CI checks six thousand histories; `SYNOD_HISTORIES=100000 cargo test --release -- --include-ignored` checks more.
+/// CI checks six thousand histories; `SYNOD_HISTORIES=100000 cargo test --release -- --include-ignored`
+/// checks more.
 #[test]
 #[ignore = "slow"]
 fn histories_in_jepsens_forms_agree_with_a_search() {

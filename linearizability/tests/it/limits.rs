@@ -1,7 +1,7 @@
 //! Bounds on time and memory hold in every part of a check. Work is counted, and not timed.
 //!
-//! `weaker_models` returns a verdict for each model below linearizability: sequential consistency at index 0, and causal consistency at
-//! index 1.
+//! `weaker_models` returns a verdict for each model below linearizability: sequential consistency at index 0,
+//! and causal consistency at index 1.
 use std::time::Duration;
 
 use synod_linearizability::{
@@ -90,7 +90,8 @@ fn steps_that_copy_a_large_set_count_for_more() {
     assert_eq!(result[0], (Consistency::Sequential, Judgement::Unknown(Why::Steps(10_000))));
 }
 
-/// Each read of one key has to be compared with the last write of each of 400 clients. A table of these would fit the steps.
+/// Each read of one key has to be compared with the last write of each of 400 clients. A table of these would
+/// fit the steps.
 #[test]
 fn comparisons_with_many_writers_count_as_steps() {
     let load = Workload { clients: 400, operations: 4_000, ..Workload::default() };

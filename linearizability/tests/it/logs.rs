@@ -1,4 +1,5 @@
-//! Logs of stores as people have them: their names for operations, latencies in place of ends, and lines of other kinds.
+//! Logs of stores as people have them: their names for operations, latencies in place of ends, and lines of
+//! other kinds.
 use std::time::{Duration, Instant};
 
 use insta::assert_snapshot;
@@ -84,8 +85,8 @@ fn all_missing_columns_are_named_at_once() {
     ");
 }
 
-/// Returns a table with a put, and a get that finds nothing. It is linearizable only if the get may precede the put. `header` names the
-/// time columns, and `put` and `get` are their cells.
+/// Returns a table with a put, and a get that finds nothing. It is linearizable only if the get may precede
+/// the put. `header` names the time columns, and `put` and `get` are their cells.
 fn miss(header: &str, put: &str, get: &str) -> String {
     format!("client,op,key,value,{header}\na,put,x,1,{put}\nb,get,x,,{get}\n")
 }
@@ -207,7 +208,8 @@ fn lines_that_may_be_operations_are_refused() {
     assert_snapshot!(refused(&format!("the test begins\n{whole}")), @"line 1: `the test begins` is not JSON");
 }
 
-/// Returns the time scale of a history's HTML page (origin, ticks per unit, unit), and the return time of its last row.
+/// Returns the time scale of a history's HTML page (origin, ticks per unit, unit), and the return time of its
+/// last row.
 fn page_times(text: &str) -> (Value, Value) {
     let data = html::data(&html::page(&read(text)));
     let last = data["operations"].as_array().and_then(|rows| rows.last()).expect("an operation")[3].clone();
@@ -239,7 +241,8 @@ fn a_page_counts_its_times_from_the_start() {
     assert_eq!(page_times(&rows(["0", "1", "2", "3"])), (Value::Null, 3.into()));
 }
 
-/// Returns a table of four rounds, in each of which every client writes once. `time(round, position)` formats a timestamp.
+/// Returns a table of four rounds, in each of which every client writes once. `time(round, position)` formats
+/// a timestamp.
 fn rounds(clients: u32, time: impl Fn(u32, u32) -> String) -> String {
     let row = |number: u32| {
         let round = number / clients;

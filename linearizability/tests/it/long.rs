@@ -1,7 +1,8 @@
-//! Sets, counters, banks and locks of 20 clients, with 1 % of the calls unanswered: each is decided within a count of steps.
+//! Sets, counters, banks and locks of 20 clients, with 1 % of the calls unanswered: each is decided within a
+//! count of steps.
 //!
-//! `Objects` is the tests' sequential reference implementation, which supplies the responses. A *fence* is a fencing token, which must
-//! increase with each acquisition.
+//! `Objects` is the tests' sequential reference implementation, which supplies the responses. A *fence* is a
+//! fencing token, which must increase with each acquisition.
 use std::collections::BTreeSet;
 
 use synod_linearizability::{
@@ -14,8 +15,8 @@ use crate::{
     of_type,
 };
 
-/// Returns a linearizable history, in the order in which its operations took effect. Half of the unanswered ones never did, and the others
-/// late.
+/// Returns a linearizable history, in the order in which its operations took effect. Half of the unanswered
+/// ones never did, and the others late.
 fn operations(data_type: DataType, length: usize, op: impl Fn(&mut Random) -> Op) -> Vec<Operation> {
     let mut random = Random::new(1);
     let mut free = (0..20).map(|client| (random.below(1_000), client)).collect::<BTreeSet<_>>();
@@ -25,7 +26,8 @@ fn operations(data_type: DataType, length: usize, op: impl Fn(&mut Random) -> Op
         let operation = Operation::called(client, call, op(&mut random));
         let moment = call + random.below(1_000);
         let end = moment + random.below(1_000);
-        // `moment` is when the operation takes effect. Two in 200 get no response: one takes effect after all others, and one late.
+        // `moment` is when the operation takes effect. Two in 200 get no response: one takes effect after all
+        // others, and one late.
         let (moment, end_seen) = match random.below(200) {
             0 => (u64::MAX, None),
             1 => (moment + random.below(20_000), None),
@@ -53,7 +55,8 @@ fn check_bounded(data_type: DataType, operations: &[Operation]) -> (History, Ver
     (history, verdict)
 }
 
-/// The history must be linearizable. Then `corrupt` changes the first late response that it can, and that one must be blamed.
+/// The history must be linearizable. Then `corrupt` changes the first late response that it can, and that one
+/// must be blamed.
 fn check_both(
     data_type: DataType,
     length: usize,

@@ -85,7 +85,8 @@ fn violation(history: &History) -> Option<Violation> {
             let counterexample_history = history.restricted_to(&violation.counterexample);
             let text = || format!("{violation:?}\n{}", history.to_jsonl());
             assert!(violation.counterexample.contains(&violation.stuck), "{}", text());
-            // Brute force knows the general types, from their usual start. The others have oracles in their own tests.
+            // Brute force knows the general types, from their usual start. The others have oracles in their
+            // own tests.
             let is_general = DataType::ALL.contains(&counterexample_history.data_type())
                 && counterexample_history.initial().is_none()
                 && !counterexample_history

@@ -1,7 +1,8 @@
 //! Histories checked while they happen: the alarm comes with the first answer whose prefix has no order.
 //!
-//! `Recipe` generates short random histories, some of them not linearizable. `monitor.held()` is the number of operations that it still
-//! stores, and `monitor.call` takes (client, key, operation). The bounds on the counts ensure that both outcomes occur.
+//! `Recipe` generates short random histories, some of them not linearizable. `monitor.held()` is the number
+//! of operations that it still stores, and `monitor.call` takes (client, key, operation). The bounds on the
+//! counts ensure that both outcomes occur.
 use synod_linearizability::{
     Alarm, DataType, History, HistoryBuilder, HistoryError, Monitor, Op, Operation, Options, Output, Verdict,
     check,
@@ -28,15 +29,16 @@ fn events(operations: &[Operation]) -> Vec<(u64, Event)> {
     events
 }
 
-/// Feeds all events. Returns the first alarm with its event's index, and the peak number of stored operations. The peak is `None` if
-/// there was no alarm and the monitor gave up on an object.
+/// Feeds all events. Returns the first alarm with its event's index, and the peak number of stored
+/// operations. The peak is `None` if there was no alarm and the monitor gave up on an object.
 fn alarm(data_type: DataType, operations: &[Operation]) -> (Option<(usize, Alarm)>, Option<usize>) {
     let mut monitor = Monitor::new(data_type).accounts(ACCOUNTS);
     let mut held = 0;
     for (index, (_, event)) in events(operations).into_iter().enumerate() {
         match event {
             Event::Call(number) => {
-                // Each operation gets a client of its own, because a client's next call may sort before its last return.
+                // Each operation gets a client of its own, because a client's next call may sort before its
+                // last return.
                 let Operation { key, op, returned, .. } = operations[number].clone();
                 monitor.call(number as u64, key, op).unwrap();
                 if returned.is_none() {
@@ -78,7 +80,8 @@ fn is_linearizable(history: &History) -> bool {
     matches!(check(history, &Options::default().explain(false)), Verdict::Linearizable { .. })
 }
 
-/// Compares the alarm with a check of the prefixes that end before and after it. Returns `true` if there was no alarm.
+/// Compares the alarm with a check of the prefixes that end before and after it. Returns `true` if there was
+/// no alarm.
 fn check_alarm(history: &History) -> bool {
     let data_type = history.data_type();
     let operations = history.operations().collect::<Vec<_>>();
@@ -115,7 +118,8 @@ fn short_histories_of_all_types_alarm_at_once() {
     }
 }
 
-/// Copies one response over another, if both are of the same function. The monitor must notice even after it has dropped old operations.
+/// Copies one response over another, if both are of the same function. The monitor must notice even after it
+/// has dropped old operations.
 fn corrupted(history: &History, random: &mut Random) -> History {
     let mut operations = history.operations().collect::<Vec<_>>();
     let one = random.below(operations.len() as u64);
@@ -138,7 +142,8 @@ fn long_histories_alarm_at_once() {
         let mut alarms = 0;
         for seed in 0..16 {
             let mut random = Random::new(seed);
-            // In a container the order of concurrent operations stays open for long, and equal values hide it.
+            // In a container the order of concurrent operations stays open for long, and equal values hide
+            // it.
             let is_hard = matches!(
                 data_type,
                 DataType::Queue | DataType::Stack | DataType::PriorityQueue | DataType::AppendLog
@@ -260,7 +265,8 @@ fn an_object_that_stays_above_its_average_steps_is_left_undecided() {
     assert_eq!((monitor.undecided(), monitor.held()), (1, 0));
 }
 
-/// The monitor skips the abandoned writes that cannot matter. A false alarm shows that it skipped one too many.
+/// The monitor skips the abandoned writes that cannot matter. A false alarm shows that it skipped one too
+/// many.
 #[test]
 fn abandoned_writes_among_appends_and_swaps_raise_no_false_alarm() {
     let op = |nth: u64, random: &mut Random| {

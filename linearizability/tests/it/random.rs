@@ -1,7 +1,7 @@
 //! Random histories against the definition, and long ones that are linearizable by construction.
 //!
-//! `violation` runs the checker and verifies its result; `stuck` is the operation that it blames. A *tie* is a call at the very time of
-//! the same client's last response.
+//! `violation` runs the checker and verifies its result; `stuck` is the operation that it blames. A *tie* is
+//! a call at the very time of the same client's last response.
 use synod_linearizability::{
     DataType, History, HistoryBuilder, Op, Operation, Options, Output, Value, Verdict, check,
     generate::{Random, Workload, operations, unique_operations},
@@ -20,8 +20,8 @@ pub(crate) struct Recipe {
 }
 
 impl Recipe {
-    /// Returns a few operations with random intervals, many of which touch, and answers that are random or, half the time, those of a
-    /// random order with one of them corrupted now and then.
+    /// Returns a few operations with random intervals, many of which touch, and answers that are random or,
+    /// half the time, those of a random order with one of them corrupted now and then.
     pub(crate) fn history(self, random: &mut Random) -> History {
         if random.below(2) == 0 {
             return self.random_answers(random);
@@ -144,7 +144,8 @@ impl Recipe {
     }
 }
 
-/// Returns whether an order explains all that was answered before this response. With ties, it is unknown which responses came before.
+/// Returns whether an order explains all that was answered before this response. With ties, it is unknown
+/// which responses came before.
 fn is_first(history: &History, wrong: usize) -> bool {
     let operations = history.operations().collect::<Vec<_>>();
     let moment = |number: usize| operations[number].returned.as_ref().map(|end| (end.at, number));
@@ -164,7 +165,8 @@ fn is_first(history: &History, wrong: usize) -> bool {
     brute_force::is_linearizable(&before.finish().expect("a history has a beginning"))
 }
 
-/// CI checks ten thousand histories; `SYNOD_HISTORIES=1000000 cargo test --release -- --include-ignored` checks a million.
+/// CI checks ten thousand histories; `SYNOD_HISTORIES=1000000 cargo test --release -- --include-ignored`
+/// checks a million.
 #[test]
 #[ignore = "slow"]
 fn all_types_agree_with_brute_force() {
@@ -221,7 +223,8 @@ fn what_is_linearizable_by_construction_is_found_so() {
     }
 }
 
-/// A search that at first ignores which unanswered transfers took effect would not reach the wrong read within these steps.
+/// A search that at first ignores which unanswered transfers took effect would not reach the wrong read
+/// within these steps.
 #[test]
 fn a_wrong_answer_is_found_in_spite_of_a_few_lost_calls() {
     let load =

@@ -110,7 +110,8 @@ fn coarse(history: &History, unit: u64) -> Vec<Operation> {
     history.operations().map(coarsened).collect()
 }
 
-/// Returns a few operations of few clients, many at the same moment; two thirds of the histories have one replaced response.
+/// Returns a few operations of few clients, many at the same moment; two thirds of the histories have one
+/// replaced response.
 fn random_history(data_type: DataType, random: &mut Random) -> History {
     let load = Workload {
         clients: 1 + random.below(3),

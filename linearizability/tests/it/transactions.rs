@@ -1,4 +1,5 @@
-//! Isolation levels of histories of transactions: each anomaly of the literature, a brute-force search, both formats.
+//! Isolation levels of histories of transactions: each anomaly of the literature, a brute-force search, both
+//! formats.
 mod anomalies;
 mod brute_force;
 mod formats;

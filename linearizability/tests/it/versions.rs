@@ -1,8 +1,9 @@
 //! Keys with versions, and writes that answer the old value.
 //!
-//! The expected result is `✓` (linearizable), `✗` (not linearizable), or a part of the message with which the file is refused.
-//! `porcupine` takes (input, output) members of sequential operations. In the labs of MIT 6.5840, `Op` 0 is a get and 1 a put. `events`
-//! takes Jepsen's (function, argument, members of the completion), here with values of the form `[key [version value]]`.
+//! The expected result is `✓` (linearizable), `✗` (not linearizable), or a part of the message with which the
+//! file is refused. `porcupine` takes (input, output) members of sequential operations. In the labs of MIT
+//! 6.5840, `Op` 0 is a get and 1 a put. `events` takes Jepsen's (function, argument, members of the
+//! completion), here with values of the form `[key [version value]]`.
 use insta::assert_snapshot;
 use proptest::prelude::*;
 use synod_linearizability::{
@@ -87,7 +88,8 @@ fn random_ops() -> impl Strategy<Value = Vec<RandomOp>> {
     prop::collection::vec((0..8_u64, 0..6_u64, prop::bool::weighted(0.8), 0..4_u8, 0..3_i64, 0..3_i64), 1..7)
 }
 
-/// Returns a history of registers that start with 0, in which `make` says what each operation asks and is answered.
+/// Returns a history of registers that start with 0, in which `make` says what each operation asks and is
+/// answered.
 fn history(
     random_ops: &[RandomOp],
     data_type: DataType,

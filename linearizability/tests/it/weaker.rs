@@ -1,7 +1,8 @@
 //! The weaker models: against their definitions, and on the examples of the literature.
 //!
-//! `definitions` is a brute-force oracle, so it is used only for histories of up to 7 operations. `is_arbitration` checks that a total
-//! order justifies every read under the model. A history is *unambiguous* if each read's write is known.
+//! `definitions` is a brute-force oracle, so it is used only for histories of up to 7 operations.
+//! `is_arbitration` checks that a total order justifies every read under the model. A history is
+//! *unambiguous* if each read's write is known.
 mod definitions;
 mod laws;
 mod literature;
@@ -12,7 +13,8 @@ use synod_linearizability::{
     consistency::{Judgement, verify_sequential},
 };
 
-/// Checks a history without bounds; an order or a contradiction is verified before it is believed. `None` where the model does not apply.
+/// Checks a history without bounds; an order or a contradiction is verified before it is believed. `None`
+/// where the model does not apply.
 fn satisfies(history: &History, model: Consistency) -> Option<bool> {
     let text = |judgement: &Judgement| format!("{model}: {judgement:?}\n{}", history.to_jsonl());
     let judgement = check_consistency(history, model, &Options::default());

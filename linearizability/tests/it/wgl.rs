@@ -1,4 +1,5 @@
-//! Compares the fast search with the plain algorithm of Wing, Gong and Lowe on seeded random histories, and that with the definition.
+//! Compares the fast search with the plain algorithm of Wing, Gong and Lowe on seeded random histories, and
+//! that with the definition.
 //!
 //! The bounds on `linearizable` ensure that both verdicts occur.
 use synod_linearizability::{
@@ -39,7 +40,8 @@ fn the_definition_and_the_built_in_checks_agree_with_wgl() {
     compare_built_in(DataType::Queue, &model::Queue);
 }
 
-/// Counters modulo 3 that may lose an increment. A request is (counter, amount), and the response is the previous count.
+/// Counters modulo 3 that may lose an increment. A request is (counter, amount), and the response is the
+/// previous count.
 struct LossyDials;
 
 impl Model for LossyDials {
@@ -66,7 +68,8 @@ impl Model for LossyDials {
     }
 }
 
-/// Returns calls of three clients on a coarse clock. The calls take effect in the order of the list, which their times may contradict.
+/// Returns calls of three clients on a coarse clock. The calls take effect in the order of the list, which
+/// their times may contradict.
 fn random_calls(random: &mut Random) -> Vec<Call<(u64, u64), u64>> {
     let counters = 1 + random.below(2);
     let longest = random.below(5);

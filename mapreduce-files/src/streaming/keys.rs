@@ -1,8 +1,8 @@
-//! Selects the key fields of a line, and partitions and orders keys, like Hadoop's `KeyFieldBasedPartitioner` and
-//! `KeyFieldBasedComparator`.
+//! Selects the key fields of a line, and partitions and orders keys, like Hadoop's `KeyFieldBasedPartitioner`
+//! and `KeyFieldBasedComparator`.
 //!
-//! For a custom order, each key is encoded as a sort key whose byte order is the requested order. So pairs are sorted, spilled and merged
-//! as usual.
+//! For a custom order, each key is encoded as a sort key whose byte order is the requested order. So pairs
+//! are sorted, spilled and merged as usual.
 use std::hash::Hasher;
 
 use memchr::memmem;
@@ -17,7 +17,8 @@ use crate::{buffer::hash, error::Error};
 pub struct Keys {
     /// The separator between the fields that a mapper prints. It is not empty.
     pub separator: String,
-    /// The key is this many fields, and the value is the rest. A line with fewer fields is a key with an empty value.
+    /// The key is this many fields, and the value is the rest. A line with fewer fields is a key with an
+    /// empty value.
     pub fields: u32,
     /// The separator between key and value in the lines that the reducer reads.
     pub reducer_separator: String,
@@ -25,7 +26,8 @@ pub struct Keys {
     pub part_separator: String,
     /// Keys in which these parts are the same go to the same reduce task. Empty: the whole key counts.
     pub partition: Vec<KeyPart>,
-    /// Keys are compared by these parts. Empty: by all their bytes. Pairs that are equal by these parts stay in the order of the input.
+    /// Keys are compared by these parts. Empty: by all their bytes. Pairs that are equal by these parts stay
+    /// in the order of the input.
     pub order: Vec<KeyPart>,
 }
 
@@ -43,7 +45,8 @@ impl Default for Keys {
     }
 }
 
-/// A part of a key, and how it is compared. `-k2,3.4nr` is from field 2 to the fourth byte of field 3, as a number, the largest first.
+/// A part of a key, and how it is compared. `-k2,3.4nr` is from field 2 to the fourth byte of field 3, as a
+/// number, the largest first.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct KeyPart {
     /// Fields and bytes are counted from 1.
@@ -55,8 +58,8 @@ pub struct KeyPart {
 }
 
 impl KeyPart {
-    /// Reads options as Hadoop and `sort` take them: `-k1,1 -k2,2nr`, or `-n`, `-r` and `-nr` for the whole key and for parts without
-    /// letters of their own.
+    /// Reads options as Hadoop and `sort` take them: `-k1,1 -k2,2nr`, or `-n`, `-r` and `-nr` for the whole
+    /// key and for parts without letters of their own.
     ///
     /// # Errors
     /// Fails on any other option.

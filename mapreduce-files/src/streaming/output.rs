@@ -65,7 +65,8 @@ enum File {
 }
 
 impl Output {
-    /// Creates the writer. `printed` has the field separator of the incoming lines, and their number of key fields.
+    /// Creates the writer. `printed` has the field separator of the incoming lines, and their number of key
+    /// fields.
     pub(crate) fn new(file: PartFile, streaming: &Streaming, printed: (&str, u32), longest: usize) -> Output {
         let format = &streaming.output;
         let separators =
@@ -86,7 +87,8 @@ impl Output {
         self.lines.take(bytes, &mut |line| write_line(&mut self.file, line, (printed, *fields), written))
     }
 
-    /// Terminates the last line if necessary. What comes next, from another program or in another part, must not run into it.
+    /// Terminates the last line if necessary. What comes next, from another program or in another part, must
+    /// not run into it.
     pub(crate) fn end_line(&mut self) -> Result<(), Error> {
         if let Some((printed, fields, written)) = &self.separators {
             self.lines.finish(&mut |line| write_line(&mut self.file, line, (printed, *fields), written))?;

@@ -1,4 +1,5 @@
-//! The working directory and environment of programs: the files shipped with the job, and variables that describe the task.
+//! The working directory and environment of programs: the files shipped with the job, and variables that
+//! describe the task.
 use std::{
     collections::BTreeSet,
     fs, io,
@@ -103,8 +104,9 @@ impl Drop for WorkDir {
     }
 }
 
-/// Links a file into the working directory. A program may look for files beside its real path, as Python does for modules, and a symbolic
-/// link would lead it elsewhere. So symbolic links are only for folders, and for files on other disks.
+/// Links a file into the working directory. A program may look for files beside its real path, as Python does
+/// for modules, and a symbolic link would lead it elsewhere. So symbolic links are only for folders, and for
+/// files on other disks.
 fn link(from: &Path, to: &Path) -> io::Result<()> {
     fs::hard_link(from, to).or_else(|_| symlink(from, to))
 }

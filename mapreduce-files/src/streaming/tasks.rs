@@ -1,7 +1,8 @@
 //! Runs the tasks of streaming jobs.
 //!
-//! Mappers and reducers are external programs, which `pipe` runs. An `Order` is the coordinator's assignment, and `is_wanted` turns false
-//! when it is cancelled. A command's `place` describes its input for error messages.
+//! Mappers and reducers are external programs, which `pipe` runs. An `Order` is the coordinator's assignment,
+//! and `is_wanted` turns false when it is cancelled. A command's `place` describes its input for error
+//! messages.
 use synod_mapreduce::{Attempt, Counters, Order, Phase};
 
 use super::{
@@ -60,7 +61,8 @@ struct Pairs<'a> {
     streaming: &'a Streaming,
     buffer: Buffer<'a>,
     lines: Lines,
-    /// Buffers for a custom key order, under which a pair is stored as its sort key (`rank`) and its `whole` line.
+    /// Buffers for a custom key order, under which a pair is stored as its sort key (`rank`) and its `whole`
+    /// line.
     rank: Vec<u8>,
     whole: Vec<u8>,
 }
@@ -95,7 +97,8 @@ impl Task<'_> {
         }
     }
 
-    /// Runs mappers over the input of this task, one after the other, and passes their output to `take`. Returns how many lines they read.
+    /// Runs mappers over the input of this task, one after the other, and passes their output to `take`.
+    /// Returns how many lines they read.
     fn run_mappers(&self, counts: &mut Counters, take: &mut Take<'_>) -> Result<u64, Ended> {
         let longest = self.plan.memory / 2;
         let pieces = self.plan.pieces(self.order.task.number)?;
@@ -150,7 +153,8 @@ impl Task<'_> {
             let at = WorkDir::new(self.streaming, self.plan, &format!("{}-combiner", self.attempt.0))?;
             let command = self.command(combiner, Phase::Map, place, None, &at);
             let mut pairs = Pairs::new(self, self.plan.partitions, self.plan.run(self.order.attempt.0));
-            // Without a pair there is nothing to combine, and the usual program would print something all the same.
+            // Without a pair there is nothing to combine, and the usual program would print something all the
+            // same.
             if merge.pair().is_some() {
                 let mut take = |bytes: &[u8]| pairs.take(&command, Some(bytes));
                 pipe(&command, self.feed(merge), &mut take, &mut counts, self.is_wanted)?;
@@ -208,7 +212,8 @@ impl Task<'_> {
         }
     }
 
-    /// Returns the separator between key and value, or `None` if keys have a custom order and the values are whole lines.
+    /// Returns the separator between key and value, or `None` if keys have a custom order and the values are
+    /// whole lines.
     fn separator(&self) -> Option<Vec<u8>> {
         let keys = &self.streaming.keys;
         keys.order.is_empty().then(|| keys.reducer_separator.clone().into_bytes())
@@ -243,8 +248,8 @@ impl Task<'_> {
             self.streaming.output.reducer_keys.as_ref().map_or(("\t", 1), |(it, fields)| (it, *fields));
         let Some(reducer) = &self.streaming.reducer else { return self.write_sorted(merge) };
         let mut out = self.output(reducer_keys)?;
-        // A reducer runs even without input, because it may have side effects. Its output is then discarded, as in Hadoop, because a
-        // typical reducer ends by printing its last key and would print an empty one.
+        // A reducer runs even without input, because it may have side effects. Its output is then discarded,
+        // as in Hadoop, because a typical reducer ends by printing its last key and would print an empty one.
         let is_empty = merge.pair().is_none();
         let at = WorkDir::new(self.streaming, self.plan, &self.attempt.0.to_string())?;
         let command =
@@ -259,7 +264,8 @@ impl Task<'_> {
 
 impl<'a> Pairs<'a> {
     fn new(task: &Task<'a>, partitions: u32, run: std::path::PathBuf) -> Pairs<'a> {
-        // The buffer gets no combiner function, because a streaming combiner is a program that runs afterwards.
+        // The buffer gets no combiner function, because a streaming combiner is a program that runs
+        // afterwards.
         let buffer = Buffer::new(task.plan, partitions, None, run);
         let lines = Lines::new(task.plan.memory / 2);
         Pairs { streaming: task.streaming, buffer, lines, rank: Vec::new(), whole: Vec::new() }

@@ -95,7 +95,8 @@ fn a_signal_that_ends_workers_is_named() {
 
     use crate::support::WORKER;
 
-    // Python, for one, starts programs with this signal ignored. The children of a process that handles it get the default action.
+    // Python, for one, starts programs with this signal ignored. The children of a process that handles it
+    // get the default action.
     signal_hook::flag::register(signal_hook::consts::SIGXFSZ, Arc::default()).expect("it can be handled");
     let folder = Folder::with_text((0..30_000).map(|number| format!("{number}\n")).collect::<String>());
     let worker = folder.write("worker", format!("#!/bin/sh\nulimit -f 32; exec \"{WORKER}\" 2>/dev/null\n"));
@@ -104,8 +105,8 @@ fn a_signal_that_ends_workers_is_named() {
     assert_snapshot!(without_task(&error_of(&Sort, &options)), @"has crashed 4 workers, the last one with signal: 25 (SIGXFSZ): a file exceeded the size limit (`ulimit -f`)");
 }
 
-/// A worker is a process of the program that runs the job. Without the call that makes it work, it would begin the job again, and its
-/// workers as well. This test is that program: it starts itself as a worker.
+/// A worker is a process of the program that runs the job. Without the call that makes it work, it would
+/// begin the job again, and its workers as well. This test is that program: it starts itself as a worker.
 #[test]
 fn a_program_that_forgets_to_work_is_reported() {
     const NAME: &str = "bad_input::a_program_that_forgets_to_work_is_reported";
@@ -117,7 +118,8 @@ fn a_program_that_forgets_to_work_is_reported() {
         assert!(!options.out.exists(), "{error}");
         return;
     }
-    // The variable holds a worker's incarnation, its heartbeat interval in milliseconds, and the pid of its coordinator.
+    // The variable holds a worker's incarnation, its heartbeat interval in milliseconds, and the pid of its
+    // coordinator.
     let output = synod_tests_child::Program::test(NAME)
         .env(WORKER_VARIABLE, format!("1 50 {}", process::id()))
         .output();
@@ -158,8 +160,8 @@ fn a_run_that_was_cut_ends_the_job() {
     assert!(!folder.path("out").exists());
 }
 
-/// These inputs cause neither an error nor lost output: invalid UTF-8, Windows line endings with a byte order mark, a missing last
-/// terminator, and an empty file.
+/// These inputs cause neither an error nor lost output: invalid UTF-8, Windows line endings with a byte order
+/// mark, a missing last terminator, and an empty file.
 #[test]
 fn odd_texts_are_counted() {
     let folder = Folder::new();

@@ -1,4 +1,5 @@
-//! Folders as they are: with hidden files and links among the input, and with what a killed job has left where the output goes.
+//! Folders as they are: with hidden files and links among the input, and with what a killed job has left
+//! where the output goes.
 //!
 //! A running job keeps its temporary files and its lock in `out/.tasks`.
 use std::{

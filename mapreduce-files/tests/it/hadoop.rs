@@ -39,8 +39,8 @@ fn what_a_reducer_prints_without_input_is_discarded() {
     assert!(stream(&job("cat", "grep x"), &options).is_err());
 }
 
-/// Two fields are the key, the first one decides where a line goes, and both in which order lines come: so each user's city stands before
-/// the user's orders, whichever file is read first.
+/// Two fields are the key, the first one decides where a line goes, and both in which order lines come: so
+/// each user's city stands before the user's orders, whichever file is read first.
 #[test]
 #[ignore = "slow"]
 fn lines_are_sorted_and_divided_by_several_fields() {
@@ -88,7 +88,8 @@ fn without_reduce_tasks_the_output_is_what_mappers_print() {
     assert!(parts(&options.out).is_empty());
 }
 
-/// A combiner changes how much is kept, and not the result. It may run for several mappers, and more than once for a key.
+/// A combiner changes how much is kept, and not the result. It may run for several mappers, and more than
+/// once for a key.
 #[test]
 #[ignore = "slow"]
 fn a_combiner_adds_up_what_mappers_print() {
@@ -117,7 +118,8 @@ fn mappers_get_lines_without_their_ends() {
     assert_eq!(output(&job("cut -f2", "cut -f1"), &folder.one_part("text")), "b\nd\nf\n");
 }
 
-/// A program that reports its status outlives its timeout. Its counters count once, although its first try failed.
+/// A program that reports its status outlives its timeout. Its counters count once, although its first try
+/// failed.
 #[test]
 #[ignore = "slow"]
 fn programs_report_and_count() {
@@ -137,7 +139,8 @@ fn programs_report_and_count() {
     assert_eq!((counters["my group,steps"], counters["mine,last"]), (10, 5), "{counters:?}");
 }
 
-/// The files lie in the folder in which programs run, each task has one of its own, and a script there need not be executable.
+/// The files lie in the folder in which programs run, each task has one of its own, and a script there need
+/// not be executable.
 #[test]
 #[ignore = "slow"]
 fn files_come_with_the_programs() {
@@ -153,14 +156,15 @@ fn files_come_with_the_programs() {
     let output = output(&job, &folder.one_part("in"));
     let words: Vec<&str> = output.split_whitespace().collect();
     let files: Vec<String> = (0..9).flat_map(|file| ["1".into(), file.to_string()]).collect();
-    // `uniq -c` prints a count before each of 11 keys: the nine file names, `word` and `x`. The key `1` occurs ten times, once as a name
-    // and nine times from `wc -l`.
+    // `uniq -c` prints a count before each of 11 keys: the nine file names, `word` and `x`. The key `1`
+    // occurs ten times, once as a name and nine times from `wc -l`.
     assert_eq!(words.len(), 2 * 11, "{words:?}");
     assert!(files.iter().all(|file| words.contains(&&file[..])) && words[2..4] == ["10", "1"], "{words:?}");
     assert!(output.contains("9 word") && output.contains("9 x"), "{output}");
 }
 
-/// A script without `#!` is a shell script, and whatever a program says on stderr does not fill the memory or stop it.
+/// A script without `#!` is a shell script, and whatever a program says on stderr does not fill the memory or
+/// stop it.
 #[test]
 #[ignore = "slow"]
 fn scripts_may_be_careless() {
@@ -278,7 +282,8 @@ fn small_files_are_read_side_by_side() {
     assert_eq!(output(&job, &folder.one_part("in")).trim(), "4");
 }
 
-/// Each line may have a mapper of its own, which also gets its offset. This is how lines are read that name something that takes long.
+/// Each line may have a mapper of its own, which also gets its offset. This is how lines are read that name
+/// something that takes long.
 #[test]
 #[ignore = "slow"]
 fn a_mapper_may_read_a_few_lines() {
@@ -290,7 +295,8 @@ fn a_mapper_may_read_a_few_lines() {
     assert_eq!(output, "0\ta 3\tb \n5\tc 7\td \n9\te \n");
 }
 
-/// Programs print something for each piece that they read. So the pieces are the same, however many workers there are.
+/// Programs print something for each piece that they read. So the pieces are the same, however many workers
+/// there are.
 #[test]
 #[ignore = "slow"]
 fn the_output_does_not_depend_on_the_workers() {

@@ -25,7 +25,8 @@ fn zstd(text: &[u8]) -> Vec<u8> {
     compress_to_vec(text, CompressionLevel::Fastest)
 }
 
-/// The names say nothing: packed files are known by their first bytes. Both formats may have several pieces, one after the other.
+/// The names say nothing: packed files are known by their first bytes. Both formats may have several pieces,
+/// one after the other.
 #[test]
 #[ignore = "slow"]
 fn packed_files_are_unpacked() {

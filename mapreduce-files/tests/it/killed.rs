@@ -18,7 +18,8 @@ fn workers_may_be_killed_at_any_point() {
     let mut wasted_attempts = 0;
     for first in 1..=8 {
         let out = folder.path(&format!("out-{first}"));
-        // Each run has its own points. A worker sends a message when it starts, when it has done a task, and from time to time.
+        // Each run has its own points. A worker sends a message when it starts, when it has done a task, and
+        // from time to time.
         let kill_at = (0..8).map(|kill| first + 2 * kill).collect();
         let report =
             run_job(&WordCount, &Options { kill_at, ..options(out.clone()) }).expect("it is counted");
@@ -27,9 +28,9 @@ fn workers_may_be_killed_at_any_point() {
         killed += report.lost_workers;
         wasted_attempts += report.attempts - baseline_report.attempts;
     }
-    // These bounds allow for the fastest machine, on which a job has few messages: two first heartbeats, six results, and a first
-    // heartbeat after each kill. The run that starts killing at message `first` then has at least `8 - first` kills, of which two may be
-    // noticed too late to be counted.
+    // These bounds allow for the fastest machine, on which a job has few messages: two first heartbeats, six
+    // results, and a first heartbeat after each kill. The run that starts killing at message `first` then has
+    // at least `8 - first` kills, of which two may be noticed too late to be counted.
     assert!(
         killed >= 15 && wasted_attempts >= 8,
         "{killed} processes were killed, and {wasted_attempts} attempts were in vain"

@@ -101,7 +101,8 @@ fn words_are_indexed() {
     assert_eq!(String::from_utf8_lossy(&parts(&options.out).concat()), expected);
 }
 
-/// A job of one's own, as a program: the example of the README. One line makes its function panic, and is skipped.
+/// A job of one's own, as a program: the example of the README. One line makes its function panic, and is
+/// skipped.
 #[test]
 #[ignore = "slow"]
 fn lengths_are_counted() {

@@ -25,7 +25,8 @@ const REDUCER: &str = r#"awk -F '\t' '
     { key = $1; sum += $2 }
     END { if (NR) print key "\t" sum }'"#;
 
-/// The two programs give the same result as `wordcount`, with spills and in many tasks, though workers are killed.
+/// The two programs give the same result as `wordcount`, with spills and in many tasks, though workers are
+/// killed.
 #[test]
 #[ignore = "slow"]
 fn programs_count_words_as_functions_do() {
@@ -43,7 +44,8 @@ fn programs_count_words_as_functions_do() {
     }
 }
 
-/// What Hadoop Streaming does: without a tab, the line is the key, and the reducer sees a tab behind it. Further tabs are of the value.
+/// What Hadoop Streaming does: without a tab, the line is the key, and the reducer sees a tab behind it.
+/// Further tabs are of the value.
 #[test]
 #[ignore = "slow"]
 fn a_line_without_a_tab_is_a_key() {
@@ -54,7 +56,8 @@ fn a_line_without_a_tab_is_a_key() {
     assert_eq!(String::from_utf8_lossy(&parts(&options.out)[0]), expected);
 }
 
-/// Each file has a mapper of its own, which knows the name. A program may end early, and its last line may have no end.
+/// Each file has a mapper of its own, which knows the name. A program may end early, and its last line may
+/// have no end.
 #[test]
 #[ignore = "slow"]
 fn a_mapper_knows_its_file() {

@@ -1,4 +1,5 @@
-//! A scripted cluster: nothing happens unless the test says so, and the invariants are checked after each step. Node 1 is the coordinator.
+//! A scripted cluster: nothing happens unless the test says so, and the invariants are checked after each
+//! step. Node 1 is the coordinator.
 use std::ops::{Deref, DerefMut};
 
 use synod_mapreduce::{

@@ -1,5 +1,6 @@
-//! Golden dialogues: what one would show in a lecture, as a play (see `synod_protocol::by_hand::dialogue`). The first node is the
-//! coordinator. `UPDATE_DIALOGUES=1 cargo test -p synod-mapreduce` regenerates the files: read the difference before you commit it.
+//! Golden dialogues: what one would show in a lecture, as a play (see `synod_protocol::by_hand::dialogue`).
+//! The first node is the coordinator. `UPDATE_DIALOGUES=1 cargo test -p synod-mapreduce` regenerates the
+//! files: read the difference before you commit it.
 use synod_protocol::dialogues;
 
 use crate::script::Stage;

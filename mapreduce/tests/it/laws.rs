@@ -79,8 +79,9 @@ fn apply(cluster: &mut Cluster, step: Move, calls: &mut Vec<(Caller, TextJob)>) 
 proptest! {
     #![proptest_config(ProptestConfig { cases: 200, ..ProptestConfig::default() })]
 
-    /// Nodes crash, and messages are lost, duplicated and delayed. With one worker left, every job ends, and its output, counters and
-    /// skipped records are those of a sequential run. The invariants are checked after each step.
+    /// Nodes crash, and messages are lost, duplicated and delayed. With one worker left, every job ends, and
+    /// its output, counters and skipped records are those of a sequential run. The invariants are checked
+    /// after each step.
     #[test]
     #[ignore = "slow"]
     fn every_job_comes_to_what_a_sequential_run_does(

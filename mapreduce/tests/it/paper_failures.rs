@@ -1,13 +1,14 @@
 //! What the paper says of failures (§3.3), and of stragglers (§3.6).
 //!
-//! `expire` ends a worker's lease, and `hand(from, to, message)` injects a message. `in_progress` lists (worker, phase, task number),
-//! `assigned` counts attempts, and `times` counts events.
+//! `expire` ends a worker's lease, and `hand(from, to, message)` injects a message. `in_progress` lists
+//! (worker, phase, task number), `assigned` counts attempts, and `times` counts events.
 use synod_mapreduce::{Attempt, Config, Phase, Timer, text::CRASHES_MAP};
 use synod_protocol::NodeId;
 
 use crate::cluster::{Cluster, Wire, config, count};
 
-/// "Completed map tasks are re-executed on a failure because their output is stored on the local disk(s) of the failed machine."
+/// "Completed map tasks are re-executed on a failure because their output is stored on the local disk(s) of
+/// the failed machine."
 #[test]
 fn completed_maps_of_a_dead_worker_run_again() {
     let mut cluster = Cluster::new(2);
@@ -21,7 +22,8 @@ fn completed_maps_of_a_dead_worker_run_again() {
     assert_eq!(cluster.assigned(Phase::Map), 5);
 }
 
-/// "Completed reduce tasks do not need to be re-executed since their output is stored in a global file system."
+/// "Completed reduce tasks do not need to be re-executed since their output is stored in a global file
+/// system."
 #[test]
 fn completed_reduces_of_a_dead_worker_do_not() {
     let mut cluster = Cluster::with(Config { backup_after: None, ..config(2) });
@@ -50,7 +52,8 @@ fn a_worker_that_restarts_is_another_one() {
     assert_eq!(cluster.assigned(Phase::Map), 4);
 }
 
-/// Where regions outlive their worker, only what was under way runs again, and the regions are read although the worker is gone.
+/// Where regions outlive their worker, only what was under way runs again, and the regions are read although
+/// the worker is gone.
 #[test]
 fn surviving_regions_are_not_made_again() {
     let mut cluster = Cluster::with(Config { regions_survive: true, backup_after: None, ..config(2) });
@@ -86,9 +89,10 @@ fn messages_of_an_earlier_incarnation_are_ignored() {
     assert_eq!(cluster.records(1), before);
 }
 
-/// Regions outlive their workers here, so the ledger can name two incarnations of one worker: the later one keeps a region, and a delayed
-/// heartbeat gets the earlier one a task. A node has only one lease, which a restarted coordinator gives to the later incarnation. It
-/// must declare the earlier one dead, or it would wait for that task for ever.
+/// Regions outlive their workers here, so the ledger can name two incarnations of one worker: the later one
+/// keeps a region, and a delayed heartbeat gets the earlier one a task. A node has only one lease, which a
+/// restarted coordinator gives to the later incarnation. It must declare the earlier one dead, or it would
+/// wait for that task for ever.
 #[test]
 fn an_earlier_life_is_not_waited_for_after_a_restart() {
     let mut cluster = Cluster::with(Config { regions_survive: true, backup_after: None, ..config(2) });
@@ -111,8 +115,8 @@ fn an_earlier_life_is_not_waited_for_after_a_restart() {
     cluster.finish_and_check(&job);
 }
 
-/// The paper's master aborts the job when it fails. This one goes on: what is completed stays so, and workers go on with their
-/// tasks.
+/// The paper's master aborts the job when it fails. This one goes on: what is completed stays so, and workers
+/// go on with their tasks.
 #[test]
 fn a_coordinator_that_restarts_goes_on() {
     let mut cluster = Cluster::new(2);
@@ -126,7 +130,8 @@ fn a_coordinator_that_restarts_goes_on() {
     assert_eq!([cluster.assigned(Phase::Map), cluster.assigned(Phase::Reduce)], [3, 2]);
 }
 
-/// A restarted coordinator starts a lease for each worker in its ledger, so it notices one that died in the meantime.
+/// A restarted coordinator starts a lease for each worker in its ledger, so it notices one that died in the
+/// meantime.
 #[test]
 fn a_worker_that_died_with_the_coordinator_is_missed() {
     let mut cluster = Cluster::new(2);
@@ -140,7 +145,8 @@ fn a_worker_that_died_with_the_coordinator_is_missed() {
     cluster.finish_and_check(&job);
 }
 
-/// The response waits until the result is durable. After a crash in between, the client has no response, and the job continues.
+/// The response waits until the result is durable. After a crash in between, the client has no response, and
+/// the job continues.
 #[test]
 fn done_is_sent_when_it_is_durable() {
     let mut cluster = Cluster::new(1);
@@ -158,8 +164,8 @@ fn done_is_sent_when_it_is_durable() {
     cluster.finished(caller, &job);
 }
 
-/// The only worker left has a reduce task that needs a dead worker's region. The coordinator revokes that task, so that the worker can
-/// rerun the lost map task first.
+/// The only worker left has a reduce task that needs a dead worker's region. The coordinator revokes that
+/// task, so that the worker can rerun the lost map task first.
 #[test]
 fn a_reduce_gives_way_to_the_maps_that_it_needs() {
     let mut cluster = Cluster::with(Config { backup_after: None, ..config(2) });
@@ -178,7 +184,8 @@ fn a_reduce_gives_way_to_the_maps_that_it_needs() {
     cluster.finish_and_check(&job);
 }
 
-/// The order for a reduce task is lost, and then a region that it needs. An order without that region would make the output short.
+/// The order for a reduce task is lost, and then a region that it needs. An order without that region would
+/// make the output short.
 #[test]
 fn a_reduce_is_not_begun_again_without_every_region() {
     let mut cluster = Cluster::with(Config { backup_after: None, ..config(2) });
@@ -190,7 +197,8 @@ fn a_reduce_is_not_begun_again_without_every_region() {
     assert_eq!(cluster.in_progress(), [(2, Phase::Reduce, 0)]);
     cluster.crash(3);
     cluster.expire(3);
-    // The acknowledgement was lost too, so worker 2 first reports its map task again, and only then that it is free.
+    // The acknowledgement was lost too, so worker 2 first reports its map task again, and only then that it
+    // is free.
     cluster.beat(&[2]);
     cluster.beat(&[2]);
     assert_eq!(cluster.in_progress(), [(2, Phase::Map, 1)]);
@@ -229,7 +237,8 @@ fn a_lost_order_is_given_again() {
     assert_eq!(cluster.assigned(Phase::Map), 1);
 }
 
-/// "The task is marked as completed whenever either the primary or the backup execution completes" (§3.6). It counts once.
+/// "The task is marked as completed whenever either the primary or the backup execution completes" (§3.6). It
+/// counts once.
 #[test]
 fn a_straggler_gets_a_backup() {
     let mut cluster = Cluster::with(Config { backup_after: Some(2), ..config(2) });

@@ -1,7 +1,7 @@
 //! What the paper says of a job in which nothing fails, and of records and counters.
 //!
-//! `run(number, job)` also runs it to its end. `in_progress` lists (worker, phase, task number), `assigned` counts attempts, and `times`
-//! counts events.
+//! `run(number, job)` also runs it to its end. `in_progress` lists (worker, phase, task number), `assigned`
+//! counts attempts, and `times` counts events.
 use synod_mapreduce::{
     BadRecord, Config, MOST_TASKS, MapReduceEvent, Phase, Response,
     text::{CRASHES_MAP, CRASHES_REDUCE, Program, TextJob, partition},
@@ -46,8 +46,8 @@ fn each_task_is_carried_out_once() {
     assert_eq!([cluster.assigned(Phase::Map), cluster.assigned(Phase::Reduce)], [8, 3]);
 }
 
-/// Reduce tasks need a region of each map task, so they begin when the last of those is completed. A free worker goes on with
-/// the next job until then.
+/// Reduce tasks need a region of each map task, so they begin when the last of those is completed. A free
+/// worker goes on with the next job until then.
 #[test]
 fn reduces_wait_for_every_map() {
     let mut cluster = Cluster::with(Config { backup_after: None, ..config(2) });
@@ -93,7 +93,8 @@ fn a_job_that_is_asked_for_again_runs_once() {
     assert_eq!((cluster.jobs(), cluster.answers_to(caller).len()), (0, 2), "nobody waits for an old call");
 }
 
-/// Without map tasks there is nothing to read. Without reduce tasks there is no output, and the counters of map tasks still count.
+/// Without map tasks there is nothing to read. Without reduce tasks there is no output, and the counters of
+/// map tasks still count.
 #[test]
 fn the_smallest_jobs_come_to_an_end() {
     let mut cluster = Cluster::new(1);
@@ -141,7 +142,8 @@ fn nothing_temporary_is_left() {
     assert_eq!(forgot.sum::<u32>(), 3);
 }
 
-/// `hash(key) mod R` (§4.1) is the same in every process, on every machine, and in every version: it is pinned.
+/// `hash(key) mod R` (§4.1) is the same in every process, on every machine, and in every version: it is
+/// pinned.
 #[test]
 fn keys_have_one_partition_for_ever() {
     assert_eq!(["to", "be", "or", "not", ""].map(|key| partition(key, 1000)), [48, 947, 205, 858, 423]);

@@ -1,7 +1,7 @@
 //! MapReduce in dialogues: its commands, and the descriptions of its steps.
 //!
-//! A dialogue is a golden file of commands, each followed by its expected transcript. `Stage` runs the commands: `work` completes a
-//! worker's task, `beat` delivers its heartbeat, and `expire` ends its lease.
+//! A dialogue is a golden file of commands, each followed by its expected transcript. `Stage` runs the
+//! commands: `work` completes a worker's task, `beat` delivers its heartbeat, and `expire` ends its lease.
 use synod_mapreduce::{Config, MapReduceEvent, Message, Phase, Record, Response, Timer, text::TextJob};
 use synod_protocol::{
     Input,
@@ -54,7 +54,8 @@ struct Vocabulary;
 impl Words for Vocabulary {
     type Node = Server;
 
-    /// `count 2 to be / or not | to be`: into this many partitions, with a bar between splits and a slash between lines.
+    /// `count 2 to be / or not | to be`: into this many partitions, with a bar between splits and a slash
+    /// between lines.
     fn request(words: &[&str]) -> TextJob {
         let ["count", partitions, text @ ..] = words else { panic!("no such request: {words:?}") };
         count(partitions.parse().expect("a number of partitions"), &text.join(" "))

@@ -9,7 +9,8 @@ use crate::cluster::{Cluster, count};
 /// A round is the time of one task. Clients ask again in each round, and give up after this many.
 const TIMEOUT_ROUNDS: u32 = 20;
 
-/// One worker ends a job in two rounds, and in each round a new client asks for one: half of them can be answered, and are.
+/// One worker ends a job in two rounds, and in each round a new client asks for one: half of them can be
+/// answered, and are.
 #[test]
 fn as_many_are_answered_as_the_workers_can_serve() {
     let mut cluster = Cluster::new(1);
@@ -51,7 +52,8 @@ fn a_client_who_asks_again_is_served_before_those_who_do_not() {
     }
 }
 
-/// A coordinator that restarts has forgotten who asked last. Until clients ask again, the latest job comes first.
+/// A coordinator that restarts has forgotten who asked last. Until clients ask again, the latest job comes
+/// first.
 #[test]
 fn after_a_restart_the_latest_job_comes_first() {
     let mut cluster = Cluster::new(1);
@@ -69,7 +71,8 @@ fn after_a_restart_the_latest_job_comes_first() {
     assert_eq!(answered, [first, third, second], "the first one had been begun");
 }
 
-/// Else the ledger would grow for as long as clients ask for too much, and workers would keep the regions of all jobs since the oldest.
+/// Else the ledger would grow for as long as clients ask for too much, and workers would keep the regions of
+/// all jobs since the oldest.
 #[test]
 fn a_job_that_waits_while_many_others_come_is_given_up() {
     let mut cluster = Cluster::new(1);

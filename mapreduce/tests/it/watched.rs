@@ -32,7 +32,8 @@ fn writes(record: Record<TextJob>) -> StepKind<'static, Server> {
 }
 
 /// The monitor rejects the commit of an attempt that is not in progress as soon as the record is written.
-/// Otherwise a counterexample would have to wait for the fsync, and could not be written as a list of actions.
+/// Otherwise a counterexample would have to wait for the fsync, and could not be written as a list of
+/// actions.
 #[test]
 fn a_rule_is_broken_by_the_record_and_not_by_its_sync() {
     let job = TextJob { program: Program::WordCount, splits: vec![vec![]], partitions: 1 };

@@ -1,15 +1,16 @@
 //! Tests the model checker on small nodes: what it finds, counts and refuses.
 //!
-//! * `Voter<PERSIST, EARLY>` runs a Raft-like election, and `LeaderWatch` checks for one leader per term. It is correct only if votes are
-//!   persisted, and not sent before their fsync (`EARLY`).
-//! * `SendThenRecord` sends an item to n2 and then records it as sent, and `ArrivalWatch` checks that it arrived. Only `CrashModel::Both`
-//!   lets a crash keep that record and lose the earlier message.
-//! * `Counter` counts requests on disk, with a response (`Command::IncrementAndReply`) or without. `RollbackWatch` notices when a
-//!   restart loses two of them.
+//! * `Voter<PERSIST, EARLY>` runs a Raft-like election, and `LeaderWatch` checks for one leader per term. It
+//!   is correct only if votes are persisted, and not sent before their fsync (`EARLY`).
+//! * `SendThenRecord` sends an item to n2 and then records it as sent, and `ArrivalWatch` checks that it
+//!   arrived. Only `CrashModel::Both` lets a crash keep that record and lose the earlier message.
+//! * `Counter` counts requests on disk, with a response (`Command::IncrementAndReply`) or without.
+//!   `RollbackWatch` notices when a restart loses two of them.
 //!
-//! A `Scope` bounds a search: its `scripts` are each client's requests, and `cursors` is its crash model. A `Cluster` adds a `Watch` with
-//! the invariants, and a `Promise` or `None` as the history check. A result lists the coverage goals in `sometimes`, and `did` marks
-//! those that were reached. `unique` counts distinct states, and `generated` includes repeats. `Engine::Simulation` walks at random.
+//! A `Scope` bounds a search: its `scripts` are each client's requests, and `cursors` is its crash model. A
+//! `Cluster` adds a `Watch` with the invariants, and a `Promise` or `None` as the history check. A result
+//! lists the coverage goals in `sometimes`, and `did` marks those that were reached. `unique` counts distinct
+//! states, and `generated` includes repeats. `Engine::Simulation` walks at random.
 #[cfg(feature = "stateright")]
 mod symmetry;
 mod toys;
@@ -38,7 +39,8 @@ use toys::{
 const ONE_THREAD: usize = 1;
 const NO_DESCRIPTION: &str = "";
 
-/// `check_paths` passes each path to a callback. The path to a named coverage goal, which it can also return, is not needed here.
+/// `check_paths` passes each path to a callback. The path to a named coverage goal, which it can also return,
+/// is not needed here.
 const NO_GOAL: &str = "";
 
 /// A progress callback that never stops the search.
@@ -51,7 +53,8 @@ fn check_all<N: Node, W: Watch<N>>(cluster: Cluster<N, W>, engine: Engine) -> Ch
     cluster.check(engine, ONE_THREAD, &Limits::default(), &keep_going).expect("the node can be checked")
 }
 
-/// Parses the limits for each path: `crashes=1,timers=2` allows one crash and two expired timers in the whole cluster.
+/// Parses the limits for each path: `crashes=1,timers=2` allows one crash and two expired timers in the whole
+/// cluster.
 fn budget(text: &str) -> Budget {
     text.parse().expect("a budget")
 }
@@ -98,7 +101,8 @@ fn a_forgotten_vote_is_found_and_the_path_is_a_shortest_one() {
 
 #[test]
 fn a_vote_that_is_sent_early_counts_although_a_crash_loses_its_record() {
-    // `Records` varies only how many unsynced records a crash loses (`lose`). `Both` also varies how many outputs stay `unsent`.
+    // `Records` varies only how many unsynced records a crash loses (`lose`). `Both` also varies how many
+    // outputs stay `unsent`.
     for cursors in [CrashModel::Records, CrashModel::Both] {
         let scope = Scope { cursors, ..three_voters("crashes=1,timers=2") };
         let found = check_all(Cluster::<Voter<true, true>, LeaderWatch>::new(scope, None), Engine::Bfs);
@@ -140,7 +144,8 @@ fn the_engines_agree_on_what_there_is() {
     assert_eq!(ours.counts.unique, stateright);
 }
 
-/// The shortest counterexample has eight actions. A state first found at the limit may also lie on a shorter path.
+/// The shortest counterexample has eight actions. A state first found at the limit may also lie on a shorter
+/// path.
 #[test]
 #[ignore = "slow"]
 #[cfg(feature = "stateright")]
@@ -231,7 +236,8 @@ fn a_random_walk_can_be_walked_again() {
 /// Each state appears on one path, and each path is checked from where it leaves the previous one.
 #[test]
 fn a_path_checker_sees_every_state_once() {
-    // The count begins with the initial state. `shared_prefix` is the length of the prefix that a path shares with the previous one.
+    // The count begins with the initial state. `shared_prefix` is the length of the prefix that a path shares
+    // with the previous one.
     let mut states = 1;
     let mut before = Vec::new();
     let (checked, _) = correct_voters("crashes=1,timers=1")
@@ -300,8 +306,8 @@ fn any_number_of_threads_comes_to_the_same() {
     assert_eq!(one, with(3));
 }
 
-/// With `CrashModel::One`, a crash cuts a step's effects at a single point. With `CrashModel::Both`, it cuts the records and the messages
-/// independently.
+/// With `CrashModel::One`, a crash cuts a step's effects at a single point. With `CrashModel::Both`, it cuts
+/// the records and the messages independently.
 #[test]
 fn a_record_that_outlives_an_earlier_message_needs_both_cursors() {
     let check_with = |cursors| {
@@ -323,8 +329,9 @@ fn a_record_that_outlives_an_earlier_message_needs_both_cursors() {
     );
 }
 
-/// Rejects every quiescent state in which the item was transferred, as n1's view shows. `ALWAYS` names the invariants, which the checker
-/// tests with `watch` after each step, and with `settled` in each quiescent state.
+/// Rejects every quiescent state in which the item was transferred, as n1's view shows. `ALWAYS` names the
+/// invariants, which the checker tests with `watch` after each step, and with `settled` in each quiescent
+/// state.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 struct NeverDone;
 
@@ -344,7 +351,8 @@ impl Watch<SendThenRecord> for NeverDone {
     }
 }
 
-/// Stateright needs a separate function for each property, and the checker has only 16 such functions. This test violates a 17th property.
+/// Stateright needs a separate function for each property, and the checker has only 16 such functions. This
+/// test violates a 17th property.
 #[cfg(feature = "stateright")]
 #[test]
 fn a_depth_first_search_checks_more_invariants_than_it_has_functions_for() {
@@ -381,7 +389,8 @@ fn a_quiet_state_of_the_opening_is_judged() {
     );
 }
 
-/// The scope asks that a Byzantine n1 alters its messages, but the cluster is given no function that could alter them.
+/// The scope asks that a Byzantine n1 alters its messages, but the cluster is given no function that could
+/// alter them.
 #[test]
 fn mutations_that_nothing_carries_out_are_refused() {
     // The rule inverts a flag in every message (`one_in: 1`) of any kind from n1 to n2.
@@ -451,7 +460,8 @@ fn a_request_on_its_way_may_come_twice() {
         ..counter(&[Command::IncrementSilently], "requests=1,duplicates=1,drops=1")
     };
     let checked = check_all(Cluster::<_, ()>::new(scope, None), Engine::Bfs);
-    // The states: not sent; in flight; lost; delivered; delivered with a copy in flight; that copy lost; delivered twice.
+    // The states: not sent; in flight; lost; delivered; delivered with a copy in flight; that copy lost;
+    // delivered twice.
     assert_eq!(checked.counts.unique, 7);
 }
 

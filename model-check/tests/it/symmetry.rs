@@ -1,7 +1,8 @@
 //! Tests symmetry reduction, which counts states as one if they differ only by a permutation of node ids.
 //!
-//! `voters` is a Raft-like election among three nodes, which can elect two leaders unless the votes are durable. `check_all`
-//! explores it exhaustively. A value of `Names` is one permutation of the ids, and the trait `Renamed` applies it to a node or message.
+//! `voters` is a Raft-like election among three nodes, which can elect two leaders unless the votes are
+//! durable. `check_all` explores it exhaustively. A value of `Names` is one permutation of the ids, and the
+//! trait `Renamed` applies it to a node or message.
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -21,7 +22,8 @@ const VOLATILE_VOTES: bool = false;
 const THREADS: usize = 1;
 const KEEP_GOING: bool = true;
 
-/// `budget_text` limits the crashes and timeouts on one path. `LeaderWatch` checks the invariant `ONE_LEADER`.
+/// `budget_text` limits the crashes and timeouts on one path. `LeaderWatch` checks the invariant
+/// `ONE_LEADER`.
 fn symmetric_voters<const PERSIST: bool>(budget_text: &str) -> Cluster<Voter<PERSIST>, LeaderWatch> {
     voters::<PERSIST>(budget_text).with_symmetry(Some(Symmetry::new()))
 }

@@ -1,8 +1,9 @@
 //! Nodes that are small enough to know all their states, and wrong in one way each.
 //!
-//! Each has a `Watch`, a monitor that sees every step. `ALWAYS` names its invariants and `SOMETIMES` its coverage goals, and `settled`
-//! checks the states in which all messages have arrived. `watch` gets the step as a `Moment`, with the node `before` and `after` it, and
-//! reports the goals that it reaches to `Seen`. A node keeps its durable state in a `Stable`, which changes only by writing a record.
+//! Each has a `Watch`, a monitor that sees every step. `ALWAYS` names its invariants and `SOMETIMES` its
+//! coverage goals, and `settled` checks the states in which all messages have arrived. `watch` gets the step
+//! as a `Moment`, with the node `before` and `after` it, and reports the goals that it reaches to `Seen`. A
+//! node keeps its durable state in a `Stable`, which changes only by writing a record.
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -12,8 +13,9 @@ use synod_protocol::{
     macros::{Event, Message},
 };
 
-/// Votes as Raft does, and no more: a candidate with a majority leads its term. Without `PERSIST` it is wrong: a vote
-/// does not survive a crash. With `EARLY` it is wrong, too: a vote is sent before it is durable.
+/// Votes as Raft does, and no more: a candidate with a majority leads its term. Without `PERSIST` it is
+/// wrong: a vote does not survive a crash. With `EARLY` it is wrong, too: a vote is sent before it is
+/// durable.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Voter<const PERSIST: bool, const EARLY: bool = false> {
     id: NodeId,
@@ -172,8 +174,8 @@ impl Renamed for LeaderWatch {
     }
 }
 
-/// Node 1 sends an item to node 2, and then records that. This is a bug: a crash may keep the record and lose the message, and then the
-/// item is never sent.
+/// Node 1 sends an item to node 2, and then records that. This is a bug: a crash may keep the record and lose
+/// the message, and then the item is never sent.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct SendThenRecord {
     disk: Stable<Done>,
@@ -186,7 +188,8 @@ pub(crate) struct Done(bool);
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Message)]
 pub(crate) struct Item;
 
-/// Each event begins a spec action. `SendThenRecord` needs two, because a single action may not write a record after an output.
+/// Each event begins a spec action. `SendThenRecord` needs two, because a single action may not write a
+/// record after an output.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Event)]
 pub(crate) enum Part {
     #[event(action = "Part")]

@@ -1,10 +1,13 @@
-//! A stateright model of the linearizability checker: on every small history, the search accepts exactly when the definition does.
+//! A stateright model of the linearizability checker: on every small history, the search accepts exactly when
+//! the definition does.
 //!
-//! A state is a history of registers, and an action adds a call or a return with any response, right or wrong. Every state is checked, so
-//! each call also occurs unanswered. The properties run the real `wgl::linearize` and `check_model`.
+//! A state is a history of registers, and an action adds a call or a return with any response, right or
+//! wrong. Every state is checked, so each call also occurs unanswered. The properties run the real
+//! `wgl::linearize` and `check_model`.
 //!
-//! `tla/linearizability` specifies the same search, and `linearizability/mutants/wgl.toml` has the bugs that this model must catch. The
-//! model is in this package because no lab's project gets a copy of it, and because it builds stateright anyway.
+//! `tla/linearizability` specifies the same search, and `linearizability/mutants/wgl.toml` has the bugs that
+//! this model must catch. The model is in this package because no lab's project gets a copy of it, and
+//! because it builds stateright anyway.
 use stateright::{Checker, Expectation, HasDiscoveries, Model, Property};
 use synod_linearizability::{self as linearizability, Options, Verdict, check_model, wgl};
 
@@ -64,9 +67,11 @@ fn check(model: Histories, histories: usize) {
 struct Histories {
     max_calls: usize,
     ops: &'static [Op],
-    /// Whether events may have equal times. Only then does it matter who calls, so otherwise each call has a new client.
+    /// Whether events may have equal times. Only then does it matter who calls, so otherwise each call has a
+    /// new client.
     has_ties: bool,
-    /// Whether the fast search runs too. It explains each violation, which takes too long for the largest bounds.
+    /// Whether the fast search runs too. It explains each violation, which takes too long for the largest
+    /// bounds.
     checks_fast: bool,
 }
 
@@ -156,7 +161,8 @@ fn fast_search_is_right(calls: &[Call]) -> bool {
     }
 }
 
-/// Tries every order of every subset of the calls. It prunes nothing, so that it shares no idea with the search.
+/// Tries every order of every subset of the calls. It prunes nothing, so that it shares no idea with the
+/// search.
 fn is_linearizable(calls: &[Call]) -> bool {
     let mut orders = vec![Vec::new()];
     while let Some(order) = orders.pop() {
@@ -169,7 +175,8 @@ fn is_linearizable(calls: &[Call]) -> bool {
     false
 }
 
-/// The definition of Herlihy and Wing (1990): the order has all answered calls, keeps real time, and is a legal sequential run.
+/// The definition of Herlihy and Wing (1990): the order has all answered calls, keeps real time, and is a
+/// legal sequential run.
 fn is_linearization(calls: &[Call], order: &[usize]) -> bool {
     let may_follow = |earlier: usize, later: usize| earlier != later && !precedes(calls, later, earlier);
 
@@ -205,7 +212,8 @@ enum Request {
 }
 
 impl Request {
-    /// Returns the values that a register may have next. `read` is the value in the response, if there is one.
+    /// Returns the values that a register may have next. `read` is the value in the response, if there is
+    /// one.
     fn outcomes(self, value: u8, read: Option<u8>) -> Vec<u8> {
         match self {
             Read if read.is_some_and(|read| read != value) => vec![],

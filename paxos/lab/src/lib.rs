@@ -1,6 +1,8 @@
-//! Paxos and Multi-Paxos in the lab. This crate lets the harnesses simulate, model-check, validate and draw them.
+//! Paxos and Multi-Paxos in the lab. This crate lets the harnesses simulate, model-check, validate and draw
+//! them.
 //!
-//! In a registry entry, `held_to_spec` enables trace validation against the TLA+ spec, and `explored` enables model checking.
+//! In a registry entry, `held_to_spec` enables trace validation against the TLA+ spec, and `explored` enables
+//! model checking.
 // This lets the modules below refer to the lab's core as `crate::…`.
 use synod_lab_core::*;
 

@@ -1,5 +1,5 @@
-//! Multi-Paxos, replicating a user's state machine. The settings and faults are those of the built-in store, and the acceptors do not
-//! change in a sweep.
+//! Multi-Paxos, replicating a user's state machine. The settings and faults are those of the built-in store,
+//! and the acceptors do not change in a sweep.
 use std::marker::PhantomData;
 
 use synod_model_check::{Opening, Scope};
@@ -17,7 +17,8 @@ use crate::{
     readable,
 };
 
-/// Replicates the state machine `M` by Multi-Paxos. A majority of the nodes must be up, and a node cannot rejoin with a new disk.
+/// Replicates the state machine `M` by Multi-Paxos. A majority of the nodes must be up, and a node cannot
+/// rejoin with a new disk.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct MultiPaxos<M>(PhantomData<M>);

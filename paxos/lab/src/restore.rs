@@ -1,5 +1,5 @@
-//! Backup and restore for Multi-Paxos. A backup is the store after an acceptor's votes. A restore writes a log of chosen puts,
-//! or for a user's state machine, a snapshot.
+//! Backup and restore for Multi-Paxos. A backup is the store after an acceptor's votes. A restore writes a
+//! log of chosen puts, or for a user's state machine, a snapshot.
 use std::{
     hash::{BuildHasher, BuildHasherDefault, DefaultHasher},
     sync::Arc,
@@ -54,8 +54,8 @@ fn read_machine<M: Workload>(acceptor: Acceptor<M>) -> Result<SalvagedData, Stri
     }))
 }
 
-/// Rebuilds the state machine from an acceptor's disk, by booting a lone server on it and letting that execute the log. Also says how
-/// far the log went.
+/// Rebuilds the state machine from an acceptor's disk, by booting a lone server on it and letting that
+/// execute the log. Also says how far the log went.
 fn replayed<S: StateMachine>(mut acceptor: Acceptor<S>) -> (S, String) {
     acceptor.chosen = last_usable(&acceptor);
     let id = NodeId(1);
@@ -70,7 +70,8 @@ fn replayed<S: StateMachine>(mut acceptor: Acceptor<S>) -> (S, String) {
     (server.state_machine().clone(), position)
 }
 
-/// A deposed leader may have many votes that were never chosen, so the ballot of the last vote counts before the length.
+/// A deposed leader may have many votes that were never chosen, so the ballot of the last vote counts before
+/// the length.
 fn recency<S: StateMachine>(acceptor: &Acceptor<S>, _: NodeId) -> Option<Recency> {
     let last = last_usable(acceptor);
     let ballot = acceptor
@@ -86,9 +87,9 @@ fn recency<S: StateMachine>(acceptor: &Acceptor<S>, _: NodeId) -> Option<Recency
 
 /// Returns the last slot that the backup includes.
 ///
-/// `chosen` lags on the disk, so the votes after it may have been acknowledged, and count too. They count up to a hole, or up to a vote of
-/// a later ballot than the one before it: that ballot may have chosen other values for the earlier slots. Going on would keep a write and
-/// lose one that was acknowledged before it.
+/// `chosen` lags on the disk, so the votes after it may have been acknowledged, and count too. They count up
+/// to a hole, or up to a vote of a later ballot than the one before it: that ballot may have chosen other
+/// values for the earlier slots. Going on would keep a write and lose one that was acknowledged before it.
 fn last_usable<S: StateMachine>(acceptor: &Acceptor<S>) -> Slot {
     let mut last = acceptor.chosen;
     let mut ballot = acceptor.promised;
@@ -99,8 +100,8 @@ fn last_usable<S: StateMachine>(acceptor: &Acceptor<S>) -> Slot {
     last
 }
 
-/// Writes the first records of a restored node from batches of numbered puts. All acceptors get the same votes, and know that these are
-/// chosen.
+/// Writes the first records of a restored node from batches of numbered puts. All acceptors get the same
+/// votes, and know that these are chosen.
 fn seed(_: &Json, _: NodeId, batches: &mut dyn Iterator<Item = Batch>, records: &mut FirstRecords<'_>) {
     let ballot = Ballot { round: 1, proposer: NodeId(1) };
     let value = |(number, put)| Value::Command {

@@ -12,8 +12,8 @@ impl<S: StateMachine> MultiPaxos<S> {
     /// "… it accepts the proposal unless it has already responded to a prepare request having a number
     /// greater": one promise holds for all slots, and so does one refusal.
     ///
-    /// The vote raises the promise. If an acceptor could vote in 4 after it voted in 5, ballot 4 could choose a value that the leader of 5
-    /// has ruled out.
+    /// The vote raises the promise. If an acceptor could vote in 4 after it voted in 5, ballot 4 could choose
+    /// a value that the leader of 5 has ruled out.
     ///
     /// Spec: MultiPaxos!Accept · §2.2
     pub(crate) fn on_accept(
@@ -50,7 +50,8 @@ impl<S: StateMachine> MultiPaxos<S> {
         self.learn(reach, out);
     }
 
-    /// Returns whether the message contradicts a known chosen value, or an earlier proposal of its ballot. No correct leader sends that.
+    /// Returns whether the message contradicts a known chosen value, or an earlier proposal of its ballot. No
+    /// correct leader sends that.
     fn contradicts(&self, accept: &Phase2a<'_, S::Command>) -> bool {
         let Some(slots) = accept.first.run(accept.values.len()) else { return false };
         self.persistent.votes.range(slots).any(|(slot, vote)| {

@@ -1,8 +1,9 @@
 //! Heartbeats, retransmission, and catching up lagging followers.
 //!
-//! A follower that lacks a chosen value names the missing slot in each reply. The leader sends it the values from there on *as proposals of
-//! its own ballot*. That is safe, because a chosen value is the only one that it could propose there. So an acceptor gets all values
-//! through one message, and needs one rule to trust them. The snapshot covers the slots that the log no longer has.
+//! A follower that lacks a chosen value names the missing slot in each reply. The leader sends it the values
+//! from there on *as proposals of its own ballot*. That is safe, because a chosen value is the only one that
+//! it could propose there. So an acceptor gets all values through one message, and needs one rule to trust
+//! them. The snapshot covers the slots that the log no longer has.
 use alloc::{borrow::Cow, sync::Arc, vec::Vec};
 
 use synod_protocol::{Effects, NodeId, StateMachine, Time};
@@ -25,7 +26,8 @@ pub(crate) struct Progress {
     pub(crate) granted_until: Time,
     /// The missing slots up to here were sent, and are not yet acknowledged.
     helped_through: Option<Slot>,
-    /// A heartbeat was sent while `helped_through` was set. At the next one after `grace`, the catch-up message counts as lost.
+    /// A heartbeat was sent while `helped_through` was set. At the next one after `grace`, the catch-up
+    /// message counts as lost.
     is_stalled: bool,
     /// The snapshot of a large state gets this many more heartbeats to arrive.
     grace: usize,
@@ -67,7 +69,8 @@ impl<S: StateMachine> MultiPaxos<S> {
         for (peer, slots) in lost {
             self.send_accept(peer, slots, out);
         }
-        // Heartbeats wait for fsyncs. Followers that have not answered the last one also get a ping, which does not.
+        // Heartbeats wait for fsyncs. Followers that have not answered the last one also get a ping, which
+        // does not.
         self.ping_the_late(out);
     }
 
@@ -106,7 +109,8 @@ impl<S: StateMachine> MultiPaxos<S> {
         if let Some(snapshot) = self.persistent.snapshot.clone().filter(|_| missing <= self.persistent.cut) {
             progress.helped_through = Some(snapshot.through);
             if let Some(size) = large_size(&self.replicated, out) {
-                // The transfer takes long, and the follower then needs the slots after it, so the next snapshot waits.
+                // The transfer takes long, and the follower then needs the slots after it, so the next
+                // snapshot waits.
                 progress.grace = size / out.threshold("bytes_per_heartbeat", BYTES_PER_HEARTBEAT);
                 self.weights.due = size;
             }

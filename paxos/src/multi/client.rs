@@ -7,7 +7,8 @@ use super::{
 };
 
 impl<S: StateMachine> MultiPaxos<S> {
-    /// Handles a call. Any server answers an executed call. Otherwise the leader gives it a slot, once per ballot, and others redirect.
+    /// Handles a call. Any server answers an executed call. Otherwise the leader gives it a slot, once per
+    /// ballot, and others redirect.
     ///
     /// Spec: MultiPaxos!AskRead
     pub(crate) fn on_client_request(

@@ -1,11 +1,12 @@
-//! Maps the types that the algorithm works with to the released messages and records. No other module knows these encodings.
+//! Maps the types that the algorithm works with to the released messages and records. No other module knows
+//! these encodings.
 //!
 //! The released types cannot gain a variant or a field. So the terms of a lease travel in a message's `round`
-//! ([`Round::encode`]), and its length is stored under slot 0, which never has a value. The record is a short snapshot of that
-//! slot, and the acceptor keeps the length in the place of a vote for it.
+//! ([`Round::encode`]), and its length is stored under slot 0, which never has a value. The record is a short
+//! snapshot of that slot, and the acceptor keeps the length in the place of a vote for it.
 //!
-//! The introduction of a server is that server's call number 0, which no client uses: a change to no members. Every release refuses that,
-//! and remembers the call in its snapshots.
+//! The introduction of a server is that server's call number 0, which no client uses: a change to no members.
+//! Every release refuses that, and remembers the call in its snapshots.
 use alloc::{borrow::Cow, collections::BTreeMap, sync::Arc};
 use core::{mem, time::Duration};
 
@@ -80,7 +81,8 @@ pub(crate) fn is_introduced<S: StateMachine>(
 }
 
 impl<S: StateMachine> Record<S> {
-    /// Returns the record which says that no lease binds this acceptor for longer than `length`. The schedule only fills its field.
+    /// Returns the record which says that no lease binds this acceptor for longer than `length`. The schedule
+    /// only fills its field.
     pub(crate) fn lease_length(length: Duration, schedule: &Schedule) -> Self {
         let schedule = Arc::new(schedule.without_calls());
         Record::ShortSnapshot { through: Slot::ZERO, schedule, cut: Slot(nanos(length)) }

@@ -12,27 +12,30 @@ use crate::{QuorumError, QuorumSizes, quorums::Quorums};
 pub struct Config {
     /// Each is proposer, acceptor, learner and replica. They decide until the log says otherwise.
     pub members: Vec<NodeId>,
-    /// The rest of the address book: they learn, and a [`super::Reconfiguration`] can make them members. Servers may differ in this.
+    /// The rest of the address book: they learn, and a [`super::Reconfiguration`] can make them members.
+    /// Servers may differ in this.
     pub spares: Vec<NodeId>,
     /// How many of the members must answer in each phase.
     pub quorums: QuorumSizes,
-    /// How long a leader may be silent before another server begins a ballot, drawn at random each time. It doubles, up to eight times its
-    /// length, while elections fail.
+    /// How long a leader may be silent before another server begins a ballot, drawn at random each time. It
+    /// doubles, up to eight times its length, while elections fail.
     pub election_timeout: Range<Duration>,
     /// The time between heartbeats. A few of these must fit into the shortest election timeout.
     pub heartbeat_interval: Duration,
-    /// The window α. Slot j is proposed only when slot j − α is known to be chosen, and a reconfiguration takes effect α slots after its
-    /// own.
+    /// The window α. Slot j is proposed only when slot j − α is known to be chosen, and a reconfiguration
+    /// takes effect α slots after its own.
     pub window: usize,
     /// The maximum number of slots that one message carries.
     pub max_slots_per_message: usize,
     /// The maximum number of runs of slots that the leader has proposed and not seen chosen.
     pub max_runs_in_flight: usize,
-    /// A snapshot is taken when the slots executed after the last one outweigh it, and number at least this many.
+    /// A snapshot is taken when the slots executed after the last one outweigh it, and number at least this
+    /// many.
     pub snapshot_every: usize,
     /// The number of slots before a snapshot that stay in the log, for followers that lag a little.
     pub kept_behind_snapshot: usize,
-    /// Enables lease reads. With `None`, a quorum confirms each read, which needs no clock. Servers may differ in this.
+    /// Enables lease reads. With `None`, a quorum confirms each read, which needs no clock. Servers may
+    /// differ in this.
     pub lease: Option<LeaseConfig>,
 }
 

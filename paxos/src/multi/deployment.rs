@@ -11,7 +11,8 @@ use synod_protocol::{
 use super::{Config, MultiPaxos, Request, Response, node::Role};
 use crate::QuorumSizes;
 
-/// Two leaders may share a round, so a term also has the proposer. The id of a real node is below this number.
+/// Two leaders may share a round, so a term also has the proposer. The id of a real node is below this
+/// number.
 const TERMS_PER_ROUND: u64 = 1_000;
 
 impl<S: StateMachine> Replica for MultiPaxos<S> {

@@ -12,12 +12,13 @@
 //!                                              no phase-2 quorum heard
 //! ```
 //!
-//! "In normal operation, a single server is elected to be the leader" (§3). Safety does not depend on which. Any number of servers may
-//! think that they lead; ballots decide.
+//! "In normal operation, a single server is elected to be the leader" (§3). Safety does not depend on which.
+//! Any number of servers may think that they lead; ballots decide.
 //!
-//! Unlike in Raft, there is no pre-vote. A server that was cut off has a later ballot, but the others promise it nothing while they hear a
-//! leader. When it comes back and refuses the leader's ballot, the leader begins a later one and leads on: this costs one round trip in
-//! which nothing is chosen, and other elections cost nothing more.
+//! Unlike in Raft, there is no pre-vote. A server that was cut off has a later ballot, but the others promise
+//! it nothing while they hear a leader. When it comes back and refuses the leader's ballot, the leader begins
+//! a later one and leads on: this costs one round trip in which nothing is chosen, and other elections cost
+//! nothing more.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
@@ -48,8 +49,8 @@ pub(crate) struct Candidacy<C> {
 
 /// The candidate's side.
 impl<S: StateMachine> MultiPaxos<S> {
-    /// Forgets a leader that was silent for the shortest election timeout. This server now grants promises to other candidates, and begins
-    /// its own ballot after a random delay.
+    /// Forgets a leader that was silent for the shortest election timeout. This server now grants promises to
+    /// other candidates, and begins its own ballot after a random delay.
     pub(crate) fn forget_leader(&mut self, out: &mut Effects<Self>) {
         let Role::Follower { leader: Some(leader) } = self.role else { return };
         out.note(MultiPaxosEvent::LostLeader { leader });
@@ -58,11 +59,11 @@ impl<S: StateMachine> MultiPaxos<S> {
         out.set_timer(Timer::Election, timeout.start - waited..timeout.end - waited);
     }
 
-    /// Begins a ballot that overrules every one it has heard of, for all slots that are not known to be chosen. Its own promise makes the
-    /// ballot durable, so after a restart it begins a later one.
+    /// Begins a ballot that overrules every one it has heard of, for all slots that are not known to be
+    /// chosen. Its own promise makes the ballot durable, so after a restart it begins a later one.
     ///
-    /// A leader that needs a later ballot and has none steps down: it may lack the promises of the next acceptors, and what they have
-    /// chosen.
+    /// A leader that needs a later ballot and has none steps down: it may lack the promises of the next
+    /// acceptors, and what they have chosen.
     ///
     /// Spec: MultiPaxos!Prepare · §2.2, §3
     pub(crate) fn prepare(&mut self, out: &mut Effects<Self>) {
@@ -73,8 +74,8 @@ impl<S: StateMachine> MultiPaxos<S> {
             }
             return;
         };
-        // A candidate must first execute all chosen slots, which determine the acceptors of the next ones. It must also wait until any
-        // lease that it granted to another leader has expired.
+        // A candidate must first execute all chosen slots, which determine the acceptors of the next ones. It
+        // must also wait until any lease that it granted to another leader has expired.
         if self.executed < self.chosen || self.is_bound_to_another(self.id, out) {
             return out.set_timer(Timer::Election, self.election_timeout());
         }
@@ -100,8 +101,8 @@ impl<S: StateMachine> MultiPaxos<S> {
         self.count_promises(out);
     }
 
-    /// Keeps, for each slot, the vote with the highest ballot: the argument is that of single-decree Paxos (`single::Paxos::propose`), and
-    /// each slot is an instance of it.
+    /// Keeps, for each slot, the vote with the highest ballot: the argument is that of single-decree Paxos
+    /// (`single::Paxos::propose`), and each slot is an instance of it.
     ///
     /// A snapshot counts as well: it stands for slots of which this server knows no values, and which are
     /// chosen.
@@ -135,11 +136,13 @@ impl<S: StateMachine> MultiPaxos<S> {
         }
     }
 
-    /// Handles a refusal by an acceptor that promised a later ballot. A candidate waits for its timer, because that ballot may succeed.
+    /// Handles a refusal by an acceptor that promised a later ballot. A candidate waits for its timer,
+    /// because that ballot may succeed.
     ///
-    /// A leader steps down, unless the refusal comes from the proposer of the later ballot. That server was partitioned, tried to lead, and
-    /// may be the only one that promised its ballot. The leader then begins an even later ballot to win it over. It will succeed, because
-    /// servers that hear a leader promise nothing to other candidates.
+    /// A leader steps down, unless the refusal comes from the proposer of the later ballot. That server was
+    /// partitioned, tried to lead, and may be the only one that promised its ballot. The leader then begins
+    /// an even later ballot to win it over. It will succeed, because servers that hear a leader promise
+    /// nothing to other candidates.
     pub(crate) fn on_nack(
         &mut self,
         from: NodeId,
@@ -160,10 +163,11 @@ impl<S: StateMachine> MultiPaxos<S> {
 
 /// The acceptor's side.
 impl<S: StateMachine> MultiPaxos<S> {
-    /// Sends one promise for all slots, with the votes for those that the candidate does not know to be chosen.
+    /// Sends one promise for all slots, with the votes for those that the candidate does not know to be
+    /// chosen.
     ///
-    /// A server that still hears a leader promises nothing to other candidates. Otherwise a server that was partitioned for a while would
-    /// depose a working leader. Safety does not depend on this rule.
+    /// A server that still hears a leader promises nothing to other candidates. Otherwise a server that was
+    /// partitioned for a while would depose a working leader. Safety does not depend on this rule.
     ///
     /// Spec: MultiPaxos!Promise · §2.2, §3
     pub(crate) fn on_prepare(&mut self, from: NodeId, ballot: Ballot, chosen: Slot, out: &mut Effects<Self>) {
@@ -248,13 +252,13 @@ impl<S: StateMachine> MultiPaxos<S> {
         }
     }
 
-    /// Steps down if no phase-2 quorum answers: nothing can be chosen, and clients should look for another leader. A leader that is no
-    /// longer an acceptor steps down too.
+    /// Steps down if no phase-2 quorum answers: nothing can be chosen, and clients should look for another
+    /// leader. A leader that is no longer an acceptor steps down too.
     pub(crate) fn check_quorum(&mut self, out: &mut Effects<Self>) {
         let (me, ballot) = (self.id, self.promised());
         let Role::Leader(leadership) = &mut self.role else { return };
-        // `schedule.has` says whether the server is an acceptor of any coming slot. `Stalled` means that a quorum answers pings, but its
-        // votes have long been held up by a disk.
+        // `schedule.has` says whether the server is an acceptor of any coming slot. `Stalled` means that a
+        // quorum answers pings, but its votes have long been held up by a disk.
         if self.schedule.has(me) {
             match leadership.contact.check(me, &self.schedule.current().quorums.phase_2) {
                 Support::Enough => return self.arm_check_quorum(out),
@@ -265,8 +269,9 @@ impl<S: StateMachine> MultiPaxos<S> {
         self.follow(None, out);
     }
 
-    /// Returns how long this server waits for others to lead. A server that is not an acceptor waits longer: it should lead only if no
-    /// acceptor does, which happens when the acceptors do not know yet that they are acceptors.
+    /// Returns how long this server waits for others to lead. A server that is not an acceptor waits longer:
+    /// it should lead only if no acceptor does, which happens when the acceptors do not know yet that they
+    /// are acceptors.
     pub(crate) fn election_timeout(&self) -> Range<Duration> {
         let Range { start, end } = self.config.election_timeout;
         let patience = self.backoff.factor() * if self.schedule.has(self.id) { 1 } else { OUTSIDER };

@@ -35,7 +35,8 @@ pub enum MultiPaxosEvent {
         /// The sender of the promise.
         acceptor: NodeId,
     },
-    /// A phase-1 quorum promised; slots up to `recovered` may have votes of earlier ballots, later ones have none.
+    /// A phase-1 quorum promised; slots up to `recovered` may have votes of earlier ballots, later ones have
+    /// none.
     #[event(action = "BecomeLeader")]
     BecameLeader {
         /// The leader's ballot.
@@ -136,7 +137,8 @@ pub enum MultiPaxosEvent {
         /// How many reads were answered.
         reads: u64,
     },
-    /// A client's call had been executed before (see `Replicated`), or something else waits under its number: that will be answered.
+    /// A client's call had been executed before (see `Replicated`), or something else waits under its number:
+    /// that will be answered.
     SawCallAgain {
         /// The client that made the call.
         client: ClientId,
@@ -171,8 +173,8 @@ pub enum MultiPaxosEvent {
         /// The sender of the message.
         from: NodeId,
     },
-    /// Promises reported votes after this slot, but none for the slot α before the next. No correct server can have cast those votes, so
-    /// they were ignored.
+    /// Promises reported votes after this slot, but none for the slot α before the next. No correct server
+    /// can have cast those votes, so they were ignored.
     IgnoredVotes {
         /// The last slot before the gap.
         after: Slot,
@@ -191,7 +193,8 @@ pub enum MultiPaxosEvent {
 
 /// Why an acceptor refused a ballot. Traces of older versions lack it.
 ///
-/// That follows from its state and from the ballot. So it does not count in the hash of a run, and earlier runs keep their hashes.
+/// That follows from its state and from the ballot. So it does not count in the hash of a run, and earlier
+/// runs keep their hashes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Why(pub Option<Objection>);

@@ -1,6 +1,7 @@
 //! Invariants over the current states of all servers.
 //!
-//! [`super::Watch`] covers what those states cannot show, because it happened earlier or on a server that is down.
+//! [`super::Watch`] covers what those states cannot show, because it happened earlier or on a server that is
+//! down.
 //!
 //! The properties are numbered: 1 is Agreement, 2 Validity, 3 One value per ballot, and 4 Promises kept.
 use alloc::{collections::BTreeSet, format, vec::Vec};
@@ -77,10 +78,11 @@ pub fn agreement<S: StateMachine>(a: &MultiPaxos<S>, b: &MultiPaxos<S>) -> Check
     Ok(())
 }
 
-/// 1. The votes choose one value per slot, whether or not a server has learned it. The values that this server has executed are chosen.
+/// 1. The votes choose one value per slot, whether or not a server has learned it. The values that this
+///    server has executed are chosen.
 ///
-/// This is for a checker that calls it after each step and boot of a server, and sees no crashes. A server that is down may
-/// have lost its latest votes, so they count again only when it is back.
+/// This is for a checker that calls it after each step and boot of a server, and sees no crashes. A server
+/// that is down may have lost its latest votes, so they count again only when it is back.
 ///
 /// # Errors
 /// Quorums have voted for two values in one slot, or none has for a value that the server executed.
@@ -92,7 +94,8 @@ pub fn chosen<S: StateMachine>(
 ) -> Checked {
     let id = node.id();
     let acceptor = node.acceptor();
-    // If the acceptor now has no vote for an uncompacted slot, or an earlier one, a crash has lost the counted vote.
+    // If the acceptor now has no vote for an uncompacted slot, or an earlier one, a crash has lost the
+    // counted vote.
     let is_lost = |slot: Slot, ballot| {
         slot > acceptor.cut && acceptor.votes.get(&slot).is_none_or(|vote| vote.ballot < ballot)
     };
@@ -123,8 +126,8 @@ pub type Asked = ClientRequests;
 
 /// The clients' requests: for each call, its client, its number, and a digest of its content.
 ///
-/// If a call is repeated with other content, both count as requested. Servers that do not know of each other may propose either, and the
-/// call's number ensures that only one takes effect.
+/// If a call is repeated with other content, both count as requested. Servers that do not know of each other
+/// may propose either, and the call's number ensures that only one takes effect.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct ClientRequests(BTreeSet<(ClientId, u64, u64)>);
 

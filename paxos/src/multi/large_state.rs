@@ -1,7 +1,8 @@
 //! Snapshots of a large state: taking one costs no time in proportion to its bytes.
 //!
-//! The image shares its data with the state machine, and the disk need not write it, because it follows from the previous snapshot
-//! and the votes. The disk writes a [`Record::ShortSnapshot`], and executes those votes again when it reads the record at boot.
+//! The image shares its data with the state machine, and the disk need not write it, because it follows from
+//! the previous snapshot and the votes. The disk writes a [`Record::ShortSnapshot`], and executes those votes
+//! again when it reads the record at boot.
 use alloc::sync::Arc;
 
 use synod_protocol::{Effects, Replicated, StateMachine};
@@ -14,7 +15,8 @@ const LARGE_BYTES: usize = 1 << 20;
 /// The approximate size of a session in a snapshot.
 const SESSION_BYTES: usize = 64;
 
-/// The snapshot of a large state costs no encoding, so it is due when the log outweighs a quarter of it. That bounds the log's memory.
+/// The snapshot of a large state costs no encoding, so it is due when the log outweighs a quarter of it. That
+/// bounds the log's memory.
 pub(crate) const SNAPSHOT_RATE: usize = 4;
 
 /// Before a leader resends a snapshot, it waits one heartbeat per this many bytes.
@@ -30,22 +32,23 @@ pub(crate) fn large_size<S: StateMachine>(
     Some(size.saturating_add(state.sessions().len().saturating_mul(SESSION_BYTES)))
 }
 
-/// Returns the form of a `LargeSnapshot` without its image, or `None` for another record. It keeps the schedule, which depends on
-/// settings that may differ at the next boot.
+/// Returns the form of a `LargeSnapshot` without its image, or `None` for another record. It keeps the
+/// schedule, which depends on settings that may differ at the next boot.
 pub(crate) fn shortened<S: StateMachine>(record: &Record<S>) -> Option<Record<S>> {
     let Record::LargeSnapshot { snapshot, cut } = record else { return None };
     let schedule = Arc::new(snapshot.schedule.clone());
     Some(Record::ShortSnapshot { through: snapshot.through, schedule, cut: *cut })
 }
 
-/// Takes the snapshot of a [`Record::ShortSnapshot`] again, from the acceptor that the record was written after.
+/// Takes the snapshot of a [`Record::ShortSnapshot`] again, from the acceptor that the record was written
+/// after.
 ///
-/// The record itself shows that the votes up to its slot are chosen, although `acceptor.chosen` may lag. Returns `None` for another
-/// record, or if a vote is missing.
+/// The record itself shows that the votes up to its slot are chosen, although `acceptor.chosen` may lag.
+/// Returns `None` for another record, or if a vote is missing.
 pub(crate) fn expanded<S: StateMachine>(acceptor: &Acceptor<S>, record: &Record<S>) -> Option<Record<S>> {
     let Record::ShortSnapshot { through, schedule, cut } = record else { return None };
-    // The image depends on which calls were reconfigurations, because they use up their numbers, but not on their outcomes. So
-    // `calls` only remembers them, and needs neither the window nor the address book.
+    // The image depends on which calls were reconfigurations, because they use up their numbers, but not on
+    // their outcomes. So `calls` only remembers them, and needs neither the window nor the address book.
     let (after, mut replicated, mut calls) = match acceptor.snapshot.as_deref() {
         Some(last) => (last.through, Replicated::restore(&last.image), last.schedule.clone()),
         None => (Slot::ZERO, Replicated::default(), schedule.without_calls()),

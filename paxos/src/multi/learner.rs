@@ -13,7 +13,8 @@ use super::{
     schedule::Outcome,
 };
 
-/// The bytes of the slots that were executed after the last snapshot, and the bytes at which the next one is due.
+/// The bytes of the slots that were executed after the last snapshot, and the bytes at which the next one is
+/// due.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Weights {
     pub(crate) due: usize,
@@ -23,15 +24,18 @@ pub(crate) struct Weights {
 /// The reasons for a snapshot that does not wait for the log to grow.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct EarlySnapshot {
-    /// Other acceptors decide from now on. The former ones may be switched off, so a crash must not make this server ask them again.
+    /// Other acceptors decide from now on. The former ones may be switched off, so a crash must not make this
+    /// server ask them again.
     has_new_acceptors: bool,
-    /// The outcome of this slot has depended on the address book, because an earlier release proposed it. The slot must leave the log,
-    /// so that neither a later boot nor another server executes it with other `spares`.
+    /// The outcome of this slot has depended on the address book, because an earlier release proposed it. The
+    /// slot must leave the log, so that neither a later boot nor another server executes it with other
+    /// `spares`.
     unchecked_change: Option<Slot>,
 }
 
 impl EarlySnapshot {
-    /// A snapshot of an earlier release may have left an unchecked change among the slots that are kept behind it.
+    /// A snapshot of an earlier release may have left an unchecked change among the slots that are kept
+    /// behind it.
     pub(crate) fn at_boot<S: StateMachine>(server: &MultiPaxos<S>) -> EarlySnapshot {
         let mut early = EarlySnapshot::default();
         for (slot, vote) in server.persistent.votes.range(..=server.executed) {
@@ -48,7 +52,8 @@ impl EarlySnapshot {
 }
 
 impl Weights {
-    /// `state` is the content of the snapshot. A large state reports its size, because weighing it would take too long.
+    /// `state` is the content of the snapshot. A large state reports its size, because weighing it would take
+    /// too long.
     pub(crate) fn after<S: StateMachine>(
         snapshot: &Snapshot<S>,
         state: &Replicated<S>,
@@ -63,10 +68,12 @@ impl Weights {
 }
 
 impl<S: StateMachine> MultiPaxos<S> {
-    /// Returns the slot up to which this server knows the values, given that all slots up to `chosen` are chosen.
+    /// Returns the slot up to which this server knows the values, given that all slots up to `chosen` are
+    /// chosen.
     ///
-    /// Its own vote gives the value *only if it is of the leader's ballot*, which is the one promised: a ballot has one value per slot. A
-    /// vote of an earlier ballot may be for something that was never chosen, although something is chosen there by now.
+    /// Its own vote gives the value *only if it is of the leader's ballot*, which is the one promised: a
+    /// ballot has one value per slot. A vote of an earlier ballot may be for something that was never chosen,
+    /// although something is chosen there by now.
     pub(crate) fn reach(&self, chosen: Slot) -> Slot {
         let ballot = self.promised();
         if chosen <= self.chosen {
@@ -105,11 +112,12 @@ impl<S: StateMachine> MultiPaxos<S> {
         }
     }
 
-    /// Executes the next chosen slots in order. The server that proposed a call answers it, even if it no longer leads, because the call
-    /// took effect.
+    /// Executes the next chosen slots in order. The server that proposed a call answers it, even if it no
+    /// longer leads, because the call took effect.
     ///
-    /// After a restart, or when a hole was filled, millions of slots may be due. A timer of zero length goes on with them, so
-    /// that the server votes and answers in between. A piece holds a whole window, so a leader never has any left over.
+    /// After a restart, or when a hole was filled, millions of slots may be due. A timer of zero length goes
+    /// on with them, so that the server votes and answers in between. A piece holds a whole window, so a
+    /// leader never has any left over.
     pub(crate) fn execute_piece(&mut self, out: &mut Effects<Self>) {
         let piece = self.config.window.max(self.config.max_slots_per_message);
         let mut executed = self.executed;
@@ -157,8 +165,8 @@ impl<S: StateMachine> MultiPaxos<S> {
             };
             let response = execute_call(&mut self.replicated, &mut self.schedule, call, command, reconfigure);
             self.report_slot(*slot, out);
-            // `waiting` has the number of the call that this server proposed for the client. Answer that call if this is it, and drop it
-            // if the client has moved on to a later one.
+            // `waiting` has the number of the call that this server proposed for the client. Answer that call
+            // if this is it, and drop it if the client has moved on to a later one.
             if self.waiting.get(&client).is_some_and(|(waiting, _)| *waiting <= number) {
                 let answered = self.waiting.remove(&client).filter(|(waiting, _)| *waiting == number);
                 if let (Some(_), Some(response)) = (answered, response) {
@@ -186,8 +194,8 @@ impl<S: StateMachine> MultiPaxos<S> {
         }
     }
 
-    /// When the executed log outweighs the last snapshot, takes a new one and compacts the log. So the cost of snapshots for each slot
-    /// stays the same, however large the state grows.
+    /// When the executed log outweighs the last snapshot, takes a new one and compacts the log. So the cost
+    /// of snapshots for each slot stays the same, however large the state grows.
     ///
     /// Spec: MultiPaxos!TakeSnapshot
     fn take_snapshot(&mut self, out: &mut Effects<Self>) {
@@ -208,7 +216,8 @@ impl<S: StateMachine> MultiPaxos<S> {
         let image = self.replicated.image();
         let snapshot = Arc::new(Snapshot { through, schedule, image });
         self.weights = Weights::after(&snapshot, &self.replicated, out);
-        // A user's state may be large without saying so. Its host then encodes the image only for a checkpoint, on another thread.
+        // A user's state may be large without saying so. Its host then encodes the image only for a
+        // checkpoint, on another thread.
         let record = match large_size(&self.replicated, out) {
             None if out.host().is_none() => Record::Snapshot { snapshot, cut },
             _ => Record::LargeSnapshot { snapshot, cut },
@@ -234,9 +243,11 @@ impl<S: StateMachine> MultiPaxos<S> {
     }
 }
 
-/// Executes the call of a chosen slot, and returns its response unless a later call of its client was executed.
+/// Executes the call of a chosen slot, and returns its response unless a later call of its client was
+/// executed.
 ///
-/// A call may be chosen for many slots, even with different requests. Only the first of these slots takes effect.
+/// A call may be chosen for many slots, even with different requests. Only the first of these slots takes
+/// effect.
 pub(crate) fn execute_call<S: StateMachine>(
     replicated: &mut Replicated<S>,
     schedule: &mut Schedule,

@@ -1,15 +1,19 @@
-//! Lease reads need no messages, but rely on bounded clock drift. [`super::Config::lease`] enables them, and may differ between servers.
+//! Lease reads need no messages, but rely on bounded clock drift. [`super::Config::lease`] enables them, and
+//! may differ between servers.
 //!
-//! 1. An acceptor that takes part in a ballot gives no promise and no vote to another proposer for the length of its lease, on its own
-//!    clock. (Votes are included because a vote binds the acceptor too. Also, the former acceptors may have elected a leader that has yet
-//!    to win over the next ones, and it would get their votes at once.)
-//! 2. Its reply grants the leader that length, less the greater of the drifts that the two state. The leader counts from the moment at
-//!    which it *sent* the request, which is before the acceptor began to count. A reply without a grant only confirms reads.
-//! 3. The leader holds a lease while the grants of a phase-2 quorum of the next slot's acceptors last. Another leader needs a phase-1
-//!    quorum of them, and the two intersect. So no other leader can get a value chosen, and the leader has executed everything that a read
-//!    must see.
-//! 4. A crash loses the lease's end, but not its holder, which is the proposer of the last promised ballot. Nor does it lose the length,
-//!    which is durable before a grant leaves. So after a boot the acceptor waits for that length, whatever its configuration says now.
+//! 1. An acceptor that takes part in a ballot gives no promise and no vote to another proposer for the length
+//!    of its lease, on its own clock. (Votes are included because a vote binds the acceptor too. Also, the
+//!    former acceptors may have elected a leader that has yet to win over the next ones, and it would get
+//!    their votes at once.)
+//! 2. Its reply grants the leader that length, less the greater of the drifts that the two state. The leader
+//!    counts from the moment at which it *sent* the request, which is before the acceptor began to count. A
+//!    reply without a grant only confirms reads.
+//! 3. The leader holds a lease while the grants of a phase-2 quorum of the next slot's acceptors last.
+//!    Another leader needs a phase-1 quorum of them, and the two intersect. So no other leader can get a
+//!    value chosen, and the leader has executed everything that a read must see.
+//! 4. A crash loses the lease's end, but not its holder, which is the proposer of the last promised ballot.
+//!    Nor does it lose the length, which is durable before a grant leaves. So after a boot the acceptor waits
+//!    for that length, whatever its configuration says now.
 //!
 //! Clocks that drift more than configured break lease reads and nothing else: no clock ever decides a ballot.
 use alloc::collections::VecDeque;
@@ -37,7 +41,8 @@ impl LeaseConfig {
         self.length.saturating_sub(self.drift)
     }
 
-    /// Returns the drift as a share of the length, rounded up, so that it applies to a lease of another length.
+    /// Returns the drift as a share of the length, rounded up, so that it applies to a lease of another
+    /// length.
     fn drift_ppm(&self) -> u32 {
         (self.drift.as_nanos() * u128::from(MILLION)).div_ceil(self.length.as_nanos()) as u32
     }
@@ -59,7 +64,8 @@ impl<S: StateMachine> MultiPaxos<S> {
     fn bind_for(&mut self, length: Duration, out: &mut Effects<Self>) {
         if !length.is_zero() {
             let now = out.now();
-            // An earlier lease may end later. It never has more left than the stored length, even if the clock was set back.
+            // An earlier lease may end later. It never has more left than the stored length, even if the
+            // clock was set back.
             let earlier = self.bound_until.min(Some(now.after(self.persistent.lease_length())));
             self.bound_until = earlier.max(Some(now.after(length)));
         }
@@ -69,7 +75,8 @@ impl<S: StateMachine> MultiPaxos<S> {
         self.config.lease.as_ref().map_or(Duration::ZERO, |lease| lease.length)
     }
 
-    /// Stores the configured length if it is new. A shorter one has to wait until it covers what is left of the earlier leases.
+    /// Stores the configured length if it is new. A shorter one has to wait until it covers what is left of
+    /// the earlier leases.
     pub(crate) fn store_lease_length(&mut self, out: &mut Effects<Self>) {
         let Some(until) = self.bound_until else { return };
         let (length, stored) = (self.lease_length(), self.persistent.lease_length());
@@ -100,8 +107,8 @@ impl<S: StateMachine> MultiPaxos<S> {
         Round { number, lease }
     }
 
-    /// Notes the time of a broadcast, and forgets those that are older than a lease. The leader counts as one of the acceptors that take
-    /// part.
+    /// Notes the time of a broadcast, and forgets those that are older than a lease. The leader counts as one
+    /// of the acceptors that take part.
     pub(crate) fn lease_asked(&mut self, out: &mut Effects<Self>) {
         self.grant_lease(out);
         let (Some(config), Role::Leader(leadership)) = (&self.config.lease, &mut self.role) else { return };
@@ -113,7 +120,8 @@ impl<S: StateMachine> MultiPaxos<S> {
         sent.push_back((leadership.round, now));
     }
 
-    /// Counts the grant in an acceptor's latest reply of this ballot, for no longer than the leader's own lease.
+    /// Counts the grant in an acceptor's latest reply of this ballot, for no longer than the leader's own
+    /// lease.
     pub(crate) fn count_grant(&mut self, from: NodeId, round: Round) {
         if let (Some(config), Role::Leader(leadership)) = (&self.config.lease, &mut self.role)
             && let Some(Terms::Granted(length)) = round.lease
@@ -126,8 +134,8 @@ impl<S: StateMachine> MultiPaxos<S> {
         }
     }
 
-    /// Returns whether the leader holds a lease now. It needs no grant of its own, because it steps down before it takes part in another
-    /// ballot.
+    /// Returns whether the leader holds a lease now. It needs no grant of its own, because it steps down
+    /// before it takes part in another ballot.
     pub(crate) fn holds_lease(&self, out: &mut Effects<Self>) -> bool {
         let (Some(_), Role::Leader(leadership)) = (&self.config.lease, &self.role) else { return false };
         let now = out.now();

@@ -39,15 +39,17 @@ pub enum MultiPaxosMessage<S: StateMachine> {
         /// The state that replaces a prefix of the log.
         snapshot: Arc<Snapshot<S>>,
     },
-    /// The leader is alive, though its heartbeats may wait for a disk. This message waits for none, and promises nothing.
+    /// The leader is alive, though its heartbeats may wait for a disk. This message waits for none, and
+    /// promises nothing.
     Ping {
         /// The leader's ballot.
         ballot: Ballot,
     },
     /// The answer to a `Ping`, which waits for no disk either.
     ///
-    /// A `Ping` may leave before its ballot is durable, so after a crash an old pong may count for a ballot of the same
-    /// number. That only delays the leader's stepping down: a pong confirms no vote, read or lease.
+    /// A `Ping` may leave before its ballot is durable, so after a crash an old pong may count for a ballot
+    /// of the same number. That only delays the leader's stepping down: a pong confirms no vote, read or
+    /// lease.
     Pong {
         /// Echoes the ballot of the request.
         ballot: Ballot,
@@ -56,8 +58,9 @@ pub enum MultiPaxosMessage<S: StateMachine> {
 
 /// An acceptor's promise for all slots.
 ///
-/// The ballot ties it to its `Prepare`. No crash makes a candidate use a ballot twice, because its own promise is durable before
-/// the `Prepare` leaves. A lost disk would, and Multi-Paxos does not survive one: the server must not come back under its name.
+/// The ballot ties it to its `Prepare`. No crash makes a candidate use a ballot twice, because its own
+/// promise is durable before the `Prepare` leaves. A lost disk would, and Multi-Paxos does not survive one:
+/// the server must not come back under its name.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub struct Promise<S: StateMachine> {
@@ -65,8 +68,8 @@ pub struct Promise<S: StateMachine> {
     pub ballot: Ballot,
     /// All votes for slots after the one that was asked for, or after the snapshot, if there is one.
     pub votes: Arc<[(Slot, Vote<S::Command>)]>,
-    /// The snapshot, if the candidate asks about compacted slots. Without it the candidate would see no votes there, and treat chosen slots
-    /// as free.
+    /// The snapshot, if the candidate asks about compacted slots. Without it the candidate would see no votes
+    /// there, and treat chosen slots as free.
     pub snapshot: Option<Arc<Snapshot<S>>>,
 }
 
@@ -82,16 +85,17 @@ pub struct Accept<C> {
     pub values: Arc<[Value<C>]>,
     /// All slots up to here are chosen, with the values that this ballot has, or would have, there.
     pub chosen: Slot,
-    /// Counts the leader's broadcasts: an acceptor that answers this one still took part in `ballot` after it was sent. Reads wait for
-    /// that. With leases, the high bits ask for one.
+    /// Counts the leader's broadcasts: an acceptor that answers this one still took part in `ballot` after it
+    /// was sent. Reads wait for that. With leases, the high bits ask for one.
     pub round: u64,
 }
 
 /// An acceptor's vote. It also confirms reads and grants a lease.
 ///
-/// Ballot and slots tie the vote to its `Accept`, and ballot and round tie the confirmation. Rounds begin again with each ballot, but a
-/// server leads a ballot only once: after a crash, or when it has stepped down, it needs a later one. Neither message is sent early, so
-/// both votes are durable when the leader counts this one. As for [`Promise`], no disk may be lost.
+/// Ballot and slots tie the vote to its `Accept`, and ballot and round tie the confirmation. Rounds begin
+/// again with each ballot, but a server leads a ballot only once: after a crash, or when it has stepped down,
+/// it needs a later one. Neither message is sent early, so both votes are durable when the leader counts this
+/// one. As for [`Promise`], no disk may be lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Accepted {
     /// Echoes the ballot of the request.

@@ -45,7 +45,8 @@ pub struct MultiPaxos<S: StateMachine> {
     pub(crate) waiting: BTreeMap<ClientId, (u64, Ballot)>,
     /// The highest ballot seen. The next ballot must be higher.
     pub(crate) highest: Ballot,
-    /// With leases: until this time on its own clock, the server refuses all but the proposer of its last promised ballot.
+    /// With leases: until this time on its own clock, the server refuses all but the proposer of its last
+    /// promised ballot.
     pub(crate) bound_until: Option<Time>,
 }
 
@@ -70,8 +71,8 @@ pub(crate) enum Role<C> {
 /// | leader | `Heartbeat`, `CheckQuorum` |
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Timer {
-    /// Runs for the shortest election timeout after each message from the leader. While it runs, the server promises nothing to other
-    /// candidates.
+    /// Runs for the shortest election timeout after each message from the leader. While it runs, the server
+    /// promises nothing to other candidates.
     LeaderContact,
     /// The randomised election timeout. When it fires, the server begins a new ballot.
     Election,
@@ -94,7 +95,8 @@ impl<S: StateMachine> Node for MultiPaxos<S> {
     type Durable = Acceptor<S>;
     type View = View;
 
-    /// Small values for the size limits, which some simulated runs use to take snapshots and to reach the code for large states.
+    /// Small values for the size limits, which some simulated runs use to take snapshots and to reach the
+    /// code for large states.
     const THRESHOLDS: &'static [(&'static str, usize)] =
         &[("large_bytes", 1), ("bytes_per_heartbeat", 400), ("snapshot_slots", 4)];
 
@@ -198,8 +200,9 @@ impl<S: StateMachine> Node for MultiPaxos<S> {
 }
 
 impl<S: StateMachine> MultiPaxosMessage<S> {
-    /// Returns whether a correct server could have sent this. Proposers use their own ballots, acceptors reply to the ballot's proposer,
-    /// round 0 has no proposer, and no slot is past the last one or outside the window.
+    /// Returns whether a correct server could have sent this. Proposers use their own ballots, acceptors
+    /// reply to the ballot's proposer, round 0 has no proposer, and no slot is past the last one or outside
+    /// the window.
     fn is_from(&self, from: NodeId, server: &MultiPaxos<S>) -> bool {
         let to = server.id;
         let is_well_formed = |snapshot: &Snapshot<S>| {
@@ -300,7 +303,8 @@ impl<S: StateMachine> MultiPaxos<S> {
         }
     }
 
-    /// Returns whether this server considers itself the leader. It may have been replaced without knowing it yet.
+    /// Returns whether this server considers itself the leader. It may have been replaced without knowing it
+    /// yet.
     pub fn is_leader(&self) -> bool {
         matches!(self.role, Role::Leader(_))
     }
@@ -312,7 +316,8 @@ impl<S: StateMachine> MultiPaxos<S> {
         later.any(|run| self.is_chosen(run))
     }
 
-    /// Returns whether this candidate has a quorum of promises for the next slot's configuration, but not for a later one.
+    /// Returns whether this candidate has a quorum of promises for the next slot's configuration, but not for
+    /// a later one.
     pub fn has_promises_of_the_current_acceptors(&self) -> bool {
         let Role::Candidate(candidacy) = &self.role else { return false };
         let phase_1 = &self.schedule.current().quorums.phase_1;
@@ -334,7 +339,8 @@ impl<S: StateMachine> MultiPaxos<S> {
         known.contains(&slot).then(|| &self.schedule.governing(slot).quorums.phase_2)
     }
 
-    /// Returns the other servers of the address book; it borrows nothing, so that a server can change meanwhile.
+    /// Returns the other servers of the address book; it borrows nothing, so that a server can change
+    /// meanwhile.
     pub(crate) fn peers(&self) -> impl Iterator<Item = NodeId> + use<S> {
         let me = self.id;
         let servers = Arc::clone(&self.servers);

@@ -1,4 +1,5 @@
-//! The messages of phase 2 as the handlers see them. `compat` maps them to the released ones, which document the fields.
+//! The messages of phase 2 as the handlers see them. `compat` maps them to the released ones, which document
+//! the fields.
 use alloc::{borrow::Cow, sync::Arc};
 
 use synod_protocol::round::Round;

@@ -25,16 +25,19 @@ use super::{
 /// 1. The slots after `chosen` and before `next` are those of `runs`, in order and without a gap.
 /// 2. It votes for what it proposes, so its own log has the values.
 /// 3. `next` is at most α slots ([`Config::window`](super::Config::window)) after `chosen`.
-/// 4. No run has slots of two configurations, and each configuration in the window has a phase-1 quorum among `promises`.
+/// 4. No run has slots of two configurations, and each configuration in the window has a phase-1 quorum among
+///    `promises`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Leadership<C> {
     /// The slot of the next proposal.
     pub(crate) next: Slot,
-    /// Slots up to here may have votes of earlier ballots. The leader must propose there what phase 1 reported.
+    /// Slots up to here may have votes of earlier ballots. The leader must propose there what phase 1
+    /// reported.
     pub(crate) recovered: Slot,
     /// The acceptors that promised its ballot: a phase-1 quorum of each configuration of the window.
     promises: BTreeSet<NodeId>,
-    /// The results of phase 1 for the slots up to `recovered`: the vote of the highest ballot, for each slot that has one.
+    /// The results of phase 1 for the slots up to `recovered`: the vote of the highest ballot, for each slot
+    /// that has one.
     latest: BTreeMap<Slot, Vote<C>>,
     /// The proposals that are not yet known to be chosen.
     pub(crate) runs: VecDeque<Run>,
@@ -80,12 +83,14 @@ impl<C> Leadership<C> {
 }
 
 impl<C> Leadership<C> {
-    /// If no promise reported a vote for this slot, drops the later votes that no correct server can have cast. Otherwise a vote in the
-    /// very last slot would make this leader fill holes forever.
+    /// If no promise reported a vote for this slot, drops the later votes that no correct server can have
+    /// cast. Otherwise a vote in the very last slot would make this leader fill holes forever.
     ///
-    /// 1. A leader that proposed for slot s had executed slot s − α (the window), so every slot up to there was chosen.
-    /// 2. A chosen value has the votes of a phase-2 quorum of its slot's acceptors. One of them promised (invariant 4) and reported it: its
-    ///    vote, or a later one, stays until a snapshot replaces it, and it would have sent that snapshot.
+    /// 1. A leader that proposed for slot s had executed slot s − α (the window), so every slot up to there
+    ///    was chosen.
+    /// 2. A chosen value has the votes of a phase-2 quorum of its slot's acceptors. One of them promised
+    ///    (invariant 4) and reported it: its vote, or a later one, stays until a snapshot replaces it, and it
+    ///    would have sent that snapshot.
     /// 3. So a hole is not chosen, and there can be no vote α or more slots after it.
     fn leave_out_votes(&mut self, slot: Slot, window: usize) -> Option<Slot> {
         let is_hole = slot <= self.recovered && !self.latest.contains_key(&slot);
@@ -100,9 +105,9 @@ impl<C> Leadership<C> {
 }
 
 impl<S: StateMachine> MultiPaxos<S> {
-    /// Becomes leader after a phase-1 quorum has promised. From now on every slot needs only phase 2. Each slot up to the last one with a
-    /// vote gets the value that phase 1 reported, or a no-op: "the leader … could fill the gap immediately by proposing … a special 'no-op'
-    /// command" (§3).
+    /// Becomes leader after a phase-1 quorum has promised. From now on every slot needs only phase 2. Each
+    /// slot up to the last one with a vote gets the value that phase 1 reported, or a no-op: "the leader …
+    /// could fill the gap immediately by proposing … a special 'no-op' command" (§3).
     ///
     /// Spec: MultiPaxos!BecomeLeader · §3
     pub(crate) fn lead(
@@ -146,11 +151,11 @@ impl<S: StateMachine> MultiPaxos<S> {
         self.answer_reads(out);
     }
 
-    /// Proposes the recovered slots, and then the waiting calls. A run is limited to one message and one configuration. Stops when too many
-    /// runs are in flight or the window is full.
+    /// Proposes the recovered slots, and then the waiting calls. A run is limited to one message and one
+    /// configuration. Stops when too many runs are in flight or the window is full.
     ///
-    /// If a reconfiguration is pending, no-ops fill the unused slots before it, so that it takes effect soon (*Reconfiguring a State
-    /// Machine* §3).
+    /// If a reconfiguration is pending, no-ops fill the unused slots before it, so that it takes effect soon
+    /// (*Reconfiguring a State Machine* §3).
     fn fill_slots(&mut self, out: &mut Effects<Self>) {
         let window_end = self.chosen.plus(self.config.window).min(Slot::LAST);
         // This is the first slot of the latest configuration.
@@ -255,7 +260,8 @@ impl<S: StateMachine> MultiPaxos<S> {
         self.catch_up(from, missing, out);
     }
 
-    /// A run is chosen when a phase-2 quorum of its acceptors has voted for it. Runs may be chosen out of order, but are executed in order.
+    /// A run is chosen when a phase-2 quorum of its acceptors has voted for it. Runs may be chosen out of
+    /// order, but are executed in order.
     ///
     /// The leader counts its own vote, though its disk may lag behind: the Accept that the others answered
     /// waited for that record (outputs wait for fsync), and so does a reply to a client.
@@ -278,8 +284,9 @@ impl<S: StateMachine> MultiPaxos<S> {
         phase_2.reached(|member| run.voters.contains(&member))
     }
 
-    /// Handles a new configuration in the window. If the ballot's promises include no phase-1 quorum of it, the leader begins a later
-    /// ballot for the old and new acceptors, or steps down: see [`super::Schedule`].
+    /// Handles a new configuration in the window. If the ballot's promises include no phase-1 quorum of it,
+    /// the leader begins a later ballot for the old and new acceptors, or steps down: see
+    /// [`super::Schedule`].
     fn win_over_the_next_acceptors(&mut self, out: &mut Effects<Self>) {
         let Role::Leader(leadership) = &self.role else { return };
         if !self.schedule.is_promised_by(&leadership.promises) {

@@ -2,13 +2,15 @@
 //!
 //! A leader may answer a read from its state machine when
 //!
-//! 1. it has executed every slot that it recovered in phase 1, and so everything that earlier ballots chose; and
-//! 2. a phase-2 quorum took part in its ballot *after* the read arrived. A later leader needs a phase-1 quorum. The two intersect, because
-//!    both are quorums for the first slot that this leader has not executed. When the shared acceptor replied, it had promised no later
-//!    ballot, so no later leader had chosen anything yet.
+//! 1. it has executed every slot that it recovered in phase 1, and so everything that earlier ballots chose;
+//!    and
+//! 2. a phase-2 quorum took part in its ballot *after* the read arrived. A later leader needs a phase-1
+//!    quorum. The two intersect, because both are quorums for the first slot that this leader has not
+//!    executed. When the shared acceptor replied, it had promised no later ballot, so no later leader had
+//!    chosen anything yet.
 //!
-//! Every broadcast is numbered and every reply echoes the number, so proposals also confirm reads. A read needs its own broadcast only when
-//! none is in flight.
+//! Every broadcast is numbered and every reply echoes the number, so proposals also confirm reads. A read
+//! needs its own broadcast only when none is in flight.
 use alloc::collections::VecDeque;
 
 use synod_protocol::{Caller, Effects, StateMachine};

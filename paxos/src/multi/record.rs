@@ -18,9 +18,11 @@ use super::{Schedule, Slot, Value, Vote};
 pub struct Acceptor<S: StateMachine> {
     /// The highest ballot that the acceptor has promised.
     pub promised: Ballot,
-    /// The latest vote for each slot after `cut`. There may be holes. With leases, the entry for slot 0 is no vote: it stores their length.
+    /// The latest vote for each slot after `cut`. There may be holes. With leases, the entry for slot 0 is no
+    /// vote: it stores their length.
     pub votes: BTreeMap<Slot, Vote<S::Command>>,
-    /// Up to here this server knew the slots to be chosen. It may lag: it is only written as part of other records.
+    /// Up to here this server knew the slots to be chosen. It may lag: it is only written as part of other
+    /// records.
     pub chosen: Slot,
     /// Votes up to here are gone: the snapshot stands for them.
     pub cut: Slot,
@@ -77,14 +79,16 @@ pub enum Record<S: StateMachine> {
         /// The last slot whose vote is dropped from the log.
         cut: Slot,
     },
-    /// As `Snapshot`, for the snapshot that a server takes of its own large state. A disk may write a `ShortSnapshot` in its place.
+    /// As `Snapshot`, for the snapshot that a server takes of its own large state. A disk may write a
+    /// `ShortSnapshot` in its place.
     LargeSnapshot {
         /// The state that replaces a prefix of the log.
         snapshot: Arc<Snapshot<S>>,
         /// The last slot whose vote is dropped from the log.
         cut: Slot,
     },
-    /// The [short form](synod_protocol::Node::shortened) of a `LargeSnapshot`, which lacks the image. By itself it changes nothing.
+    /// The [short form](synod_protocol::Node::shortened) of a `LargeSnapshot`, which lacks the image. By
+    /// itself it changes nothing.
     ///
     /// With slot 0 as `through`, the record stores the length of this acceptor's leases instead.
     ShortSnapshot {
@@ -130,7 +134,8 @@ impl<S: StateMachine> Durable for Acceptor<S> {
         None
     }
 
-    /// The votes may weigh as much as the snapshot, so a checkpoint writes them apart from it, in runs of one ballot.
+    /// The votes may weigh as much as the snapshot, so a checkpoint writes them apart from it, in runs of one
+    /// ballot.
     fn split(&self) -> Option<(Self, Vec<Record<S>>)> {
         const RUN: usize = 256;
         if self.votes.len() <= RUN {
@@ -145,7 +150,8 @@ impl<S: StateMachine> Durable for Acceptor<S> {
             values: run.iter().map(|(_, vote)| vote.value.clone()).collect(),
             chosen: self.chosen,
         });
-        // Replaying a vote sets `promised` to that vote's ballot, so the last record restores the real promise.
+        // Replaying a vote sets `promised` to that vote's ballot, so the last record restores the real
+        // promise.
         Some((self.without_votes(), voted.chain([Record::Promised(self.promised)]).collect()))
     }
 }

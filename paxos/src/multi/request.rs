@@ -30,8 +30,8 @@ impl<C> From<C> for Request<C> {
 /// A request to change the acceptors.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Reconfiguration {
-    /// The epoch of the configuration to replace, so that only one of two concurrent requests succeeds. `None` replaces whichever is the
-    /// latest then.
+    /// The epoch of the configuration to replace, so that only one of two concurrent requests succeeds.
+    /// `None` replaces whichever is the latest then.
     pub after: Option<u64>,
     /// All acceptors of the new configuration.
     pub members: Vec<NodeId>,
@@ -54,8 +54,8 @@ impl Reconfiguration {
 pub enum Response<O> {
     /// The state machine's result for a command.
     Output(O),
-    /// The members decide the slots from `from` on. The former acceptors are needed until one of the members has executed all before
-    /// `from`: only they can tell what was chosen there.
+    /// The members decide the slots from `from` on. The former acceptors are needed until one of the members
+    /// has executed all before `from`: only they can tell what was chosen there.
     Reconfigured {
         /// The number of the new configuration.
         epoch: u64,

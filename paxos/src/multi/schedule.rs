@@ -1,5 +1,5 @@
-//! Reconfiguration through the log: which acceptors decide which slot (*Reconfiguring a State Machine*, Lamport,
-//! Malkhi & Zhou 2010, §3; *Paxos Made Simple*, the end of §3).
+//! Reconfiguration through the log: which acceptors decide which slot (*Reconfiguring a State Machine*,
+//! Lamport, Malkhi & Zhou 2010, §3; *Paxos Made Simple*, the end of §3).
 //!
 //! ```text
 //!   slot        1 … i-1     i      i+1 … i+α-1     i+α …
@@ -7,18 +7,19 @@
 //!   decided by  C           C           C             C'
 //! ```
 //!
-//! "We can allow a leader to get α commands ahead by letting the set of servers that execute instance i + α of the consensus algorithm be
-//! specified by the state after execution of the ith state machine command." A leader that may propose for slot j has executed slot j − α,
-//! and knows the acceptors of j from the log alone.
+//! "We can allow a leader to get α commands ahead by letting the set of servers that execute instance i + α
+//! of the consensus algorithm be specified by the state after execution of the ith state machine command." A
+//! leader that may propose for slot j has executed slot j − α, and knows the acceptors of j from the log
+//! alone.
 //!
-//! All servers of the address book hear the leader, so one that is added is warm, and one that was removed still
-//! learns that it was. Only the acceptors of a slot's configuration count for it.
+//! All servers of the address book hear the leader, so one that is added is warm, and one that was removed
+//! still learns that it was. Only the acceptors of a slot's configuration count for it.
 //!
-//! Raft's joint consensus needs majorities of both memberships for a while, and counts an entry as soon as it is in
-//! a log. In Paxos a value counts when it is chosen and executed, so the log can say who decides later slots. The
-//! price is that a change takes α slots, and that phase 1 needs a quorum of every configuration of the window. A
-//! leader completes no slot of the former acceptors before it has won over the next ones; doing so would save a
-//! round trip where nearly all are replaced.
+//! Raft's joint consensus needs majorities of both memberships for a while, and counts an entry as soon as it
+//! is in a log. In Paxos a value counts when it is chosen and executed, so the log can say who decides later
+//! slots. The price is that a change takes α slots, and that phase 1 needs a quorum of every configuration of
+//! the window. A leader completes no slot of the former acceptors before it has won over the next ones; doing
+//! so would save a round trip where nearly all are replaced.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     vec::Vec,
@@ -63,7 +64,8 @@ impl Era {
     }
 }
 
-/// The configurations of the next α slots, as the executed slots determine them. They are part of the replicated state.
+/// The configurations of the next α slots, as the executed slots determine them. They are part of the
+/// replicated state.
 ///
 /// 1. Epochs and first slots ascend.
 /// 2. `current` governs the first slot that is not executed.
@@ -114,22 +116,23 @@ impl Schedule {
         self.later.iter().find(|era| era.from > slot).map_or(Slot::LAST, |next| next.from.minus(1))
     }
 
-    /// Returns whether a proposer with these promises may propose for all slots to come whose acceptors it knows: those up to α after the
-    /// last executed one.
+    /// Returns whether a proposer with these promises may propose for all slots to come whose acceptors it
+    /// knows: those up to α after the last executed one.
     ///
-    /// It may propose v for slot j in ballot b only if nothing else can have been chosen for j before b. Why that holds
-    /// while acceptors change:
+    /// It may propose v for slot j in ballot b only if nothing else can have been chosen for j before b. Why
+    /// that holds while acceptors change:
     ///
-    /// 1. Slot j has one configuration C, that of the log up to j − α. A leader that proposes for j has executed that much (the window),
-    ///    and by Agreement for those slots it is the same log. So no leader ever counts votes for j with another configuration.
+    /// 1. Slot j has one configuration C, that of the log up to j − α. A leader that proposes for j has
+    ///    executed that much (the window), and by Agreement for those slots it is the same log. So no leader
+    ///    ever counts votes for j with another configuration.
     /// 2. If a value was chosen for j in an earlier ballot, a phase-2 quorum *of C* voted for it.
-    /// 3. So a phase-1 quorum *of C* must have promised b, whichever others did: it shares a member with that one. From
-    ///    there on the argument is Paxos's (`single::Paxos::propose`).
-    /// 4. The slots of the window may have several configurations; a quorum of the latest says nothing of the slots that an earlier one
-    ///    still decides, and vice versa. So a quorum of each is needed.
-    /// 5. Promises are for all slots, so one that was given while its acceptor was in C counts for it in C' too. A leader
-    ///    that executes a reconfiguration whose phase-1 quorum it lacks proposes nothing more in its ballot: it begins a
-    ///    later one, or steps down if there is none.
+    /// 3. So a phase-1 quorum *of C* must have promised b, whichever others did: it shares a member with that
+    ///    one. From there on the argument is Paxos's (`single::Paxos::propose`).
+    /// 4. The slots of the window may have several configurations; a quorum of the latest says nothing of the
+    ///    slots that an earlier one still decides, and vice versa. So a quorum of each is needed.
+    /// 5. Promises are for all slots, so one that was given while its acceptor was in C counts for it in C'
+    ///    too. A leader that executes a reconfiguration whose phase-1 quorum it lacks proposes nothing more
+    ///    in its ballot: it begins a later one, or steps down if there is none.
     pub(crate) fn is_promised_by(&self, promises: &BTreeSet<NodeId>) -> bool {
         self.eras().all(|era| era.quorums.phase_1.reached(|member| promises.contains(&member)))
     }
@@ -153,8 +156,8 @@ impl Schedule {
         Schedule { current: self.current.clone(), later: self.later.clone(), calls: BTreeMap::new() }
     }
 
-    /// Executes the reconfiguration in `slot`, which is the first executed slot of its call. `stranger` is an unknown server that it
-    /// names.
+    /// Executes the reconfiguration in `slot`, which is the first executed slot of its call. `stranger` is an
+    /// unknown server that it names.
     pub(crate) fn execute(
         &mut self,
         (client, number): (ClientId, u64),
@@ -171,7 +174,8 @@ impl Schedule {
         outcome
     }
 
-    /// A change takes effect α slots later: up to there, leaders may have proposed without knowing what it says.
+    /// A change takes effect α slots later: up to there, leaders may have proposed without knowing what it
+    /// says.
     fn scheduled(&mut self, change: &Reconfiguration, slot: Slot, window: usize) -> Outcome {
         let quorums = Quorums::new(&change.members, change.quorums).map_err(Refusal::Quorums)?;
         let latest = self.latest().epoch;
@@ -192,7 +196,8 @@ impl Schedule {
         }
     }
 
-    /// Returns whether executed slots could have led to this schedule. One that came with a message is untrusted.
+    /// Returns whether executed slots could have led to this schedule. One that came with a message is
+    /// untrusted.
     pub(crate) fn is_well_formed(&self, through: Slot, window: usize) -> bool {
         let ascend = self.eras().zip(self.eras().skip(1)).all(|(a, b)| a.epoch < b.epoch && a.from < b.from);
         ascend

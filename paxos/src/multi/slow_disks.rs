@@ -1,13 +1,15 @@
 //! Disks on which an fsync takes longer than an election timeout.
 //!
-//! 1. *Elections back off.* Phase 1 takes two fsyncs in a row, the candidate's and an acceptor's. So a server doubles its election timeout
-//!    with each further round of ballots that brings no leader.
-//! 2. *Pings wait for no fsync.* A heartbeat is an `Accept`: it says what is chosen, and its answer is a promise, so both wait for the
-//!    disks. A follower that has not answered one heartbeat by the next is also sent a `Ping`, and answers with a `Pong`. These two are
-//!    sent early. They only keep servers from suspecting each other, and confirm no vote, read or lease. So the spec need not know them,
-//!    and a crash may undo all that their sender did.
-//! 3. *A leader whose disk hangs steps down.* Its pings would keep it in office while nothing is chosen. Only an `Accepted`
-//!    shows that the disks of leader and follower work, so pongs stand in for these answers for a limited time.
+//! 1. *Elections back off.* Phase 1 takes two fsyncs in a row, the candidate's and an acceptor's. So a server
+//!    doubles its election timeout with each further round of ballots that brings no leader.
+//! 2. *Pings wait for no fsync.* A heartbeat is an `Accept`: it says what is chosen, and its answer is a
+//!    promise, so both wait for the disks. A follower that has not answered one heartbeat by the next is also
+//!    sent a `Ping`, and answers with a `Pong`. These two are sent early. They only keep servers from
+//!    suspecting each other, and confirm no vote, read or lease. So the spec need not know them, and a crash
+//!    may undo all that their sender did.
+//! 3. *A leader whose disk hangs steps down.* Its pings would keep it in office while nothing is chosen. Only
+//!    an `Accepted` shows that the disks of leader and follower work, so pongs stand in for these answers for
+//!    a limited time.
 use alloc::collections::BTreeSet;
 use core::mem;
 
@@ -20,13 +22,14 @@ use super::{MultiPaxos, MultiPaxosMessage, node::Role};
 /// The maximum number of election timeouts that a candidate or leader waits for disks.
 const MAX_TIMEOUTS: u32 = 8;
 
-/// How many times longer than configured a server waits for a leader. 0: it has promised no new round since it heard one.
+/// How many times longer than configured a server waits for a leader. 0: it has promised no new round since
+/// it heard one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Backoff(u32);
 
 impl Backoff {
-    /// Doubles the factor when the server's promise rises from `before` to a ballot of a later round. Ballots of one round compete in the
-    /// same election, so they count once.
+    /// Doubles the factor when the server's promise rises from `before` to a ballot of a later round. Ballots
+    /// of one round compete in the same election, so they count once.
     pub(crate) fn promise(&mut self, before: Ballot, ballot: Ballot) {
         if ballot.round > before.round {
             self.0 = (self.0 * 2).clamp(1, MAX_TIMEOUTS);
@@ -89,7 +92,8 @@ impl<S: StateMachine> MultiPaxos<S> {
         let me = self.id;
         let ballot = self.promised();
         let Role::Leader(leadership) = &mut self.role else { return };
-        // A leader that is a quorum by itself passes every check, also if its disk hangs. Its followers have to notice that.
+        // A leader that is a quorum by itself passes every check, also if its disk hangs. Its followers have
+        // to notice that.
         if self.schedule.current().quorums.phase_2.reached(|member| member == me) {
             return;
         }

@@ -17,7 +17,8 @@ use super::{
 
 /// Checks each step of a run, and remembers all votes, promises and executed values.
 ///
-/// The check of a step is incremental. A full check of the current states runs every 1,024 steps, and less often as the logs grow.
+/// The check of a step is incremental. A full check of the current states runs every 1,024 steps, and less
+/// often as the logs grow.
 #[derive(Clone, Debug)]
 pub struct Watch<S: StateMachine> {
     asked: ClientRequests,
@@ -32,7 +33,8 @@ pub struct Watch<S: StateMachine> {
     /// The reads that wait at some server, each with the value of `settled` when it arrived.
     reads: BTreeMap<Caller, Slot>,
     promises: Promises,
-    /// Whether a reconfiguration to a phase-2 quorum of one was proposed, with which a leader could choose values alone.
+    /// Whether a reconfiguration to a phase-2 quorum of one was proposed, with which a leader could choose
+    /// values alone.
     may_be_alone: bool,
     /// How far each server had executed.
     executed: BTreeMap<NodeId, Slot>,
@@ -91,7 +93,8 @@ impl<S: StateMachine> Observer<MultiPaxos<S>> for Watch<S> {
                         self.reads.entry(*caller).or_insert(self.settled);
                     }
                 }
-                // `numbered` pairs each effect with the server's record count at that point, and `written` is the count after the step.
+                // `numbered` pairs each effect with the server's record count at that point, and `written` is
+                // the count after the step.
                 let numbered = self.written.numbered(id, effects);
                 let written = self.written.count(id, effects);
                 self.check_promises(step.number, id, effects)?;
@@ -126,7 +129,8 @@ impl<S: StateMachine> Watch<S> {
         }
     }
 
-    /// Registers the step's promises, and checks that the server votes in no ballot below one that it has promised.
+    /// Registers the step's promises, and checks that the server votes in no ballot below one that it has
+    /// promised.
     fn check_promises(&mut self, step: u64, id: NodeId, effects: &[Effect<MultiPaxos<S>>]) -> Checked {
         for (index, effect) in effects.iter().enumerate() {
             match effect {
@@ -143,7 +147,8 @@ impl<S: StateMachine> Watch<S> {
         Ok(())
     }
 
-    /// Checks invariants 1 and 3: a vote is for the only value of its slot and ballot, and chooses no second value.
+    /// Checks invariants 1 and 3: a vote is for the only value of its slot and ballot, and chooses no second
+    /// value.
     fn check_votes<'a>(
         &mut self,
         node: &MultiPaxos<S>,
@@ -155,7 +160,8 @@ impl<S: StateMachine> Watch<S> {
                 if !self.votes.has(key) {
                     self.check_proposal(slot, value, node.id())?;
                 }
-                // `cast` returns whether the vote is new. `chosen_once` then checks, over all acceptors, that it chooses no second value.
+                // `cast` returns whether the vote is new. `chosen_once` then checks, over all acceptors, that
+                // it chooses no second value.
                 if self.votes.cast(node.id(), key, value, node.phase_2_of(slot), Value::label)? {
                     self.voted_lately.wrote(node.id(), written, (slot, ballot));
                     self.votes.chosen_once(key, |_| true, Value::label)?;
@@ -178,8 +184,8 @@ impl<S: StateMachine> Watch<S> {
         Ok(())
     }
 
-    /// Checks invariant 5: a read sees everything that any server had executed when it arrived. This applies to reads that the state
-    /// machine answers, and not to results repeated from a session.
+    /// Checks invariant 5: a read sees everything that any server had executed when it arrived. This applies
+    /// to reads that the state machine answers, and not to results repeated from a session.
     fn check_reads(&mut self, node: &MultiPaxos<S>, effects: &[Effect<MultiPaxos<S>>]) -> Checked {
         let of_reads =
             |effect: &Effect<_>| matches!(effect, Effect::Event(MultiPaxosEvent::AnsweredReads { .. }));
@@ -200,15 +206,17 @@ impl<S: StateMachine> Watch<S> {
         Ok(())
     }
 
-    /// Checks invariant 1: each newly executed value equals any value executed in its slot before, and a quorum has voted for it.
+    /// Checks invariant 1: each newly executed value equals any value executed in its slot before, and a
+    /// quorum has voted for it.
     fn check_executed(&mut self, node: &MultiPaxos<S>, written: u64) -> Checked {
         let id = node.id();
         let before = self.executed.insert(id, node.chosen()).unwrap_or_default();
         if before >= node.chosen() {
             return Ok(());
         }
-        // A leader that is a quorum by itself may lose what it chose in a crash, before any other node has seen it. Any other leader needed
-        // a reply, which came only after the leader's own records were durable.
+        // A leader that is a quorum by itself may lose what it chose in a crash, before any other node has
+        // seen it. Any other leader needed a reply, which came only after the leader's own records were
+        // durable.
         let is_alone = self.may_be_alone || node.config.quorums.phase_2 == 1;
         for (slot, vote) in node.acceptor().votes.range(before.next()..=node.chosen()) {
             let is_settled = match self.chosen.get_mut(slot) {
@@ -222,7 +230,8 @@ impl<S: StateMachine> Watch<S> {
                     !is_alone
                 }
                 Some(known) if known.what == vote.value => {
-                    // Once a second server has executed the value, no crash of the first can undo it, so the fact loses its owner.
+                    // Once a second server has executed the value, no crash of the first can undo it, so the
+                    // fact loses its owner.
                     known.heard_from(id);
                     known.owner.is_none()
                 }

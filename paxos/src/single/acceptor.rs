@@ -20,7 +20,8 @@ impl<V: Data> Paxos<V> {
         }
     }
 
-    /// Promises the ballot and returns the previous vote. Returns `None` if this ballot or a later one was already promised.
+    /// Promises the ballot and returns the previous vote. Returns `None` if this ballot or a later one was
+    /// already promised.
     ///
     /// Spec: Paxos!Phase1b · §2.2
     pub(crate) fn promise(&mut self, ballot: Ballot, out: &mut Effects<Self>) -> Option<Option<Vote<V>>> {
@@ -46,8 +47,8 @@ impl<V: Data> Paxos<V> {
         self.accept(ballot, value, out);
     }
 
-    /// Votes, notifies all learners, and raises the promise to the vote's ballot. An acceptor that voted in 5 and could still promise 4, or
-    /// vote in it, would invalidate what it reported to the proposer of 5.
+    /// Votes, notifies all learners, and raises the promise to the vote's ballot. An acceptor that voted in 5
+    /// and could still promise 4, or vote in it, would invalidate what it reported to the proposer of 5.
     ///
     /// Spec: Paxos!Phase2b · §2.2
     pub(crate) fn accept(&mut self, ballot: Ballot, value: &V, out: &mut Effects<Self>) {

@@ -14,8 +14,8 @@ pub struct Config {
     pub members: Vec<NodeId>,
     /// How many of the members must answer in each phase.
     pub quorums: QuorumSizes,
-    /// How long a proposer waits before it begins a new ballot, drawn at random each time: proposers with equal timeouts could preempt each
-    /// other forever (§2.4). It doubles with each try, up to 64 times.
+    /// How long a proposer waits before it begins a new ballot, drawn at random each time: proposers with
+    /// equal timeouts could preempt each other forever (§2.4). It doubles with each try, up to 64 times.
     pub retry: Range<Duration>,
 }
 

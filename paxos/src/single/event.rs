@@ -31,7 +31,8 @@ pub enum PaxosEvent {
         /// The ballot of the acceptor's latest vote, if it has voted.
         voted: Option<Ballot>,
     },
-    /// The proposer proposes the value of the vote in ballot `bound_by`, or its own value if there is no such vote.
+    /// The proposer proposes the value of the vote in ballot `bound_by`, or its own value if there is no such
+    /// vote.
     #[event(action = "Phase2a")]
     Proposed {
         /// The proposal number, n in the paper.

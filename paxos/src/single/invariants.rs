@@ -1,6 +1,7 @@
 //! Invariants over the current states of all servers.
 //!
-//! [`super::Watch`] covers what those states cannot show, because it happened earlier or on a server that is down.
+//! [`super::Watch`] covers what those states cannot show, because it happened earlier or on a server that is
+//! down.
 //!
 //! The properties are numbered: 1 is Agreement, 2 Validity, 3 One value per ballot, and 4 Promises kept.
 use alloc::{format, string::String, vec::Vec};
@@ -63,10 +64,11 @@ pub fn agreement<V: Data>(a: &Paxos<V>, b: &Paxos<V>) -> Checked {
     Ok(())
 }
 
-/// 1. The votes choose only one value, whether or not a server has learned it. The value that this server has learned is chosen.
+/// 1. The votes choose only one value, whether or not a server has learned it. The value that this server has
+///    learned is chosen.
 ///
-/// This is for a checker that calls it after each step and boot of a server, and sees no crashes. A server that is down may
-/// have lost its latest votes, so they count again only when it is back.
+/// This is for a checker that calls it after each step and boot of a server, and sees no crashes. A server
+/// that is down may have lost its latest votes, so they count again only when it is back.
 ///
 /// # Errors
 /// Quorums have voted for two values, or none has for the value that the server learned.

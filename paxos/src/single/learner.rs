@@ -11,8 +11,9 @@ impl<V: Data> Paxos<V> {
     /// "The obvious algorithm is to have each acceptor, whenever it accepts a proposal, respond to all
     /// learners."
     ///
-    /// Votes of *different* ballots do not add up, even if they are for the same value: a quorum must have voted in one. Each acceptor's
-    /// latest vote is enough to remember: a quorum that moved on to a later ballot votes for the same value there.
+    /// Votes of *different* ballots do not add up, even if they are for the same value: a quorum must have
+    /// voted in one. Each acceptor's latest vote is enough to remember: a quorum that moved on to a later
+    /// ballot votes for the same value there.
     pub(crate) fn on_accepted(&mut self, from: NodeId, ballot: Ballot, value: &V, out: &mut Effects<Self>) {
         self.highest = self.highest.max(ballot);
         let known = self.votes.get(&from);

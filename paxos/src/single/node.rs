@@ -101,8 +101,8 @@ impl<V: Data> Node for Paxos<V> {
 }
 
 impl<V: Data> PaxosMessage<V> {
-    /// Returns whether a correct server could have sent this. Proposers use their own ballots, and acceptors reply to the ballot's
-    /// proposer. No proposer owns a ballot of round 0.
+    /// Returns whether a correct server could have sent this. Proposers use their own ballots, and acceptors
+    /// reply to the ballot's proposer. No proposer owns a ballot of round 0.
     fn is_from(&self, from: NodeId, to: NodeId) -> bool {
         match self {
             PaxosMessage::Prepare { ballot } | PaxosMessage::Accept { ballot, .. } => {

@@ -56,8 +56,8 @@ impl<V: Data> Paxos<V> {
 
     /// Begins a ballot that is higher than all that this server has seen.
     ///
-    /// The ballot is durable before any Prepare is sent. A proposer that forgot it could issue the same ballot again after a restart, with
-    /// another value, and one ballot would have two.
+    /// The ballot is durable before any Prepare is sent. A proposer that forgot it could issue the same
+    /// ballot again after a restart, with another value, and one ballot would have two.
     ///
     /// Spec: Paxos!Phase1a · §2.2, §2.5
     pub(crate) fn prepare(&mut self, out: &mut Effects<Self>) {
@@ -71,7 +71,8 @@ impl<V: Data> Paxos<V> {
         self.persistent.write(Record::Tried(ballot), out);
         self.highest = ballot;
         self.proposer = Proposer::Preparing { ballot, promises: BTreeMap::new() };
-        // The timeout doubles with each try, up to a limit, because a ballot needs two round trips of unknown length.
+        // The timeout doubles with each try, up to a limit, because a ballot needs two round trips of unknown
+        // length.
         let patience = 1 << self.tries.min(6);
         self.tries = self.tries.saturating_add(1);
         let retry = &self.config.retry;
@@ -112,19 +113,20 @@ impl<V: Data> Paxos<V> {
         }
     }
 
-    /// Why must the value be the one of the *highest* ballot among the promises, and no other? Let a quorum Q of phase 1 have promised
-    /// ballot b, and let some value w have been chosen, or be chosen later, in an earlier ballot c < b. Then everything that is proposed in
-    /// b must be w:
+    /// Why must the value be the one of the *highest* ballot among the promises, and no other? Let a quorum Q
+    /// of phase 1 have promised ballot b, and let some value w have been chosen, or be chosen later, in an
+    /// earlier ballot c < b. Then everything that is proposed in b must be w:
     ///
     /// 1. w is chosen in c when a phase-2 quorum votes for it. That quorum shares an acceptor a with Q.
-    /// 2. a voted in c *before* it promised b, for afterwards it takes no part in c. So its promise reported a vote, in c or later: the
-    ///    votes in Q are not empty, and the highest is of a ballot d ≥ c.
+    /// 2. a voted in c *before* it promised b, for afterwards it takes no part in c. So its promise reported
+    ///    a vote, in c or later: the votes in Q are not empty, and the highest is of a ballot d ≥ c.
     /// 3. If d = c, it is w: a ballot has one value.
     /// 4. If d > c, that vote was for what was proposed in d, and d < b. By induction over ballots, what was
     ///    proposed in d was proposed under this same rule, so it is w.
     /// 5. A vote *below* the highest proves nothing: it may be of a ballot that was overruled before a quorum
     ///    voted in it. To take that one, or the first that comes, is the classic mistake.
-    /// 6. If no acceptor in Q voted, then by 1. and 2. nothing was chosen before b, nor ever will be: any value will do.
+    /// 6. If no acceptor in Q voted, then by 1. and 2. nothing was chosen before b, nor ever will be: any
+    ///    value will do.
     ///
     /// Spec: Paxos!Phase2a · §2.2
     fn propose(&mut self, ballot: Ballot, value: V, bound_by: Option<Ballot>, out: &mut Effects<Self>) {
@@ -136,8 +138,9 @@ impl<V: Data> Paxos<V> {
         self.accept(ballot, &value, out);
     }
 
-    /// Handles an acceptor's refusal: it promised a later ballot, and will not help to complete this one. The next ballot will be later
-    /// still. It begins after a random delay, so that two proposers do not preempt each other forever (§2.4).
+    /// Handles an acceptor's refusal: it promised a later ballot, and will not help to complete this one. The
+    /// next ballot will be later still. It begins after a random delay, so that two proposers do not preempt
+    /// each other forever (§2.4).
     pub(crate) fn on_nack(&mut self, ballot: Ballot, promised: Ballot, out: &mut Effects<Self>) {
         self.highest = self.highest.max(promised);
         let ours = match &self.proposer {

@@ -64,7 +64,8 @@ impl<V: Data> Observer<Paxos<V>> for Watch<V> {
                 {
                     self.asked.push(value.clone());
                 }
-                // `numbered` pairs each effect with the server's record count at that point, and `written` is the count after the step.
+                // `numbered` pairs each effect with the server's record count at that point, and `written` is
+                // the count after the step.
                 let numbered = self.written.numbered(id, effects);
                 let written = self.written.count(id, effects);
                 self.check_messages(step.number, id, written, effects)?;
@@ -124,7 +125,8 @@ impl<V: Data> Watch<V> {
         Ok(())
     }
 
-    /// Checks invariants 2 and 3: a client requested the proposed value, and it is the only value of its ballot.
+    /// Checks invariants 2 and 3: a client requested the proposed value, and it is the only value of its
+    /// ballot.
     fn check_proposal(&mut self, ballot: Ballot, value: &V, id: NodeId, written: u64) -> Checked {
         if let Some(known) = self.proposed.get_mut(&ballot) {
             // Once another server has used the proposal, no crash of its proposer can undo it.
@@ -145,7 +147,8 @@ impl<V: Data> Watch<V> {
         Ok(())
     }
 
-    /// Checks invariant 1: no vote chooses a second value. A vote counts when it is written or sent, whichever is first.
+    /// Checks invariant 1: no vote chooses a second value. A vote counts when it is written or sent,
+    /// whichever is first.
     fn check_votes<'a>(
         &mut self,
         node: &Paxos<V>,
@@ -169,7 +172,8 @@ impl<V: Data> Watch<V> {
         Ok(())
     }
 
-    /// Checks invariant 1: every server that ever learned a value, even before a crash, learned this one, and a quorum has voted for it.
+    /// Checks invariant 1: every server that ever learned a value, even before a crash, learned this one, and
+    /// a quorum has voted for it.
     fn check_learned(&mut self, node: &Paxos<V>, written: u64) -> Checked {
         let Some(learned) = node.chosen() else { return Ok(()) };
         if self.learned.contains_key(&node.id()) {

@@ -1,5 +1,5 @@
-//! Bad input is refused, or ignored with an event, and does no harm. Cases that `paper_single`, `paper_multi` and `paper_reconfiguration`
-//! test are not repeated here.
+//! Bad input is refused, or ignored with an event, and does no harm. Cases that `paper_single`, `paper_multi`
+//! and `paper_reconfiguration` test are not repeated here.
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use insta::assert_snapshot;
@@ -36,7 +36,8 @@ fn a_proposal_that_changes_its_mind_is_noted() {
 fn a_call_that_changes_its_mind_is_noted() {
     let mut replicas = with_leader(3);
     let saw = |number| Some((1, MultiPaxosEvent::SawCallAgain { client: ClientId(1), number }));
-    // Four other calls fill the leader's pipeline. So call 1 is retried while it waits for a slot, and call 2 when it has one.
+    // Four other calls fill the leader's pipeline. So call 1 is retried while it waits for a slot, and call 2
+    // when it has one.
     for client in 2..6 {
         replicas.call(1, client, 1, put(client.into(), 1));
     }
@@ -69,8 +70,8 @@ fn a_call_that_changes_its_mind_is_noted() {
     assert_eq!(replicas.answers_to(before).len(), 0, "its client has moved on");
 }
 
-/// No client requested a command that was altered in flight, although its client and call number are real. The servers cannot detect that,
-/// but the invariant monitor can.
+/// No client requested a command that was altered in flight, although its client and call number are real.
+/// The servers cannot detect that, but the invariant monitor can.
 #[test]
 #[should_panic(expected = "Validity")]
 fn an_altered_command_is_seen() {
@@ -140,8 +141,9 @@ fn votes_outside_of_the_log_are_invalid() {
     }
 }
 
-/// Neither kind of server starts with quorums that do not intersect, with members that are listed twice, or with none; nor does one whose
-/// window has no slot (α of 0). With quorums that do not intersect, two values could be chosen.
+/// Neither kind of server starts with quorums that do not intersect, with members that are listed twice, or
+/// with none; nor does one whose window has no slot (α of 0). With quorums that do not intersect, two values
+/// could be chosen.
 #[test]
 fn a_server_does_not_start_with_a_configuration_that_makes_no_sense() {
     let quorums = |phase_1, phase_2| QuorumSizes { phase_1, phase_2 };
@@ -235,7 +237,8 @@ proptest! {
     }
 }
 
-/// In single-decree Paxos, no ballot overrules one of the last round, and acceptors vote in it as in any other.
+/// In single-decree Paxos, no ballot overrules one of the last round, and acceptors vote in it as in any
+/// other.
 #[test]
 fn the_last_ballot_decides() {
     let last = Ballot { round: u64::MAX, proposer: n(2) };

@@ -1,7 +1,8 @@
-//! Agreement is about votes: it fails when a second value is chosen, whether or not a server learns it (§2.1).
+//! Agreement is about votes: it fails when a second value is chosen, whether or not a server learns it
+//! (§2.1).
 //!
-//! Correct servers do not choose twice, so these tests forge a message. Each run is shown to the simulator's `Watch`, and to the
-//! check that the model checker makes.
+//! Correct servers do not choose twice, so these tests forge a message. Each run is shown to the simulator's
+//! `Watch`, and to the check that the model checker makes.
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use insta::assert_snapshot;
@@ -93,7 +94,8 @@ fn votes_and_restarts<N: Node, W: Observer<N> + Default>(cluster: &mut Cluster<N
     cluster.restart(2);
 }
 
-/// n3 is told that n2 has never voted, and proposes another value. Returns the step in which n2 votes for that.
+/// n3 is told that n2 has never voted, and proposes another value. Returns the step in which n2 votes for
+/// that.
 fn second_value<W: Observer<Paxos<u32>> + Default>(keeps_its_vote: bool) -> impl FnOnce() {
     let mut cluster = propose::<W>();
     votes_and_restarts(&mut cluster, keeps_its_vote);
@@ -132,7 +134,8 @@ fn a_vote_that_a_crash_took_back_has_chosen_nothing() {
     second_value_for_a_slot::<Checker>(false)();
 }
 
-/// "A process never learns that a value has been chosen unless it actually has been." Here n1 is told of a vote that n2 never cast.
+/// "A process never learns that a value has been chosen unless it actually has been." Here n1 is told of a
+/// vote that n2 never cast.
 #[test]
 fn to_learn_what_no_quorum_voted_for_violates_agreement() {
     fn one_value<W: Observer<Paxos<u32>> + Default>() -> String {
@@ -153,8 +156,8 @@ fn to_learn_what_no_quorum_voted_for_violates_agreement() {
     assert_snapshot!(a_slot::<Checker>(), @"Agreement violated: for slot 1, n1 learned call 1 of c1, for which no quorum has voted in one ballot");
 }
 
-/// Of five, n1 and n2 vote for 10. Then n3, n4 and n5 choose 50, and no server learns it. The promises for the next ballot of n1 report two
-/// votes for 10, and one for 50 in a later ballot. §2.2, P2c
+/// Of five, n1 and n2 vote for 10. Then n3, n4 and n5 choose 50, and no server learns it. The promises for
+/// the next ballot of n1 report two votes for 10, and one for 50 in a later ballot. §2.2, P2c
 #[test]
 fn the_highest_vote_binds_although_more_are_for_another_value() {
     let mut synod = synod(5);

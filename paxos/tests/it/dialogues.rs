@@ -1,5 +1,5 @@
-//! Golden dialogues: transcripts of runs for a lecture (see `synod_protocol::by_hand::dialogue`). `UPDATE_DIALOGUES=1 cargo test -p
-//! synod-paxos` regenerates the files: read the diff before you commit it.
+//! Golden dialogues: transcripts of runs for a lecture (see `synod_protocol::by_hand::dialogue`).
+//! `UPDATE_DIALOGUES=1 cargo test -p synod-paxos` regenerates the files: read the diff before you commit it.
 use synod_protocol::dialogues;
 
 use crate::stage::{ManySlots, OneValue};

@@ -1,5 +1,6 @@
-//! Votes, proposals and schedules with slots that no correct server can have reached. No server works through all the slots in between, and
-//! the correct ones make progress. The README says what harm a lying member can still do.
+//! Votes, proposals and schedules with slots that no correct server can have reached. No server works through
+//! all the slots in between, and the correct ones make progress. The README says what harm a lying member can
+//! still do.
 //!
 //! `WINDOW` is α: a leader proposes at most that many slots beyond the chosen prefix of the log.
 use proptest::{collection::vec, prelude::*, sample::select};
@@ -45,8 +46,8 @@ fn is_quiet_within(replicas: &mut Replicas<impl Watches>, messages: usize) -> bo
     false
 }
 
-/// Tells a new leader of votes in these slots. Returns how many slots it filled before a client's call, and whether it
-/// left votes out.
+/// Tells a new leader of votes in these slots. Returns how many slots it filled before a client's call, and
+/// whether it left votes out.
 fn recovered(slots: &[u64]) -> (u64, bool) {
     let mut replicas = candidate();
     replicas.told.clear();
@@ -61,8 +62,8 @@ fn recovered(slots: &[u64]) -> (u64, bool) {
     (replicas.node(2).chosen().0 - 1, left_out)
 }
 
-/// A leader that proposes for slot j has executed slot j − α. So a quorum reports votes up to there without a gap, and none more than α
-/// slots further.
+/// A leader that proposes for slot j has executed slot j − α. So a quorum reports votes up to there without a
+/// gap, and none more than α slots further.
 #[test]
 fn votes_farther_than_the_window_are_left_out() {
     assert_eq!(recovered(&[]), (0, false));
@@ -96,7 +97,8 @@ fn proposals_out_of_the_window_are_ignored() {
     }
 }
 
-/// A proposal that also lies about the chosen slots gets a vote. But nothing is executed, and a later leader ignores that vote.
+/// A proposal that also lies about the chosen slots gets a vote. But nothing is executed, and a later leader
+/// ignores that vote.
 #[test]
 fn a_vote_in_the_last_slot_hinders_nobody() {
     let mut replicas = with_leader_of(config());
@@ -114,7 +116,8 @@ fn a_vote_in_the_last_slot_hinders_nobody() {
     assert_eq!(replicas.node(2).chosen(), Slot(1));
 }
 
-/// A snapshot's schedule may reach only α slots ahead. Otherwise a leader would fill all slots up to the next configuration.
+/// A snapshot's schedule may reach only α slots ahead. Otherwise a leader would fill all slots up to the next
+/// configuration.
 #[test]
 fn a_schedule_does_not_reach_beyond_the_window() {
     for (from, is_accepted) in [(Slot::LAST.0, false), (9 + WINDOW + 1, false), (9 + WINDOW, true)] {
@@ -150,7 +153,8 @@ fn check_progress(replicas: &mut Replicas<impl Watches>) -> Result<(), TestCaseE
         (2, MultiPaxosEvent::Proposed { no_ops, .. }) => no_ops,
         _ => 0,
     };
-    // The low slots that `slot` generates are below 12, and no vote counts that is more than a window beyond them.
+    // The low slots that `slot` generates are below 12, and no vote counts that is more than a window beyond
+    // them.
     prop_assert!(replicas.events().into_iter().map(no_ops).sum::<u64>() <= 12 + WINDOW);
     let call = replicas.call(2, 1, 1, put(7, 1));
     prop_assert!(is_quiet_within(replicas, 200));

@@ -1,7 +1,7 @@
 //! A disk writes a short record for the snapshot of a large state, and computes the snapshot again at boot.
 //!
-//! `Server::shortened` gives the record that is written, and `Server::expanded` rebuilds the original from the acceptor's earlier state.
-//! `cut` is the last slot whose vote is compacted away.
+//! `Server::shortened` gives the record that is written, and `Server::expanded` rebuilds the original from
+//! the acceptor's earlier state. `cut` is the last slot whose vote is compacted away.
 use std::sync::Arc;
 
 use rand::{RngExt, SeedableRng, rngs::Xoshiro256PlusPlus};
@@ -39,7 +39,8 @@ impl Generator {
         }
     }
 
-    /// Calls come again, late, and with another request under the same number. The appends show which of them took effect.
+    /// Calls come again, late, and with another request under the same number. The appends show which of them
+    /// took effect.
     fn value(&mut self, slot: usize, puts: &[Shared<Request>]) -> Value<Command> {
         let command = match self.below(10) {
             0 => return Value::NoOp,
@@ -157,7 +158,8 @@ fn short_records_expand_to_the_snapshots_that_were_taken() {
         let mut generator = Generator(Xoshiro256PlusPlus::seed_from_u64(seed));
         let mut log = Vec::new();
         let mut round = 1;
-        // A checkpoint is split only beyond 256 votes. One follower takes no snapshot, so that it gets there whatever is drawn.
+        // A checkpoint is split only beyond 256 votes. One follower takes no snapshot, so that it gets there
+        // whatever is drawn.
         let keeps_votes = seed == 12;
         let snapshot_every = if keeps_votes { 10_000 } else { 60 };
         let mut follower = Follower::new(&Config { snapshot_every, ..generator.config() }, counts);

@@ -1,6 +1,8 @@
-//! Laws over random inputs: whatever messages, timers and requests come, a server answers, ignores or refuses.
+//! Laws over random inputs: whatever messages, timers and requests come, a server answers, ignores or
+//! refuses.
 //!
-//! `Whatever` is an arbitrary input or a restart. `survives` feeds such inputs to one server, and calls a check after each step.
+//! `Whatever` is an arbitrary input or a restart. `survives` feeds such inputs to one server, and calls a
+//! check after each step.
 use std::sync::Arc;
 
 use proptest::prelude::*;

@@ -1,4 +1,5 @@
-//! Leases among servers whose configurations differ, or change at a restart. `paper_replicas.rs` describes the helpers.
+//! Leases among servers whose configurations differ, or change at a restart. `paper_replicas.rs` describes
+//! the helpers.
 use std::time::Duration;
 
 use synod_paxos::multi::{Config, LeaseConfig, Record, Slot, Timer, Value};
@@ -12,7 +13,8 @@ fn lease(length_ms: u64, drift_ms: u64) -> LeaseConfig {
     LeaseConfig { length: Duration::from_millis(length_ms), drift: Duration::from_millis(drift_ms) }
 }
 
-/// All servers bind themselves for 100 ms with a drift of 10 ms, and n1 has just got a lease. n4 and n5 are spares.
+/// All servers bind themselves for 100 ms with a drift of 10 ms, and n1 has just got a lease. n4 and n5 are
+/// spares.
 fn leased() -> Replicas {
     let mut replicas = replicas_with(Config {
         lease: Some(lease(100, 10)),

@@ -46,7 +46,8 @@ fn a_new_leader_proposes_what_was_voted_for() {
     let mut replicas = with_leader(3);
     let call = replicas.call(1, 1, 1, put(1, 1));
     replicas.deliver_if(on(1, 2, &["Accept"]));
-    // The value is chosen: 1 and 2 voted. Of the remaining servers only 2 has it, and 2 does not know that it is chosen.
+    // The value is chosen: 1 and 2 voted. Of the remaining servers only 2 has it, and 2 does not know that it
+    // is chosen.
     replicas.drop_if(|_| true);
     replicas.crash(1);
     elect(&mut replicas, 3);
@@ -68,7 +69,8 @@ fn the_vote_of_the_highest_ballot_counts() {
         command: Shared::new(put(1, i64::from(client))),
     };
     let mut replicas = replicas(5);
-    // Two clients make the calls that the forged votes below are for. Otherwise those votes would violate Validity.
+    // Two clients make the calls that the forged votes below are for. Otherwise those votes would violate
+    // Validity.
     for client in [2, 3] {
         replicas.call(5, client, 1, put(1, i64::from(client)));
     }
@@ -94,8 +96,8 @@ fn the_vote_of_the_highest_ballot_counts() {
     assert_eq!(vote(&replicas, 1, 1), Some(Some(3)));
 }
 
-/// A command may be chosen before the one before it; "a server can execute it when all lower-numbered commands
-/// have been executed" (§3; DSLabs' classic mistake is to execute it at once).
+/// A command may be chosen before the one before it; "a server can execute it when all lower-numbered
+/// commands have been executed" (§3; DSLabs' classic mistake is to execute it at once).
 #[test]
 fn slots_are_chosen_in_any_order_and_executed_in_theirs() {
     let mut replicas = with_leader(3);
@@ -148,8 +150,8 @@ fn commands_that_wait_share_a_message() {
     assert_eq!(replicas.answers.len(), 5);
 }
 
-/// A promise holds for all slots: the deposed leader's proposals are refused, even in unused slots. It begins a later ballot only if the
-/// others hear no leader.
+/// A promise holds for all slots: the deposed leader's proposals are refused, even in unused slots. It begins
+/// a later ballot only if the others hear no leader.
 #[test]
 fn a_promise_holds_for_all_slots() {
     let mut replicas = with_leader(3);
@@ -225,8 +227,8 @@ fn an_old_vote_does_not_tell_what_was_chosen() {
     assert_eq!(replicas.node(3).acceptor().votes[&Slot(1)].ballot.proposer, n(2));
 }
 
-/// A server that was cut off comes back with a ballot that no other server followed. The leader wins it over with a later ballot, and leads
-/// on.
+/// A server that was cut off comes back with a ballot that no other server followed. The leader wins it over
+/// with a later ballot, and leads on.
 #[test]
 fn a_leader_outbids_a_server_that_comes_back() {
     let mut replicas = with_leader(3);
@@ -258,8 +260,8 @@ fn nobody_is_helped_against_a_leader_who_is_heard() {
     assert_eq!(replicas.node(2).promised(), b(99, 3));
 }
 
-/// *Flexible Paxos* §3: phase 2 needs two of four, phase 1 three; two that are cut off can do neither harm nor
-/// anything else.
+/// *Flexible Paxos* §3: phase 2 needs two of four, phase 1 three; two that are cut off can do neither harm
+/// nor anything else.
 #[test]
 fn flexible_quorums_choose_with_few() {
     let quorums = QuorumSizes { phase_1: 3, phase_2: 2 };

@@ -1,8 +1,8 @@
-//! Reconfiguration through the log, as described in *Paxos Made Simple* (end of §3) and in *Reconfiguring a State Machine* (Lamport, Malkhi
-//! & Zhou 2010), a test per claim.
+//! Reconfiguration through the log, as described in *Paxos Made Simple* (end of §3) and in *Reconfiguring a
+//! State Machine* (Lamport, Malkhi & Zhou 2010), a test per claim.
 //!
-//! `members(ids)` requests new acceptors. That takes effect α slots after the slot in which it is chosen. An earlier slot
-//! introduces each spare that it is the first to name.
+//! `members(ids)` requests new acceptors. That takes effect α slots after the slot in which it is chosen. An
+//! earlier slot introduces each spare that it is the first to name.
 use synod_paxos::{
     QuorumError, QuorumSizes,
     multi::{Config, ConfigError, MultiPaxosEvent, Reconfiguration, Refusal, RoleName, Slot, Timer},
@@ -22,7 +22,8 @@ fn config() -> Config {
     Config { spares: vec![n(4), n(5)], window: ALPHA as usize, ..config }
 }
 
-/// Lets slot 1 introduce the spare 4, so that a change which names it is proposed at once. Slot 2 has a change that is refused.
+/// Lets slot 1 introduce the spare 4, so that a change which names it is proposed at once. Slot 2 has a
+/// change that is refused.
 fn introduce_4(replicas: &mut Replicas) {
     let outdated = Reconfiguration { after: Some(0), ..Reconfiguration::to([n(4)]) };
     ask(replicas, 1, 99, 1, Request::Reconfigure(outdated));
@@ -41,8 +42,8 @@ fn acceptors(replicas: &Replicas, id: u32) -> Vec<u32> {
     replicas.node(id).schedule().current().members().iter().map(|member| member.0).collect()
 }
 
-/// "… the set of servers that execute instance i + α … be specified by the state after execution of the ith": the
-/// slots before it are decided by the former ones.
+/// "… the set of servers that execute instance i + α … be specified by the state after execution of the ith":
+/// the slots before it are decided by the former ones.
 #[test]
 fn it_takes_effect_alpha_slots_later() {
     let mut replicas = with_leader_of(config());
@@ -74,8 +75,8 @@ fn no_ops_take_the_slots_up_to_it() {
     assert!(replicas.node(1).is_leader());
 }
 
-/// A removed server counts for nothing any more, and begins no ballot while the others lead; the added ones decide
-/// without it.
+/// A removed server counts for nothing any more, and begins no ballot while the others lead; the added ones
+/// decide without it.
 #[test]
 fn a_server_that_is_down_is_replaced() {
     let mut replicas = with_leader_of(config());
@@ -98,8 +99,8 @@ fn a_server_that_is_down_is_replaced() {
     assert_eq!(ask(&mut replicas, 4, 3, 1, get(1)), [Answer::Done(holds(1))]);
 }
 
-/// A candidate may have to complete slots of two configurations: a quorum of one alone would not tell it what was chosen
-/// in the slots of the other.
+/// A candidate may have to complete slots of two configurations: a quorum of one alone would not tell it what
+/// was chosen in the slots of the other.
 #[test]
 fn a_candidate_asks_quorums_of_all_configurations_of_its_window() {
     let mut replicas = with_leader_of(config());
@@ -168,8 +169,8 @@ fn a_leader_wins_over_the_next_acceptors() {
     assert_eq!(ask(&mut replicas, 4, 3, 1, get(1)), [Answer::Done(holds(1))]);
 }
 
-/// The same leader without a later ballot to begin: it leads no more. Of the next acceptors it does not know what they
-/// have chosen, and they would vote for what it proposes.
+/// The same leader without a later ballot to begin: it leads no more. Of the next acceptors it does not know
+/// what they have chosen, and they would vote for what it proposes.
 #[test]
 fn a_leader_that_cannot_win_over_the_next_acceptors_steps_down() {
     let mut replicas = with_leader_of(config());

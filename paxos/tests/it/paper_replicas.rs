@@ -1,4 +1,5 @@
-//! What a replicated state machine promises beside the order of its log: exactly-once calls, reads, snapshots.
+//! What a replicated state machine promises beside the order of its log: exactly-once calls, reads,
+//! snapshots.
 use synod_paxos::multi::{Config, MultiPaxosEvent, Slot, Timer};
 use synod_protocol::{Answer, Caller, Time, by_hand::Envelope};
 
@@ -169,7 +170,8 @@ fn a_laggard_gets_the_snapshot() {
     assert!(replicas.events().iter().any(installed));
 }
 
-/// A candidate that lacks compacted slots gets the snapshot in a promise. Otherwise it would treat those slots as free.
+/// A candidate that lacks compacted slots gets the snapshot in a promise. Otherwise it would treat those
+/// slots as free.
 #[test]
 fn a_promise_brings_the_snapshot_that_stands_for_votes() {
     let mut replicas = with_n3_behind(frequent_snapshots());
@@ -212,7 +214,8 @@ fn set_clock_ms(replicas: &mut Replicas, millis: u64) {
     replicas.now = Time(millis * 1_000_000);
 }
 
-/// A leader that holds a lease answers reads without a message. It counts from when it asked, and stops early.
+/// A leader that holds a lease answers reads without a message. It counts from when it asked, and stops
+/// early.
 #[test]
 fn a_lease_answers_reads_at_once_and_ends() {
     let mut replicas = crate::servers::replicas_with(leased());
@@ -232,7 +235,8 @@ fn a_lease_answers_reads_at_once_and_ends() {
     assert_eq!(replicas.answers_to(late).len(), 1);
 }
 
-/// Leases are evaluated when a read arrives. Without reads, a leader remembers no more than the broadcasts of one lease.
+/// Leases are evaluated when a read arrives. Without reads, a leader remembers no more than the broadcasts of
+/// one lease.
 #[test]
 fn who_is_not_asked_to_read_remembers_one_lease() {
     let mut replicas = crate::servers::replicas_with(leased());
@@ -245,13 +249,15 @@ fn who_is_not_asked_to_read_remembers_one_lease() {
         replicas.deliver();
         sizes.push(format!("{:?}", replicas.node(1)).len());
     }
-    // The length of the `Debug` output stands in for memory use. It may grow only by the digits of larger numbers.
+    // The length of the `Debug` output stands in for memory use. It may grow only by the digits of larger
+    // numbers.
     assert!(sizes[99] < sizes[20] + 100, "{sizes:?}");
     let read = replicas.call(1, 1, 1, get(1));
     assert_eq!(replicas.answers_to(read), [&Answer::Done(NOTHING)], "it holds a lease all the time");
 }
 
-/// An acceptor that granted a lease refuses other proposers until it has run out, and a restart does not shorten it.
+/// An acceptor that granted a lease refuses other proposers until it has run out, and a restart does not
+/// shorten it.
 #[test]
 fn a_lease_is_kept_through_a_restart() {
     let mut replicas = crate::servers::replicas_with(leased());
@@ -273,8 +279,9 @@ fn a_lease_is_kept_through_a_restart() {
     assert!(replicas.node(3).is_leader());
 }
 
-/// Nor does it vote for another leader. The former acceptors may have elected one that does not know of the reconfiguration. An acceptor
-/// that voted for it would soon give it a promise too, which would break the lease.
+/// Nor does it vote for another leader. The former acceptors may have elected one that does not know of the
+/// reconfiguration. An acceptor that voted for it would soon give it a promise too, which would break the
+/// lease.
 #[test]
 fn a_lease_is_kept_when_the_former_acceptors_elect_another() {
     let ms = std::time::Duration::from_millis;

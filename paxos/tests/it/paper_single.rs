@@ -90,8 +90,8 @@ fn a_proposer_that_hears_of_no_vote_is_free() {
     assert_eq!(learned(&synod), [Some(8); 3]);
 }
 
-/// "An acceptor can accept a proposal numbered n iff it has not responded to a prepare request having a number
-/// greater than n" (P1a), and it says so: "the acceptor should probably inform the proposer" (§2.2).
+/// "An acceptor can accept a proposal numbered n iff it has not responded to a prepare request having a
+/// number greater than n" (P1a), and it says so: "the acceptor should probably inform the proposer" (§2.2).
 #[test]
 fn a_promise_is_kept() {
     let mut synod = synod(3);
@@ -174,8 +174,8 @@ fn votes_of_different_ballots_do_not_add_up() {
     assert_eq!(synod.node(1).chosen(), Some(&Vote { ballot: b(3, 4), value: 7 }));
 }
 
-/// "It's easy to construct a scenario in which two proposers each keep issuing a sequence of proposals with increasing numbers, none of
-/// which are ever chosen" (§2.4): that is safe, but makes no progress.
+/// "It's easy to construct a scenario in which two proposers each keep issuing a sequence of proposals with
+/// increasing numbers, none of which are ever chosen" (§2.4): that is safe, but makes no progress.
 #[test]
 fn two_proposers_can_duel_for_ever() {
     let mut synod = synod(3);

@@ -1,7 +1,7 @@
 //! Elections that back off, and what pings do and do not stand for.
 //!
-//! Heartbeats and their replies wait for the disks, so a leader also sends a `Ping` to a follower that is late. Pings and pongs wait for
-//! no disk, and keep a leader in office for at most eight quorum checks.
+//! Heartbeats and their replies wait for the disks, so a leader also sends a `Ping` to a follower that is
+//! late. Pings and pongs wait for no disk, and keep a leader in office for at most eight quorum checks.
 use synod_paxos::multi::{MultiPaxosEvent, Timer};
 use synod_protocol::{Answer, Effect};
 

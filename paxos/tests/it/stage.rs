@@ -1,6 +1,7 @@
 //! The commands of both kinds of server in a dialogue, and the format of its transcript.
 //!
-//! A dialogue is a golden file: commands that drive a scripted cluster, each followed by its expected output. `Stage` runs the commands.
+//! A dialogue is a golden file: commands that drive a scripted cluster, each followed by its expected output.
+//! `Stage` runs the commands.
 use synod_kv::{Command, Store};
 use synod_paxos::{
     QuorumSizes,
@@ -60,8 +61,8 @@ impl Stage for ManySlots {
     }
 }
 
-/// `cluster 4 3 2`: of four servers, three make a phase-1 quorum and two a phase-2 quorum. `cluster 3 and 1 spare`: three,
-/// and one that can be made a member.
+/// `cluster 4 3 2`: of four servers, three make a phase-1 quorum and two a phase-2 quorum.
+/// `cluster 3 and 1 spare`: three, and one that can be made a member.
 fn cluster(words: &[&str]) -> Option<(u32, u32, QuorumSizes)> {
     let ["cluster", nodes, rest @ ..] = words else { return None };
     let majorities = QuorumSizes::majorities(number(nodes));

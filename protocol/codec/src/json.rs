@@ -1,9 +1,10 @@
 //! Reads JSON text, and notices a field or a variant that the type would drop.
 //!
-//! Serde ignores unknown fields, and inside a tagged, untagged or flattened type it does not even tell the deserializer. So the value is
-//! written again, and a field that is then missing is a suspect. It may also be an alias, or a default that is left out. The type knows
-//! the field if nonsense in its place makes a difference. Likewise a text that comes back changed may be a variant that `#[serde(other)]`
-//! has swallowed, or only an alias or another spelling.
+//! Serde ignores unknown fields, and inside a tagged, untagged or flattened type it does not even tell the
+//! deserializer. So the value is written again, and a field that is then missing is a suspect. It may also be
+//! an alias, or a default that is left out. The type knows the field if nonsense in its place makes a
+//! difference. Likewise a text that comes back changed may be a variant that `#[serde(other)]` has swallowed,
+//! or only an alias or another spelling.
 use alloc::{
     collections::BTreeMap,
     format,
@@ -49,7 +50,8 @@ pub(crate) fn unknown_field(name: &str) -> String {
     format!("unknown field `{name}`")
 }
 
-/// Describes the first unknown field or variant. `again` is what `rewrite` makes of `text`, by decoding and encoding it.
+/// Describes the first unknown field or variant. `again` is what `rewrite` makes of `text`, by decoding and
+/// encoding it.
 fn find_unknown(text: &[u8], again: &[u8], rewrite: &dyn Fn(&[u8]) -> Option<Vec<u8>>) -> Option<String> {
     if text == again {
         return None;
@@ -78,7 +80,8 @@ enum Suspect<'a> {
     Field(&'a str),
 }
 
-/// Collects what `again` lacks: each name once, with a JSON pointer to it. A `null` says the same as no field.
+/// Collects what `again` lacks: each name once, with a JSON pointer to it. A `null` says the same as no
+/// field.
 fn find_suspects<'a>(
     stored: &'a Value,
     again: &Value,
@@ -113,8 +116,8 @@ fn find_suspects<'a>(
     }
 }
 
-/// Returns the index of each element that `again` lacks, with the element in its place. A hash set comes back in another order, and an
-/// element that has only moved is no suspect.
+/// Returns the index of each element that `again` lacks, with the element in its place. A hash set comes back
+/// in another order, and an element that has only moved is no suspect.
 fn changed_elements<'a>(stored: &[Value], again: &'a Value) -> Vec<(usize, &'a Value)> {
     let mut unmatched = BTreeMap::<String, usize>::new();
     for element in again.as_array().into_iter().flatten() {

@@ -1,8 +1,10 @@
-//! Encodes log records, messages and snapshots. The crate's README has the forms, and says which value gets which.
+//! Encodes log records, messages and snapshots. The crate's README has the forms, and says which value gets
+//! which.
 //!
-//! There is one serializer and one deserializer for all binary forms, because serde compiles each of them again for every message and
-//! record of every algorithm. So [`json_length`] is a mode of the same writer, and [`from_json`] reads with the same reader: JSON is
-//! written in the compact form first, without its types.
+//! There is one serializer and one deserializer for all binary forms, because serde compiles each of them
+//! again for every message and record of every algorithm. So [`json_length`] is a mode of the same writer,
+//! and [`from_json`] reads with the same reader: JSON is written in the compact form first, without its
+//! types.
 #![no_std]
 extern crate alloc;
 
@@ -76,8 +78,8 @@ pub fn write_compact(bytes: &mut Vec<u8>, record: &impl Serialize) {
 
 /// Writes a record for a simulated disk, and returns why it cannot be carried, if so.
 ///
-/// A run never changes its types, so the compact form serves wherever it reads back equal. This carries what [`write_exactly`] does, and
-/// does not compile the deserializer of `serde_json` for each algorithm.
+/// A run never changes its types, so the compact form serves wherever it reads back equal. This carries what
+/// [`write_exactly`] does, and does not compile the deserializer of `serde_json` for each algorithm.
 #[doc(hidden)]
 pub fn write_simulated<T: Exact>(bytes: &mut Vec<u8>, record: &T) -> Result<(), String> {
     let forms = [Some(Form::Compact), Some(Form::Open)].into_iter().chain(named::FORMS);
@@ -138,8 +140,8 @@ fn read_binary<R: DeserializeOwned>(bytes: &[u8]) -> Result<(R, BTreeSet<&str>),
     }
 }
 
-/// Reads a value with the types of an algorithm, as [`serde_json::from_value`] does. For a build with many algorithms, it is much less
-/// code.
+/// Reads a value with the types of an algorithm, as [`serde_json::from_value`] does. For a build with many
+/// algorithms, it is much less code.
 ///
 /// # Errors
 /// The JSON is not such a value.
@@ -149,8 +151,8 @@ pub fn from_json<T: DeserializeOwned>(value: &serde_json::Value) -> serde_json::
     written.and_then(|()| read::json(&bytes)).map_err(serde::de::Error::custom)
 }
 
-/// Returns how many bytes the value takes as JSON. A value that cannot be written has the length of the part before the error, and names of
-/// fields and variants are taken to need no escapes.
+/// Returns how many bytes the value takes as JSON. A value that cannot be written has the length of the part
+/// before the error, and names of fields and variants are taken to need no escapes.
 pub fn json_length(value: &impl Serialize) -> u64 {
     let mut nothing = Vec::new();
     let mut writer = Writer::new(&mut nothing, Form::JsonLength);
@@ -158,8 +160,8 @@ pub fn json_length(value: &impl Serialize) -> u64 {
     writer.json_length()
 }
 
-/// Estimates [`json_length`] by ignoring escapes, in time proportional to the fields and not the bytes. Counting may stop as soon as the
-/// length exceeds `enough`.
+/// Estimates [`json_length`] by ignoring escapes, in time proportional to the fields and not the bytes.
+/// Counting may stop as soon as the length exceeds `enough`.
 pub fn rough_length(value: &impl Serialize, enough: u64) -> u64 {
     let mut nothing = Vec::new();
     let mut writer = Writer::new(&mut nothing, Form::JsonLength);

@@ -1,7 +1,8 @@
 //! Carries a user's values unchanged, from one version of a program to the next.
 //!
-//! Serde's attributes and hand-written implementations can make any format lose data, and only reading a value back shows whether one
-//! does. So each value is written in the first form that gives it back. JSON comes first, because users test their types with it.
+//! Serde's attributes and hand-written implementations can make any format lose data, and only reading a
+//! value back shows whether one does. So each value is written in the first form that gives it back. JSON
+//! comes first, because users test their types with it.
 use alloc::{
     format,
     string::{String, ToString},
@@ -20,7 +21,8 @@ impl<T: Serialize + DeserializeOwned + PartialEq> Exact for T {}
 pub(crate) const FORMS: [Option<Form>; 3] =
     [None, Some(Form::Named { is_human_readable: true }), Some(Form::Named { is_human_readable: false })];
 
-/// As text, a binary form is a JSON object that begins and ends like this, with hexadecimal digits in between.
+/// As text, a binary form is a JSON object that begins and ends like this, with hexadecimal digits in
+/// between.
 const BINARY_TEXT: [&str; 2] = [r#"{"synod.binary":""#, r#""}"#];
 
 const DIFFERS: &str = "it decodes to a different value; look for serde attributes such as `skip`, and for untagged variants that \
@@ -34,7 +36,8 @@ pub fn write_exactly<T: Exact>(bytes: &mut Vec<u8>, value: &T) -> Result<(), Str
     write_first(bytes, value, FORMS.into_iter(), read_back, &|read| read == value)
 }
 
-/// Checks that a client's command survives JSON. Commands share records and messages, which have one form, so all must fit the same.
+/// Checks that a client's command survives JSON. Commands share records and messages, which have one form, so
+/// all must fit the same.
 ///
 /// # Errors
 /// Says why it does not.
@@ -101,7 +104,8 @@ pub fn read_strictly<T: Serialize + DeserializeOwned>(bytes: &[u8]) -> Result<T,
     ignored.difference(&own).next().map_or(Ok(value), |field| Err(json::unknown_field(field)))
 }
 
-/// Reads back what was just written, as its later readers will. JSON that a type has written has no field that it does not know.
+/// Reads back what was just written, as its later readers will. JSON that a type has written has no field
+/// that it does not know.
 fn read_back<T: Serialize + DeserializeOwned>(bytes: &[u8]) -> Result<T, String> {
     if bytes.first() == Some(&JSON) { read(bytes) } else { read_strictly(bytes) }
 }

@@ -1,7 +1,8 @@
-//! The deserializer. Although values are self-describing, each method accepts only what its caller can use, because every other case would
-//! be compiled for every type.
+//! The deserializer. Although values are self-describing, each method accepts only what its caller can use,
+//! because every other case would be compiled for every type.
 //!
-//! Each value is a tag byte and its content. Numbers and lengths are LEB128, except that a tag from `SMALL` on is itself the number `tag
+//! Each value is a tag byte and its content. Numbers and lengths are LEB128, except that a tag from `SMALL`
+//! on is itself the number `tag
 //! - SMALL`. An *open* list or map has no length, and ends with `END`.
 use alloc::{
     collections::BTreeSet,
@@ -41,13 +42,15 @@ pub(super) fn json<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError> {
 
 /// The nesting limit. Deeper data is corrupt, and would overflow the stack.
 const MAX_DEPTH: u32 = 128;
-/// A named form has room for the deepest value that `serde_json` reads, with its options and newtypes, inside a record.
+/// A named form has room for the deepest value that `serde_json` reads, with its options and newtypes, inside
+/// a record.
 const MAX_NAMED_DEPTH: u32 = 512;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Source {
     Compact,
-    /// Variants are texts or maps of one entry. An option also takes a plain value, so that a field may become optional.
+    /// Variants are texts or maps of one entry. An option also takes a plain value, so that a field may
+    /// become optional.
     Named {
         is_human_readable: bool,
     },
@@ -227,8 +230,8 @@ impl<'de> Reader<'de> {
         Ok(Elements { reader: self, left, fields: None })
     }
 
-    /// Returns a struct's fields, which are encoded as a list or a map. The visitor always sees a map, because reading each struct both
-    /// ways would make up a fifth of the compiled decoding code.
+    /// Returns a struct's fields, which are encoded as a list or a map. The visitor always sees a map,
+    /// because reading each struct both ways would make up a fifth of the compiled decoding code.
     fn fields(&mut self, count: usize) -> Result<Elements<'_, 'de>, CodecError> {
         let tag = self.byte()?;
         let fields = match tag {

@@ -1,8 +1,8 @@
 //! The serializer: writes a value, or adds up its length as JSON.
 //!
-//! Each value is a tag byte and its content. Numbers and lengths are LEB128, except that a small number is the single byte `SMALL +
-//! number`. An *open* list or map has no length, and ends with `END`. One serializer does both jobs, because serde compiles each
-//! serializer again for every type.
+//! Each value is a tag byte and its content. Numbers and lengths are LEB128, except that a small number is
+//! the single byte `SMALL + number`. An *open* list or map has no length, and ends with `END`. One serializer
+//! does both jobs, because serde compiles each serializer again for every type.
 use alloc::{format, vec::Vec};
 
 use serde::ser::{self, Serialize};
@@ -19,7 +19,8 @@ pub(super) enum Form {
     Compact,
     /// Lists and maps are open, and fields have names.
     Open,
-    /// Variants have names too. Types such as addresses have a second representation for formats that are not human-readable.
+    /// Variants have names too. Types such as addresses have a second representation for formats that are not
+    /// human-readable.
     Named { is_human_readable: bool },
     /// Writes nothing, and adds up the length of the value as JSON.
     JsonLength,
@@ -28,8 +29,8 @@ pub(super) enum Form {
 pub(super) struct Writer<'a> {
     bytes: &'a mut Vec<u8>,
     form: Form,
-    /// The length of the value as JSON so far. It is valid only for [`Form::JsonLength`]: other forms add to it, too,
-    /// where a check would cost more.
+    /// The length of the value as JSON so far. It is valid only for [`Form::JsonLength`]: other forms add to
+    /// it, too, where a check would cost more.
     json_length: usize,
     /// Whether the last value was a string. Any other value needs quotes as a map key.
     is_text: bool,
@@ -77,7 +78,8 @@ impl<'a> Writer<'a> {
         self.bytes.push(number as u8);
     }
 
-    /// Writes the beginning of a tuple variant or a struct variant. Most of what a node stores has this form, so it has a fast path.
+    /// Writes the beginning of a tuple variant or a struct variant. Most of what a node stores has this form,
+    /// so it has a fast path.
     fn write_open_variant(&mut self, index: u32, name: &str, length: usize, open_tag: u8) {
         if self.form == Form::Compact && index < 0x80 && length < 0x80 {
             return self.bytes.extend_from_slice(&[VARIANT, index as u8, LIST, length as u8]);
@@ -86,7 +88,8 @@ impl<'a> Writer<'a> {
         self.write_open(length, open_tag);
     }
 
-    /// This is separate from [`serialize_u64`](ser::Serializer::serialize_u64), which then needs no registers of its own for JSON.
+    /// This is separate from [`serialize_u64`](ser::Serializer::serialize_u64), which then needs no registers
+    /// of its own for JSON.
     #[inline(never)]
     fn number(&mut self, number: u64) -> Written {
         if number < 0x100 - u64::from(SMALL) {

@@ -1,7 +1,7 @@
 //! Derive macros for messages and events. The crate `synod` documents and tests them.
 //!
-//! Generated code can name only the direct dependencies of its crate. Each derive therefore exists twice: for users of `synod`, and
-//! for crates that depend on `synod-protocol` alone.
+//! Generated code can name only the direct dependencies of its crate. Each derive therefore exists twice: for
+//! users of `synod`, and for crates that depend on `synod-protocol` alone.
 use proc_macro::TokenStream;
 use proc_macro2::TokenStream as Code;
 use quote::quote;
@@ -20,7 +20,8 @@ pub fn data(more: TokenStream, item: TokenStream) -> TokenStream {
     })
 }
 
-/// Repeats what the derives require of hash tables and floats, with advice. A name proves nothing by itself, as `NotNan<f64>` shows.
+/// Repeats what the derives require of hash tables and floats, with advice. A name proves nothing by itself,
+/// as `NotNan<f64>` shows.
 fn field_checks(input: &DeriveInput) -> Code {
     // The checks stand outside the item, where its parameters and conditions do not apply.
     if !input.generics.params.is_empty() || mentions(&quote!(#input), &["Self", "cfg"]) {

@@ -16,8 +16,8 @@ pub enum Whatever<M, R> {
     Restart,
 }
 
-/// Feeds all inputs to a node. After each step, `check` checks the node and its durable state. Each action must write at most one record,
-/// before its outputs (rule 8).
+/// Feeds all inputs to a node. After each step, `check` checks the node and its durable state. Each action
+/// must write at most one record, before its outputs (rule 8).
 ///
 /// # Errors
 /// Returns the error of `check`, or describes an action that breaks rule 8.

@@ -14,8 +14,9 @@ pub(super) struct Source {
 }
 
 impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
-    /// Says what the node's next calls of [`Effects::choose`] return, in whichever steps they come. Other choices are random, and the
-    /// same in every run of the test. To name the choices of a boot, [`crash`](Cluster::crash) and [`restart`](Cluster::restart) the node.
+    /// Says what the node's next calls of [`Effects::choose`] return, in whichever steps they come. Other
+    /// choices are random, and the same in every run of the test. To name the choices of a boot,
+    /// [`crash`](Cluster::crash) and [`restart`](Cluster::restart) the node.
     ///
     /// The step that gets a value panics if the value is not below its `among`.
     pub fn choose_next(&mut self, id: u32, values: &[u32]) {

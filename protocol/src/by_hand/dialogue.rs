@@ -1,8 +1,9 @@
 //! Golden tests for algorithms, whose transcripts read like the examples of a lecture.
 //!
-//! A file of a crate's `tests/dialogues` is a list of commands (lines with `>`), each followed by what the nodes did.
-//! [`dialogues!`](crate::dialogues) makes a test of each: it plays the commands and compares the whole text. With `UPDATE_DIALOGUES` in the
-//! environment it rewrites the file: read the diff before you commit it.
+//! A file of a crate's `tests/dialogues` is a list of commands (lines with `>`), each followed by what the
+//! nodes did. [`dialogues!`](crate::dialogues) makes a test of each: it plays the commands and compares the
+//! whole text. With `UPDATE_DIALOGUES` in the environment it rewrites the file: read the diff before you
+//! commit it.
 use alloc::{format, string::String, vec::Vec};
 
 use super::{Cluster, Done};
@@ -17,8 +18,8 @@ pub trait Stage: Sized {
     fn act(&mut self, words: &[&str]) -> String;
 }
 
-/// Runs a script, and returns the final stage and the transcript. The transcript repeats comments and commands, and adds each command's
-/// output. The prefix `quietly` suppresses that output.
+/// Runs a script, and returns the final stage and the transcript. The transcript repeats comments and
+/// commands, and adds each command's output. The prefix `quietly` suppresses that output.
 ///
 /// # Panics
 /// If a command comes before the one that opens the stage.
@@ -42,7 +43,8 @@ pub fn play<S: Stage>(script: &str) -> (S, String) {
     (stage.expect(NO_STAGE), text)
 }
 
-/// Defines a test for each file of `tests/dialogues` with its [`Stage`], and a test that every file is listed.
+/// Defines a test for each file of `tests/dialogues` with its [`Stage`], and a test that every file is
+/// listed.
 #[macro_export]
 macro_rules! dialogues {
     ($($name:ident: $stage:ty),* $(,)?) => {

@@ -1,9 +1,12 @@
-//! The shared driver of tests in which a node must survive any input. Unlike [`alone`](super::alone), it also fires unarmed timers.
+//! The shared driver of tests in which a node must survive any input. Unlike [`alone`](super::alone), it also
+//! fires unarmed timers.
 //!
-//! Rule 8 of the `Node` contract, which `is_cut_clean` tests, says that an action writes at most one record to disk, before its outputs.
+//! Rule 8 of the `Node` contract, which `is_cut_clean` tests, says that an action writes at most one record
+//! to disk, before its outputs.
 use crate::{Durable, Effect, Effects, Input, Node, NodeId, Time};
 
-/// Feeds the inputs to a new node, and returns the node and its durable state. `seed` decides the node's random choices.
+/// Feeds the inputs to a new node, and returns the node and its durable state. `seed` decides the node's
+/// random choices.
 ///
 /// # Panics
 /// If the node panics, breaks rule 8 of its contract, or sends to a node that `is_member` rejects.

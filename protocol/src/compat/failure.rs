@@ -1,4 +1,5 @@
-//! Maps a [`Failure`] to the released [`Violation`] and back. That struct cannot gain a field, so its message stores the kind.
+//! Maps a [`Failure`] to the released [`Violation`] and back. That struct cannot gain a field, so its message
+//! stores the kind.
 use alloc::borrow::ToOwned;
 
 use super::verdicts::{activity_text, panic_location, panic_text, parse_panic, parse_stalled, stalled_text};
@@ -6,7 +7,8 @@ use crate::failure::{Cause, Failure};
 use crate::{NodeId, NodePanic, Time, Violation, ViolationKind};
 
 impl Failure {
-    /// Describes the panic of a node. `at` is the time of a simulated run, and `input` is `None` if the node was booting.
+    /// Describes the panic of a node. `at` is the time of a simulated run, and `input` is `None` if the node
+    /// was booting.
     #[cold]
     pub fn panic(node: NodeId, at: Option<Time>, input: Option<&str>, panic: &str) -> Failure {
         Failure {
@@ -16,7 +18,8 @@ impl Failure {
         }
     }
 
-    /// Describes a violation of liveness or termination. The `explanation` continues a sentence that begins with `n1 n2 were`.
+    /// Describes a violation of liveness or termination. The `explanation` continues a sentence that begins
+    /// with `n1 n2 were`.
     pub fn stalled(property: &'static str, healed: &[NodeId], explanation: &str) -> Failure {
         Failure {
             violation: Violation::new(property, stalled_text(healed, explanation)),

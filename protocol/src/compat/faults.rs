@@ -1,7 +1,8 @@
-//! The text of a [`StepKind::Fault`](crate::StepKind::Fault). Traces without the key `fault_event` have nothing else.
+//! The text of a [`StepKind::Fault`](crate::StepKind::Fault). Traces without the key `fault_event` have
+//! nothing else.
 //!
-//! A twin is a second copy of a Byzantine node with the same identity. After fault injection, the liveness phase heals as many nodes as
-//! the algorithm needs, and the convergence phase heals the rest.
+//! A twin is a second copy of a Byzantine node with the same identity. After fault injection, the liveness
+//! phase heals as many nodes as the algorithm needs, and the convergence phase heals the rest.
 use alloc::{borrow::ToOwned, format, string::String, vec::Vec};
 
 use crate::{

@@ -1,6 +1,7 @@
 //! How the `round` of a message of Raft or Multi-Paxos also asks for a lease, or grants one.
 //!
-//! Their message types are released, and cannot gain a field. So the high bits of the round hold the terms of the lease:
+//! Their message types are released, and cannot gain a field. So the high bits of the round hold the terms of
+//! the lease:
 //!
 //! ```text
 //!   2 bits   20 bits                     42 bits
@@ -9,8 +10,8 @@
 //!   any other value is a plain number
 //! ```
 //!
-//! A follower that does not know this encoding echoes the request, which grants nothing. A leader that does not know it asks for nothing,
-//! and gets its plain number back.
+//! A follower that does not know this encoding echoes the request, which grants nothing. A leader that does
+//! not know it asks for nothing, and gets its plain number back.
 use core::time::Duration;
 
 use crate::round::{Round, Terms};
@@ -24,8 +25,8 @@ const GRANTED: u64 = 0b10;
 const UNIT: Duration = Duration::from_micros(100);
 
 impl Round {
-    /// Returns the `round` of a message. A grant is rounded down, to at most 104 s, and a number that is too large leaves no room for a
-    /// lease. Both are safe, because they only shorten a lease.
+    /// Returns the `round` of a message. A grant is rounded down, to at most 104 s, and a number that is too
+    /// large leaves no room for a lease. Both are safe, because they only shorten a lease.
     pub fn encode(self) -> u64 {
         let (tag, value) = match self.lease.filter(|_| self.number <= MAX_NUMBER) {
             None => return self.number,

@@ -1,12 +1,15 @@
-//! The facts that released results keep inside a text: the message of a violation, and the bounds of a model check.
+//! The facts that released results keep inside a text: the message of a violation, and the bounds of a model
+//! check.
 use alloc::{borrow::ToOwned, format, string::String, vec::Vec};
 
 use super::Members;
 use crate::{NodeId, NodePanic, Time, fault::names};
 
-/// Encodes a panic as the message of its violation. `at` is the time of a simulated run; the model checker has none.
+/// Encodes a panic as the message of its violation. `at` is the time of a simulated run; the model checker
+/// has none.
 ///
-/// The two forms are `boom; n1 at 0.3s, handling Vote from n2 (src/lib.rs:12)` and `n1, handling Vote from n2: boom (src/lib.rs:12)`.
+/// The two forms are `boom; n1 at 0.3s, handling Vote from n2 (src/lib.rs:12)` and
+/// `n1, handling Vote from n2: boom (src/lib.rs:12)`.
 pub fn panic_text(node: NodeId, at: Option<Time>, input: Option<&str>, panic: &str) -> String {
     let activity = activity_text(input);
     let Some(at) = at else { return format!("{node}, {activity}: {panic}") };
@@ -22,7 +25,8 @@ pub(super) fn activity_text(input: Option<&str>) -> String {
 /// Decodes what [`panic_text`] wrote.
 pub fn parse_panic(text: &str) -> Option<NodePanic<'_>> {
     let (text, location) = split_location(text);
-    // The panic's own message may name nodes too. The oldest replay files begin with the node, and say "handed".
+    // The panic's own message may name nodes too. The oldest replay files begin with the node, and say
+    // "handed".
     let mut starts = text.match_indices("; n").map(|(start, _)| start + 2).chain([0]);
     starts.find_map(|start| {
         let (subject, activity) = text[start..].split_once(", ")?;
@@ -33,7 +37,8 @@ pub fn parse_panic(text: &str) -> Option<NodePanic<'_>> {
     })
 }
 
-/// Returns the source location at the end of a panic's message. A panic in a user's invariant has one too, but no node.
+/// Returns the source location at the end of a panic's message. A panic in a user's invariant has one too,
+/// but no node.
 pub fn panic_location(text: &str) -> Option<&str> {
     split_location(text).1
 }
@@ -47,7 +52,8 @@ fn split_location(text: &str) -> (&str, Option<&str>) {
 
 const AFTER_HEALED: &str = " were ";
 
-/// Encodes the message of a liveness violation, which begins with the healed nodes. The `explanation` after `n1 n2 were` is free text.
+/// Encodes the message of a liveness violation, which begins with the healed nodes. The `explanation` after
+/// `n1 n2 were` is free text.
 pub fn stalled_text(healed: &[NodeId], explanation: &str) -> String {
     format!("{}{AFTER_HEALED}{explanation}", names(healed, " "))
 }
@@ -90,8 +96,9 @@ pub fn parse_undecided(text: &str) -> &str {
     text.trim_start_matches(UNDECIDED)
 }
 
-/// Shortens the text of the lab's `Judged::Broken`, such as `line 3: client 1 [5, 9]: get returned 1, …`. The line and the times refer to
-/// a history file, and mean nothing beside a diagram. Any other text stays as it is.
+/// Shortens the text of the lab's `Judged::Broken`, such as `line 3: client 1 [5, 9]: get returned 1, …`. The
+/// line and the times refer to a history file, and mean nothing beside a diagram. Any other text stays as it
+/// is.
 pub fn without_line_and_times(text: &str) -> String {
     let is_number = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
     let rest = match text.strip_prefix("line ").and_then(|rest| rest.split_once(": ")) {

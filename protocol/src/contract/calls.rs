@@ -1,7 +1,7 @@
 //! Checks rule 6: the requests that clients may send, and the responses that they may get.
 //!
-//! That rule of the `Node` contract lets a client retry a call at any node, with the same call number. A redirect (`Answer::Elsewhere`)
-//! leaves the call open. `breach` returns the violation of a rule.
+//! That rule of the `Node` contract lets a client retry a call at any node, with the same call number. A
+//! redirect (`Answer::Elsewhere`) leaves the call open. `breach` returns the violation of a rule.
 use alloc::{collections::BTreeMap, format};
 
 use super::{Checked, breach, rule};
@@ -26,7 +26,8 @@ impl<N: Node> Default for Calls<N> {
 }
 
 impl<N: Node> Calls<N> {
-    /// Checks that a client has one call open, numbers its calls 1, 2, 3, …, and retries with an identical request.
+    /// Checks that a client has one call open, numbers its calls 1, 2, 3, …, and retries with an identical
+    /// request.
     pub(super) fn called(&mut self, caller: Caller, request: &N::Request) -> Checked {
         let Caller { client, number, via: _ } = caller;
         let newest = self.0.get(&client);

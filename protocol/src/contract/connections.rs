@@ -1,7 +1,9 @@
-//! Rule 5 for links like TCP: between two notices, a node handles a prefix of what its peer sent between two of its own.
+//! Rule 5 for links like TCP: between two notices, a node handles a prefix of what its peer sent between two
+//! of its own.
 //!
-//! A notice is the message by which the harness tells a node that its connection to a peer was replaced. Within one connection, messages
-//! must arrive in order, once and without gaps. After a notice or a restart, the next message must be the first of a later connection.
+//! A notice is the message by which the harness tells a node that its connection to a peer was replaced.
+//! Within one connection, messages must arrive in order, once and without gaps. After a notice or a restart,
+//! the next message must be the first of a later connection.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     format,

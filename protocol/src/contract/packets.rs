@@ -1,7 +1,8 @@
 //! Checks rule 5: which packets are in flight, and where they may arrive.
 //!
-//! That rule of the `Node` contract lets links lose, duplicate, delay and reorder packets, but not invent, alter or misroute them. A
-//! `Place` is the destination node or client, and `breach` returns the violation of a rule.
+//! That rule of the `Node` contract lets links lose, duplicate, delay and reorder packets, but not invent,
+//! alter or misroute them. A `Place` is the destination node or client, and `breach` returns the violation of
+//! a rule.
 use alloc::{collections::BTreeMap, format};
 
 use super::{Checked, breach, rule};

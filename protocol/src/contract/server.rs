@@ -1,10 +1,11 @@
 //! Rules 1 to 4, 7 and 8: the shadow of one node, of its disk and of its timers.
 //!
-//! The checker repeats each reported step on this copy. Records are disk writes, and outputs are messages and replies. The rules are
-//! those of the `Node` contract:
+//! The checker repeats each reported step on this copy. Records are disk writes, and outputs are messages and
+//! replies. The rules are those of the `Node` contract:
 //!
 //! * Rule 1: outputs leave in order, after the records before them are durable. Only an early send is exempt.
-//! * Rules 2 and 3: a crash keeps a prefix of the records with all synced ones, and the node boots from exactly those.
+//! * Rules 2 and 3: a crash keeps a prefix of the records with all synced ones, and the node boots from
+//!   exactly those.
 //! * Rule 4: a timer fires only while it is armed, and not early.
 //! * Rule 7: steps are deterministic, given their random choices.
 //! * Rule 8: a spec action writes at most one record, before its outputs.
@@ -184,7 +185,8 @@ impl<N: Node> Server<N> {
         }
     }
 
-    /// Checks rules 7 and 8: the shadow node must produce the same effects, state and view as the harness's node.
+    /// Checks rules 7 and 8: the shadow node must produce the same effects, state and view as the harness's
+    /// node.
     pub(super) fn compare(&mut self, step: &Step<'_, N>, ours: &Effects<N>, nodes: Nodes<'_, N>) -> Checked {
         let (StepKind::Booted { effects, view, .. } | StepKind::Handled { effects, view, .. }) = &step.what
         else {
@@ -226,7 +228,8 @@ impl<N: Node> Server<N> {
         Ok(())
     }
 
-    /// Checks rule 1: a harness may send any early send, or the oldest other output once the records before it are durable.
+    /// Checks rule 1: a harness may send any early send, or the oldest other output once the records before
+    /// it are durable.
     pub(super) fn release_output(&mut self, cause: u64, effect: u32, to: Place) -> Checked<Content<N>> {
         let id = self.id;
         let synced = self.synced;

@@ -1,8 +1,9 @@
 //! The part of [`Effects`] that signs statements and executes the plan of the [`Liars`].
 //!
-//! A liar is a Byzantine node. It runs the correct code, and the plan's rules then change or withhold its messages. It may also have a
-//! twin: a second copy with the same identity. The harness addresses each copy by an id of its own, called its place, and `identity` maps
-//! that to the id which nodes see. `early` has the indices of the sends that need not wait for an fsync.
+//! A liar is a Byzantine node. It runs the correct code, and the plan's rules then change or withhold its
+//! messages. It may also have a twin: a second copy with the same identity. The harness addresses each copy
+//! by an id of its own, called its place, and `identity` maps that to the id which nodes see. `early` has the
+//! indices of the sends that need not wait for an fsync.
 use alloc::{boxed::Box, sync::Arc, vec::Vec};
 use core::{
     hash::{Hash, Hasher},
@@ -25,8 +26,8 @@ pub(super) struct Lying<M> {
 
 /// For nodes.
 impl<N: Node> Effects<N> {
-    /// Signs a statement in this node's name. The statement should begin with its purpose, such as `b"prepare"`, so that a
-    /// signature for one purpose is useless for another.
+    /// Signs a statement in this node's name. The statement should begin with its purpose, such as
+    /// `b"prepare"`, so that a signature for one purpose is useless for another.
     ///
     /// # Panics
     /// The harness has not [said](Effects::set_place) which node takes the step.
@@ -54,7 +55,8 @@ impl<N: Node> Effects<N> {
         self.keys = Some(keys);
     }
 
-    /// Applies a plan of Byzantine faults to later steps. The harness addresses each copy of a node, while its peers see one id.
+    /// Applies a plan of Byzantine faults to later steps. The harness addresses each copy of a node, while
+    /// its peers see one id.
     pub fn set_liars(&mut self, plan: &Liars) {
         self.lying = (!plan.is_empty()).then(|| Box::new(Lying { plan: plan.clone(), seen: Vec::new() }));
     }
@@ -91,7 +93,8 @@ impl<N: Node> Effects<N> {
         for (number, effect) in mem::take(&mut self.list).into_iter().enumerate() {
             let (to, message) = match effect {
                 Effect::Send(to, message) => (to, message),
-                // The node saw its identity in `via`, but the harness expects the place that the client called.
+                // The node saw its identity in `via`, but the harness expects the place that the client
+                // called.
                 Effect::Reply(caller, answer) if caller.via == me => {
                     self.list.push(Effect::Reply(Caller { via: own_place, ..caller }, answer));
                     continue;
@@ -108,7 +111,8 @@ impl<N: Node> Effects<N> {
                 None => message,
                 Some(rule) if rule.change == Change::Silence => continue,
                 Some(rule) => {
-                    // The mutator is a type-erased function that edits a message. If it finds nothing to change, the original is sent.
+                    // The mutator is a type-erased function that edits a message. If it finds nothing to
+                    // change, the original is sent.
                     let mutated = plan.mutator.0.and_then(|mutate| mutate(rule, &message, &*seen));
                     mutated.and_then(|mutated| mutated.downcast().ok()).map_or(message, |mutated| *mutated)
                 }
@@ -124,7 +128,8 @@ impl<N: Node> Effects<N> {
     }
 }
 
-/// Returns how many messages of earlier steps the rules of this node need; `None` if no rule looks at other messages.
+/// Returns how many messages of earlier steps the rules of this node need; `None` if no rule looks at other
+/// messages.
 fn remembers(plan: &Liars, me: NodeId) -> Option<usize> {
     let needs = |rule: &Mutation| match rule.change {
         Change::COMPOSE if rule.liar == me => Some(usize::MAX),
@@ -134,8 +139,8 @@ fn remembers(plan: &Liars, me: NodeId) -> Option<usize> {
     plan.mutations.iter().filter_map(needs).max()
 }
 
-/// Finds the rule that applies to a message. The choice depends on content and not on a count, so that it stays the same when a run
-/// is shrunk, and adds nothing to the states of the model checker.
+/// Finds the rule that applies to a message. The choice depends on content and not on a count, so that it
+/// stays the same when a run is shrunk, and adds nothing to the states of the model checker.
 fn rule<'a>(
     plan: &'a Liars,
     from: NodeId,

@@ -16,7 +16,8 @@ impl<N: Node> Effects<N> {
 
     /// Answers a confirmed read. No write after `read_index` was acknowledged before the read began.
     ///
-    /// If the host has a result of its own, such as a panic, the caller is redirected to this node, whose host tells it that result.
+    /// If the host has a result of its own, such as a panic, the caller is redirected to this node, whose
+    /// host tells it that result.
     #[inline]
     pub fn reply_to_read(&mut self, to: Caller, read_index: u64, query: impl Fn() -> N::Response) {
         let Some(host) = &self.host else { return self.reply(to, query()) };
@@ -29,8 +30,8 @@ impl<N: Node> Effects<N> {
         }
     }
 
-    /// Lets the host log a short record in place of this step's only one, which then becomes durable with the next checkpoint. The node
-    /// must be correct whichever of the two it finds after a crash.
+    /// Lets the host log a short record in place of this step's only one, which then becomes durable with the
+    /// next checkpoint. The node must be correct whichever of the two it finds after a crash.
     pub fn set_stand_in(&mut self, record: N::Record) {
         self.stand_in = Some(Box::new(record));
     }

@@ -1,4 +1,5 @@
-//! The wording of fault events in summaries, diagrams and timelines. No code reads it back, so it is free to change.
+//! The wording of fault events in summaries, diagrams and timelines. No code reads it back, so it is free to
+//! change.
 use alloc::{
     string::{String, ToString},
     vec::Vec,
@@ -89,7 +90,8 @@ impl Display for Phase {
 
 impl Display for ByzantineFault {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
-        // The stored form reads well enough. To reword it, write the new text here, and leave the stored form as it is.
+        // The stored form reads well enough. To reword it, write the new text here, and leave the stored form
+        // as it is.
         f.write_str(&compat::byzantine_text(self))
     }
 }

@@ -1,4 +1,5 @@
-//! The table of fault kinds. The names that `--faults` accepts, its help, and the list in docs/scenarios.md all come from it.
+//! The table of fault kinds. The names that `--faults` accepts, its help, and the list in docs/scenarios.md
+//! all come from it.
 use serde::{Deserialize, Serialize};
 
 /// Defines [`FaultKind`] and its accessors from the rows of the table.
@@ -38,7 +39,8 @@ macro_rules! fault_kinds {
     };
 }
 
-// Seeds depend on the order of the rows, so a new one goes at the end. simulator/README.md says where its behaviour goes.
+// Seeds depend on the order of the rows, so a new one goes at the end. simulator/README.md says where its
+// behaviour goes.
 fault_kinds! {
     Loss         "loss"          Links Continuous "Links lose packets."
     Duplication  "duplication"   Links Continuous "Links deliver packets twice."
@@ -99,8 +101,8 @@ impl FaultKind {
         FaultKind::ALL.iter().copied().find(|kind| kind.name().eq_ignore_ascii_case(name))
     }
 
-    /// Returns the kinds that are injected on a schedule, which are all but the continuous ones and `old-disk`. Only untimed runs
-    /// have that one.
+    /// Returns the kinds that are injected on a schedule, which are all but the continuous ones and
+    /// `old-disk`. Only untimed runs have that one.
     pub fn scheduled() -> impl Iterator<Item = FaultKind> {
         let timed = FaultKind::ALL.iter().copied().filter(|kind| *kind != FaultKind::OldDisk);
         timed.filter(|kind| kind.timing() != Timing::Continuous)

@@ -8,11 +8,12 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::StateMachine;
 
-/// A state above this [`size`](StateMachine::size) is cloned, because its snapshot would take too long for one step.
+/// A state above this [`size`](StateMachine::size) is cloned, because its snapshot would take too long for
+/// one step.
 const LARGE: usize = 1 << 20;
 
-/// A snapshot of a small state, or a clone of a large one. The size decides, so equal states have the same variant. Both variants are
-/// serialised as a snapshot.
+/// A snapshot of a small state, or a clone of a large one. The size decides, so equal states have the same
+/// variant. Both variants are serialised as a snapshot.
 #[derive(Clone, PartialEq, Eq)]
 pub(super) enum Frozen<S: StateMachine> {
     Snapshot(S::Snapshot),

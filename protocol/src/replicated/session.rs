@@ -1,6 +1,7 @@
 //! One client's entry in the session table.
 //!
-//! Snapshots and traces depend on how a session is written, hashed and printed, so one that has its output shows no `Option`.
+//! Snapshots and traces depend on how a session is written, hashed and printed, so one that has its output
+//! shows no `Option`.
 use core::{
     fmt,
     hash::{Hash, Hasher},
@@ -23,7 +24,8 @@ impl<O: Serialize> Serialize for Session<O> {
             fields.serialize_field("number", &self.number)?;
             fields.serialize_field("output", output)?;
         } else {
-            // Without `number`, an earlier release refuses the session. It might otherwise read the missing output as `None`.
+            // Without `number`, an earlier release refuses the session. It might otherwise read the missing
+            // output as `None`.
             fields.serialize_field("expired_number", &self.number)?;
             fields.skip_field("output")?;
         }

@@ -1,5 +1,5 @@
-//! The serializer that computes a state's digests. The digest of a collection is the sum of those of its parts, so their order counts only
-//! where a part's index is mixed in.
+//! The serializer that computes a state's digests. The digest of a collection is the sum of those of its
+//! parts, so their order counts only where a part's index is mixed in.
 use alloc::collections::BTreeSet;
 use core::{any::type_name, fmt::Error, hash::Hasher};
 
@@ -7,7 +7,8 @@ use serde::{Serialize, Serializer, ser};
 
 use crate::{Digest, mix64};
 
-/// The types whose order is no part of their value. Serde writes sets and lists alike, so only the name tells them apart.
+/// The types whose order is no part of their value. Serde writes sets and lists alike, so only the name tells
+/// them apart.
 const SETS: [&str; 3] = ["::HashSet", "::BTreeSet", "::BinaryHeap"];
 
 #[derive(Default)]
@@ -225,7 +226,8 @@ impl<'a> Serializer for Digester<'a> {
         Ok(parts.sum)
     }
 
-    /// A sequence of an unknown type counts as a list, so the state's `Hash` decides whether its order matters.
+    /// A sequence of an unknown type counts as a list, so the state's `Hash` decides whether its order
+    /// matters.
     fn serialize_seq(self, _: Option<usize>) -> Result<Parts<'a>, Error> {
         self.begin(Kind::List, "")
     }

@@ -1,4 +1,5 @@
-//! The stored text forms of faults and violations. These texts are formats that released files contain, so they are not snapshots.
+//! The stored text forms of faults and violations. These texts are formats that released files contain, so
+//! they are not snapshots.
 use synod_protocol::compat::{self, Members};
 use synod_protocol::fault::{FaultEvent, FaultKind, InjectedFault, Partition, Phase};
 use synod_protocol::{NodeId, Time, Violation, ViolationKind, failure::Failure};

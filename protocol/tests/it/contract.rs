@@ -1,8 +1,10 @@
-//! The eight rules of [`Node`](synod_protocol::Node): a correct harness passes, and each faulty one is caught.
+//! The eight rules of [`Node`](synod_protocol::Node): a correct harness passes, and each faulty one is
+//! caught.
 //!
-//! The rules say what a harness, which drives nodes, must guarantee about disks, timers, links and clients. `Harness` takes random turns
-//! with `Toy` nodes, which use every kind of effect. Each `Wrong` is one bug planted in it, and `breaks` names the rule that the contract
-//! checker should report. `Harness::new` takes the seed, the bug, the configuration and an observer.
+//! The rules say what a harness, which drives nodes, must guarantee about disks, timers, links and clients.
+//! `Harness` takes random turns with `Toy` nodes, which use every kind of effect. Each `Wrong` is one bug
+//! planted in it, and `breaks` names the rule that the contract checker should report. `Harness::new` takes
+//! the seed, the bug, the configuration and an observer.
 use std::collections::BTreeSet;
 
 use synod_protocol::*;

@@ -1,7 +1,7 @@
 //! Random times: their distributions, their ends, and that each is one choice.
 //!
-//! A random time is computed from one recorded choice, its quantile, which a test can dictate. The second argument of `pareto` is the
-//! shape in tenths, so 15 means 1.5.
+//! A random time is computed from one recorded choice, its quantile, which a test can dictate. The second
+//! argument of `pareto` is the shape in tenths, so 15 means 1.5.
 use std::time::Duration;
 
 use synod_protocol::{Choice, Effects, Time};

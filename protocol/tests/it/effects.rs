@@ -1,8 +1,9 @@
 //! Tests `Effects`: nested nodes, the order of records and outputs, and clock reads.
 //!
-//! `Effects` lists what a node asks for in one step. `Toy` is a test node with a `Metronome` node nested inside, whose disk record is
-//! `Beaten`. The event `Put` begins a spec action, and `Heard` does not. `is_cut_clean` holds if each action writes at most one record,
-//! and does so before its outputs (messages and replies).
+//! `Effects` lists what a node asks for in one step. `Toy` is a test node with a `Metronome` node nested
+//! inside, whose disk record is `Beaten`. The event `Put` begins a spec action, and `Heard` does not.
+//! `is_cut_clean` holds if each action writes at most one record, and does so before its outputs (messages
+//! and replies).
 use std::time::Duration;
 
 use synod_protocol::*;

@@ -1,5 +1,5 @@
-//! A small harness for the [`Toy`]: virtual time, disks with explicit syncs, an output gate, links and clients. It is correct, unless it is
-//! given one [`Wrong`] behaviour.
+//! A small harness for the [`Toy`]: virtual time, disks with explicit syncs, an output gate, links and
+//! clients. It is correct, unless it is given one [`Wrong`] behaviour.
 //!
 //! It exists to test the contract checker, which must accept the correct harness and report each planted bug.
 use std::{
@@ -55,7 +55,8 @@ struct Server {
     ended: bool,
 }
 
-/// A message or reply that waits until `after_records` records are durable. It is effect number `effect` of the step `cause`.
+/// A message or reply that waits until `after_records` records are durable. It is effect number `effect` of
+/// the step `cause`.
 struct Output {
     cause: u64,
     effect: u32,
@@ -110,7 +111,8 @@ impl<O: Observer<Toy>> Harness<O> {
         }
     }
 
-    /// Takes this many random actions, with fixed weights. Stops at the first violation that the observer reports.
+    /// Takes this many random actions, with fixed weights. Stops at the first violation that the observer
+    /// reports.
     pub(crate) fn run(&mut self, turns: u32) -> Done {
         for _ in 0..turns {
             self.at = self.at.after(Duration::from_micros(self.random_below(400)));

@@ -1,8 +1,9 @@
 //! The ordered link keeps its promises, whatever the network and the disks do.
 //!
-//! `Link` provides reliable FIFO channels by retransmission. A receiver acknowledges a message only when it takes (durably consumes) it.
-//! The test drives each step of the `Cluster`: `call(node, client, call number, request)` makes a request, `hand(from, to, message)`
-//! injects a message, and after `slow_disk` a node's writes become durable only at `sync`.
+//! `Link` provides reliable FIFO channels by retransmission. A receiver acknowledges a message only when it
+//! takes (durably consumes) it. The test drives each step of the `Cluster`:
+//! `call(node, client, call number, request)` makes a request, `hand(from, to, message)` injects a message,
+//! and after `slow_disk` a node's writes become durable only at `sync`.
 use proptest::{prelude::*, test_runner::RngSeed};
 use serde::{Deserialize, Serialize};
 use synod_protocol::{
@@ -121,7 +122,8 @@ fn settings_with_which_nothing_gets_through_are_refused() {
     assert!(at_once.validate().is_err_and(|why| why.contains("resend_after")));
 }
 
-/// Sends, delivers, duplicates, drops, retransmits, crashes, syncs or takes, as `what` selects. `which` selects the node or packet.
+/// Sends, delivers, duplicates, drops, retransmits, crashes, syncs or takes, as `what` selects. `which`
+/// selects the node or packet.
 fn apply_action(pair: &mut Pair, what: u8, which: usize) {
     let node = 1 + which as u32 % 2;
     let index = which % pair.network.len().max(1);
@@ -170,7 +172,8 @@ proptest! {
             apply_action(&mut pair, what, which);
         }
         let sent = pair.node(1).sent(NodeId(2));
-        // Without further faults, a message needs at most two rounds: one to arrive, and one for its acknowledgement.
+        // Without further faults, a message needs at most two rounds: one to arrive, and one for its
+        // acknowledgement.
         for _ in 0..2 * sent + 2 {
             if pair.is_armed(1, RESEND) {
                 pair.fire(1, RESEND);

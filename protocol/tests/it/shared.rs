@@ -30,7 +30,8 @@ proptest! {
     }
 }
 
-/// The digest is pinned, because trace hashes and seeds depend on it. The bytes of a text are read little-endian, whatever the machine.
+/// The digest is pinned, because trace hashes and seeds depend on it. The bytes of a text are read
+/// little-endian, whatever the machine.
 #[test]
 fn a_digest_is_the_same_on_every_machine() {
     assert_eq!(digest(&(1u8, 2u64, "a text of some bytes", -1isize)), 17614861115353599001);

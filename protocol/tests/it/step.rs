@@ -1,8 +1,8 @@
 //! One line of a trace file for each thing that can happen, read back as it was written; and what
 //! observers see.
 //!
-//! `Toy` is a test node that uses every kind of effect. `Harness::new(seed, planted bug, config, observer).run(turns)` drives three of
-//! them at random.
+//! `Toy` is a test node that uses every kind of effect.
+//! `Harness::new(seed, planted bug, config, observer).run(turns)` drives three of them at random.
 use std::{borrow::Cow, time::Duration};
 
 use synod_protocol::*;

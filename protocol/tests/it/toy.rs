@@ -29,7 +29,8 @@ pub(crate) struct Config {
     pub(crate) defect: Option<Defect>,
 }
 
-/// Planted violations of the `Node` contract: steps must be deterministic, and an action writes at most one record, before its outputs.
+/// Planted violations of the `Node` contract: steps must be deterministic, and an action writes at most one
+/// record, before its outputs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) enum Defect {
     ReadsAGlobal,
@@ -38,7 +39,8 @@ pub(crate) enum Defect {
     TwoRecordsAtBoot,
 }
 
-/// The durable state. `boots` counts boots. `digest` depends on the order of the values, so that a missing record changes it.
+/// The durable state. `boots` counts boots. `digest` depends on the order of the values, so that a missing
+/// record changes it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Tally {
     pub(crate) boots: u32,
@@ -77,7 +79,8 @@ pub(crate) enum ToyMessage {
     Metronome(#[message(nested)] Tick),
 }
 
-/// `Nudge` probes the peers periodically, and `Patience` replaces it after a `Copy` arrives. `Beat` is the nested node's timer.
+/// `Nudge` probes the peers periodically, and `Patience` replaces it after a `Copy` arrives. `Beat` is the
+/// nested node's timer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(crate) enum Timer {
     Nudge,

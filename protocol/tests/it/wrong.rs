@@ -1,9 +1,10 @@
 //! The single defects that the harness can be given, and the rule that each of them breaks.
 //!
-//! The contract checker must catch each of them. The rules of the `Node` contract are: (1) outputs wait until earlier disk records are
-//! durable, (2) a crash keeps a prefix of the records, (3) a node boots from the surviving records, (4) timers fire once and not early,
-//! (5) links only lose, duplicate, delay and reorder, (6) a retry keeps its call number, (7) steps are deterministic, and (8) an action
-//! writes at most one record, before its outputs. Also, the stream of reported steps must be complete and consistent.
+//! The contract checker must catch each of them. The rules of the `Node` contract are: (1) outputs wait until
+//! earlier disk records are durable, (2) a crash keeps a prefix of the records, (3) a node boots from the
+//! surviving records, (4) timers fire once and not early, (5) links only lose, duplicate, delay and reorder,
+//! (6) a retry keeps its call number, (7) steps are deterministic, and (8) an action writes at most one
+//! record, before its outputs. Also, the stream of reported steps must be complete and consistent.
 
 macro_rules! wrongs {
     ($($rule:literal: $($(#[$doc:meta])* $wrong:ident),+;)+) => {

@@ -6,13 +6,14 @@ use alloc::{
 
 use crate::Ring;
 
-/// Places all keys so that no server has more than its share plus `slack_percent`, rounded up. A key whose server is full goes on along the
-/// ring to the first that has room.
+/// Places all keys so that no server has more than its share plus `slack_percent`, rounded up. A key whose
+/// server is full goes on along the ring to the first that has room.
 ///
-/// The place of a key depends on the other keys, so they are placed together. They are taken in ascending order, which makes
-/// the result a function of their set.
+/// The place of a key depends on the other keys, so they are placed together. They are taken in ascending
+/// order, which makes the result a function of their set.
 ///
-/// Deviation: every server's bound is rounded up. The paper rounds some down, so that the bounds add up to the total.
+/// Deviation: every server's bound is rounded up. The paper rounds some down, so that the bounds add up to
+/// the total.
 pub fn bounded<S>(
     ring: &Ring<S>,
     keys: impl IntoIterator<Item = u64>,

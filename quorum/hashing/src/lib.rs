@@ -12,9 +12,9 @@
 //! # Ok::<(), synod_quorum_hashing::HashingError>(())
 //! ```
 //!
-//! A key is a `u64`; [`hash`] makes one of anything else. A placement depends on the set of servers and on their weights, and never on the
-//! order in which they were named or on the machine. The hash is no defence against an attacker who chooses keys in order to overload a
-//! server.
+//! A key is a `u64`; [`hash`] makes one of anything else. A placement depends on the set of servers and on
+//! their weights, and never on the order in which they were named or on the machine. The hash is no defence
+//! against an attacker who chooses keys in order to overload a server.
 #![no_std]
 #![warn(missing_docs)]
 extern crate alloc;

@@ -1,4 +1,5 @@
-//! Maglev hashing (Eisenbud et al., *Maglev: A Fast and Reliable Software Network Load Balancer*, 2016, §3.4).
+//! Maglev hashing (Eisenbud et al., *Maglev: A Fast and Reliable Software Network Load Balancer*, 2016,
+//! §3.4).
 use alloc::{vec, vec::Vec};
 use core::hash::Hash;
 
@@ -6,8 +7,8 @@ use crate::{HashingError, MOST_PLACES, Servers, hash};
 
 /// A table of slots, which the servers take in turns, each in an order of its own. A lookup is one index.
 ///
-/// The shares are as even as whole numbers allow. The price is that a change of the servers also moves a few slots between
-/// servers that stay.
+/// The shares are as even as whole numbers allow. The price is that a change of the servers also moves a few
+/// slots between servers that stay.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Maglev<S> {
     servers: Servers<S>,
@@ -16,7 +17,8 @@ pub struct Maglev<S> {
 }
 
 impl<S: Hash + Clone> Maglev<S> {
-    /// Fills a table of this many slots. With a hundred for each unit of weight, the shares are off by 1 % at most.
+    /// Fills a table of this many slots. With a hundred for each unit of weight, the shares are off by 1 % at
+    /// most.
     ///
     /// # Errors
     /// Fails if `slots` is not prime, less than the total weight, or more than [`MOST_PLACES`].

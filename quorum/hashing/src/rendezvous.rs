@@ -1,4 +1,5 @@
-//! Rendezvous hashing, or highest random weight (Thaler & Ravishankar, *Using Name-Based Mappings to Increase Hit Rates*, 1998).
+//! Rendezvous hashing, or highest random weight (Thaler & Ravishankar, *Using Name-Based Mappings to Increase
+//! Hit Rates*, 1998).
 use alloc::vec::Vec;
 use core::{cmp::Reverse, hash::Hash};
 
@@ -6,10 +7,11 @@ use synod_protocol::mix64;
 
 use crate::{Servers, hash};
 
-/// Each server draws a number for the key, and the highest wins. Of equal numbers, that of the lesser name wins.
+/// Each server draws a number for the key, and the highest wins. Of equal numbers, that of the lesser name
+/// wins.
 ///
-/// A server draws once for each unit of its weight. That gives exact proportions without a logarithm, whose last bits differ
-/// between machines. So a lookup takes time in proportion to the total weight.
+/// A server draws once for each unit of its weight. That gives exact proportions without a logarithm, whose
+/// last bits differ between machines. So a lookup takes time in proportion to the total weight.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Rendezvous<S> {
     /// Each server with a seed for each of its draws.

@@ -4,10 +4,11 @@ use core::hash::Hash;
 
 use crate::{HashingError, MOST_PLACES, Servers, hash};
 
-/// Servers are placed at points of a circle of 2⁶⁴ numbers. A key belongs to the first server at or after its hash.
+/// Servers are placed at points of a circle of 2⁶⁴ numbers. A key belongs to the first server at or after its
+/// hash.
 ///
-/// If two servers hash to one point, both keep it, and the lesser name comes first. So the order in which servers join decides nothing, and
-/// a server that leaves takes no point of another with it.
+/// If two servers hash to one point, both keep it, and the lesser name comes first. So the order in which
+/// servers join decides nothing, and a server that leaves takes no point of another with it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Ring<S> {
     pub(crate) servers: Servers<S>,
@@ -24,7 +25,8 @@ impl<S: Ord + Hash + Clone> Ring<S> {
         Self::placed_by(servers, points, |server, nth| hash(&(server, nth)))
     }
 
-    /// Builds the ring with the points that `position` gives for the first, second, … virtual node of a server, counted from 0.
+    /// Builds the ring with the points that `position` gives for the first, second, … virtual node of a
+    /// server, counted from 0.
     ///
     /// # Errors
     /// It fails where [`Ring::new`] does.
@@ -55,7 +57,8 @@ impl<S> Ring<S> {
         &self.servers.as_slice()[self.points[self.first_point(key)].1].0
     }
 
-    /// Returns all servers, each once, in the order in which a walk from the key meets them. The first N hold the key's replicas.
+    /// Returns all servers, each once, in the order in which a walk from the key meets them. The first N hold
+    /// the key's replicas.
     pub fn preference(&self, key: u64) -> impl Iterator<Item = &S> {
         let servers = self.servers.as_slice();
         let mut met = BTreeSet::new();
@@ -63,7 +66,8 @@ impl<S> Ring<S> {
         distinct.take(servers.len()).map(|index| &servers[index].0)
     }
 
-    /// Returns the part of the circle that each server has, in the order of their names. The parts add up to 1.
+    /// Returns the part of the circle that each server has, in the order of their names. The parts add up
+    /// to 1.
     pub fn shares(&self) -> Vec<f64> {
         const CIRCLE: i128 = 1 << 64;
         let mut arcs = vec![0; self.servers.as_slice().len()];

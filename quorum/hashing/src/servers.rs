@@ -2,10 +2,12 @@
 use alloc::vec::Vec;
 use core::fmt;
 
-/// A ring has at most this many points, and a table this many slots. A mistyped weight must not take all memory.
+/// A ring has at most this many points, and a table this many slots. A mistyped weight must not take all
+/// memory.
 pub const MOST_PLACES: u64 = 1 << 24;
 
-/// At least one server, each with a weight above zero. A server of weight 2 gets twice the keys of one of weight 1.
+/// At least one server, each with a weight above zero. A server of weight 2 gets twice the keys of one of
+/// weight 1.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Servers<S>(Vec<(S, u32)>);
 
@@ -21,7 +23,8 @@ impl<S: Ord> Servers<S> {
     /// Returns servers with their weights.
     ///
     /// # Errors
-    /// Fails if there is no server, one is named twice, a weight is zero, or the weights add up to more than [`MOST_PLACES`].
+    /// Fails if there is no server, one is named twice, a weight is zero, or the weights add up to more than
+    /// [`MOST_PLACES`].
     pub fn weighted(servers: impl IntoIterator<Item = (S, u32)>) -> Result<Self, HashingError> {
         let mut servers: Vec<_> = servers.into_iter().zip(0..).collect();
         if let Some((_, index)) = servers.iter().find(|((_, weight), _)| *weight == 0) {
@@ -47,7 +50,8 @@ impl<S> Servers<S> {
         &self.0
     }
 
-    /// Returns the sum of the weights, which is the least number of slots for a [`Maglev`](crate::Maglev) table.
+    /// Returns the sum of the weights, which is the least number of slots for a [`Maglev`](crate::Maglev)
+    /// table.
     pub fn total_weight(&self) -> u64 {
         self.0.iter().map(|(_, weight)| u64::from(*weight)).sum()
     }

@@ -1,4 +1,5 @@
-//! ABD registers and Dynamo in the lab. This crate lets the harnesses simulate, model-check, validate and draw them.
+//! ABD registers and Dynamo in the lab. This crate lets the harnesses simulate, model-check, validate and
+//! draw them.
 //!
 //! `held_to_spec` enables trace validation against its TLA+ spec, and `explored` enables model checking.
 // This lets the modules below refer to the lab's core as `crate::…`.

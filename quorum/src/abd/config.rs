@@ -35,7 +35,8 @@ impl Config {
         self.quorums().map(drop)
     }
 
-    /// Returns the read and the write quorum. Two write quorums need not intersect, because a write queries a read quorum first.
+    /// Returns the read and the write quorum. Two write quorums need not intersect, because a write queries a
+    /// read quorum first.
     pub(super) fn quorums(&self) -> Result<(Quorum, Quorum), String> {
         check_pause("retry", &self.retry)?;
         let servers = self.members.len();
@@ -58,8 +59,8 @@ impl Config {
         Ok((read, write))
     }
 
-    /// Returns the server that runs the writes of this client: the first member for client 1, the second for client 2, and so on in a
-    /// circle. Any server runs reads.
+    /// Returns the server that runs the writes of this client: the first member for client 1, the second for
+    /// client 2, and so on in a circle. Any server runs reads.
     ///
     /// # Panics
     /// If there are no members.

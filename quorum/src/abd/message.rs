@@ -6,7 +6,8 @@ use crate::{CallId, Key};
 
 /// Orders the writes of a register: by number, then by client.
 ///
-/// It names the client and not the server, because a server may run two writes at once, and both may find the same number.
+/// It names the client and not the server, because a server may run two writes at once, and both may find the
+/// same number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Tag {
     /// One above the greatest number that the write's query found; 0 before any write.
@@ -37,7 +38,8 @@ pub enum Request<V> {
         /// The register, which is independent of all others.
         key: Key,
     },
-    /// Replaces a register's value. Other servers redirect it to that of [`Config::server_of`](super::Config::server_of).
+    /// Replaces a register's value. Other servers redirect it to that of
+    /// [`Config::server_of`](super::Config::server_of).
     Write {
         /// The register, which is independent of all others.
         key: Key,
@@ -56,10 +58,12 @@ pub enum AbdMessage<V> {
         /// The register that the call reads or writes.
         key: Key,
     },
-    /// Counts for the query of this `call`. An answer to an earlier run of the call counts too, also after a crash of the server that
-    /// asked, because it was given after the client had called. It is sent when the copy is durable.
+    /// Counts for the query of this `call`. An answer to an earlier run of the call counts too, also after a
+    /// crash of the server that asked, because it was given after the client had called. It is sent when the
+    /// copy is durable.
     ///
-    /// The algorithm does not survive a lost disk: that server would report an older copy than it has acknowledged.
+    /// The algorithm does not survive a lost disk: that server would report an older copy than it has
+    /// acknowledged.
     Value {
         /// Echoes the call of the `Query`.
         call: CallId,
@@ -68,7 +72,8 @@ pub enum AbdMessage<V> {
         /// The sender's copy, or [`Tagged::EMPTY`] if it has none.
         copy: Tagged<V>,
     },
-    /// The second phase: the receiver takes the copy if its own has a smaller tag, and acknowledges in any case.
+    /// The second phase: the receiver takes the copy if its own has a smaller tag, and acknowledges in any
+    /// case.
     Store {
         /// The client's call that the sender runs.
         call: CallId,
@@ -77,8 +82,9 @@ pub enum AbdMessage<V> {
         /// A write's new value, or the newest one that a read has found.
         copy: Tagged<V>,
     },
-    /// The sender has this tag or a greater one. The call alone would not say enough: a read that is run again may store another tag. It is
-    /// sent when the copy is durable, and tags never go back, so a late copy is still true after any crash.
+    /// The sender has this tag or a greater one. The call alone would not say enough: a read that is run
+    /// again may store another tag. It is sent when the copy is durable, and tags never go back, so a late
+    /// copy is still true after any crash.
     Stored {
         /// Echoes the call of the `Store`.
         call: CallId,

@@ -1,7 +1,7 @@
 //! The coordinator's side of a call: it queries a read quorum, stores at a write quorum, and answers.
 //!
-//! A copy is a register's value with its tag. All writes of a client go to one server, which persists the tag of the latest in
-//! `disk.chosen`, so that a retry reuses it.
+//! A copy is a register's value with its tag. All writes of a client go to one server, which persists the tag
+//! of the latest in `disk.chosen`, so that a retry reuses it.
 use alloc::collections::BTreeSet;
 
 use synod_protocol::{Caller, ClientId, Data, Effects, NodeId};
@@ -119,7 +119,8 @@ impl<V: Data> Abd<V> {
         }
     }
 
-    /// Chooses a write's tag. It is durable before any other server sees it, so the write gets no second tag after a crash.
+    /// Chooses a write's tag. It is durable before any other server sees it, so the write gets no second tag
+    /// after a crash.
     ///
     /// Spec: Abd!ChooseTag
     fn choose_tag(&mut self, running: Running<V>, out: &mut Effects<Self>) {

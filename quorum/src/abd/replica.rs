@@ -28,7 +28,8 @@ impl<V: Data> Abd<V> {
         out.send(from, AbdMessage::Stored { call, key, tag: copy.tag });
     }
 
-    /// Keeps the copy with the greater tag. The server's own calls need this too: it may have stored a newer write while it waited.
+    /// Keeps the copy with the greater tag. The server's own calls need this too: it may have stored a newer
+    /// write while it waited.
     pub(super) fn keep_greater(&mut self, key: Key, copy: &Tagged<V>, out: &mut Effects<Self>) {
         if copy.tag > self.copy(key).tag {
             self.disk.write(Record::Stored { key, copy: copy.clone() }, out);

@@ -1,4 +1,5 @@
-//! The invariants that the order of calls rests on. Linearizability itself is checked on the history of the calls.
+//! The invariants that the order of calls rests on. Linearizability itself is checked on the history of the
+//! calls.
 use alloc::format;
 
 use synod_protocol::{
@@ -50,8 +51,9 @@ pub fn one_value_per_tag<'a, V: Data, I: Iterator<Item = (NodeId, &'a Abd<V>)>>(
     Ok(())
 }
 
-/// Checks that a write quorum has the tag of a call that is answered in this step, or a greater one. Otherwise a later call could miss
-/// it, even if none does in this run. `servers` are all that are up; the others count as having it.
+/// Checks that a write quorum has the tag of a call that is answered in this step, or a greater one.
+/// Otherwise a later call could miss it, even if none does in this run. `servers` are all that are up; the
+/// others count as having it.
 ///
 /// # Errors
 /// Names the call, and how many servers have its tag.

@@ -1,7 +1,7 @@
 //! Which servers a coordinator asks, and when a call is over: strict and sloppy quorums (§4.5, §4.6).
 //!
-//! A call has a slot for each home of its key. The home fills it by answering, or a stand-in does. No server fills two slots, so W filled
-//! slots are W copies, both before and after the hinted handoff.
+//! A call has a slot for each home of its key. The home fills it by answering, or a stand-in does. No server
+//! fills two slots, so W filled slots are W copies, both before and after the hinted handoff.
 //!
 //! Deviation: a server does not remember which servers were silent. Each call tries the homes first.
 //!
@@ -40,7 +40,8 @@ pub(super) enum Work<V> {
 }
 
 impl<V> Call<V> {
-    /// Counts the answer of `from` for `home`. A home that answers late takes its slot back, which frees the stand-in for another.
+    /// Counts the answer of `from` for `home`. A home that answers late takes its slot back, which frees the
+    /// stand-in for another.
     pub(super) fn fill(&mut self, home: NodeId, from: NodeId) {
         let is_free = !self.filled.contains_key(&home) && !self.filled.values().any(|server| *server == from);
         if from == home || is_free {
@@ -81,7 +82,8 @@ impl<V: Data> Dynamo<V> {
             asked.extend(next.zip(silent.iter().copied()));
         }
         for &(server, home) in &asked {
-            // A put reads its versions from the disk each time. A copy kept in the call could resend a value that has been deleted since.
+            // A put reads its versions from the disk each time. A copy kept in the call could resend a value
+            // that has been deleted since.
             let body = match is_put {
                 true => Body::Put { call: id, key, home, versions: self.versions(key) },
                 false => Body::Get { call: id, key, home },
@@ -92,7 +94,8 @@ impl<V: Data> Dynamo<V> {
         out.set_timer(Timer::Patience(id), self.config.patience.clone());
     }
 
-    /// Handles a timeout. An unanswered call continues until every server has been tried; after that, its client must retry.
+    /// Handles a timeout. An unanswered call continues until every server has been tried; after that, its
+    /// client must retry.
     pub(super) fn on_silence(&mut self, id: CallId, out: &mut Effects<Self>) {
         let Some(call) = self.calls.get_mut(&id) else { return };
         call.timeouts += 1;
@@ -123,7 +126,8 @@ impl<V: Data> Dynamo<V> {
         }
     }
 
-    /// Returns whether this call is open and has no answer yet. A call that has one is closed, because its client asks again.
+    /// Returns whether this call is open and has no answer yet. A call that has one is closed, because its
+    /// client asks again.
     pub(super) fn is_under_way(&mut self, id: CallId, out: &mut Effects<Self>) -> bool {
         if self.calls.get(&id).is_some_and(|call| call.is_answered) {
             self.close(id, out);

@@ -1,20 +1,22 @@
 //! Collects tombstones, without a clock. The Dynamo paper leaves open how.
 //!
-//! A tombstone is all that keeps a deleted value from coming back: from a home that was away, from a hint, or from a message
-//! that is late. So it may go only when the value is in none of these places.
+//! A tombstone is all that keeps a deleted value from coming back: from a home that was away, from a hint, or
+//! from a message that is late. So it may go only when the value is in none of these places.
 //!
-//! 1. Time is cut into *eras*. A server enters a later era as soon as it hears of one, and takes no versions from a message of
-//!    an earlier one.
-//! 2. A home with tombstones begins a new era, and takes a *census*: it asks every server, stand-ins too, which of these keys have
-//!    had no value there since it entered the era.
-//! 3. If all say so of a key, no message of this era or a later one carries one of its old values, because its sender would have had that
-//!    value. By 1, no other message is accepted. So the homes may forget the tombstones that the census began with.
+//! 1. Time is cut into *eras*. A server enters a later era as soon as it hears of one, and takes no versions
+//!    from a message of an earlier one.
+//! 2. A home with tombstones begins a new era, and takes a *census*: it asks every server, stand-ins too,
+//!    which of these keys have had no value there since it entered the era.
+//! 3. If all say so of a key, no message of this era or a later one carries one of its old values, because
+//!    its sender would have had that value. By 1, no other message is accepted. So the homes may forget the
+//!    tombstones that the census began with.
 //!
-//! Step 3 needs answers that were given after the census began. So a server answers a census only in the era of that census, and an answer
-//! counts only in its own era. A server begins at most one census in an era, because the era is on its disk before the requests are sent.
+//! Step 3 needs answers that were given after the census began. So a server answers a census only in the era
+//! of that census, and an answer counts only in its own era. A server begins at most one census in an era,
+//! because the era is on its disk before the requests are sent.
 //!
-//! While one server is silent, tombstones stay. A server on a replaced disk never answers, and begins no census: it has forgotten which
-//! values it has had and which eras it has used.
+//! While one server is silent, tombstones stay. A server on a replaced disk never answers, and begins no
+//! census: it has forgotten which values it has had and which eras it has used.
 //!
 //! A key's context is the version vector of its writes.
 use alloc::{
@@ -66,7 +68,8 @@ impl<V: Data> Dynamo<V> {
             out.note(DynamoEvent::EnteredEra { era });
             self.enter(era, out);
         }
-        // These messages carry versions or belong to a census, so they are valid only in the era in which they were sent.
+        // These messages carry versions or belong to a census, so they are valid only in the era in which
+        // they were sent.
         let is_of_its_era = matches!(
             body,
             Body::Versions { .. }
@@ -84,8 +87,8 @@ impl<V: Data> Dynamo<V> {
         !is_outdated
     }
 
-    /// Enters an era. Gets discard their responses from the previous one. All calls resend their requests, because other servers may now
-    /// reject the old ones.
+    /// Enters an era. Gets discard their responses from the previous one. All calls resend their requests,
+    /// because other servers may now reject the old ones.
     fn enter(&mut self, era: u64, out: &mut Effects<Self>) {
         self.disk.write(Record::Entered { era }, out);
         self.census = None;
@@ -105,7 +108,8 @@ impl<V: Data> Dynamo<V> {
         if !self.has_first_disk() {
             return;
         }
-        // `emptied` has the keys that lost their last value here during this era. This server may have sent such a value before that.
+        // `emptied` has the keys that lost their last value here during this era. This server may have sent
+        // such a value before that.
         let is_dead = |key: &Key| !self.disk.has_value(*key) && !self.disk.emptied.contains(key);
         let dead: BTreeSet<Key> = keys.iter().copied().filter(is_dead).collect();
         out.note(DynamoEvent::Counted { alive: keys.len() - dead.len() });

@@ -1,11 +1,13 @@
 //! Anti-entropy (§4.7): two servers walk down their hash trees by turns, along the branches that differ.
 //!
-//! At the leaves one of them lists its keys, and the other sends those whose versions differ. So versions flow in one direction, and in the
-//! other when the other server begins.
+//! At the leaves one of them lists its keys, and the other sends those whose versions differ. So versions
+//! flow in one direction, and in the other when the other server begins.
 //!
-//! While `tree_levels` is changed node by node, two trees may have only their roots in common. A server that notices this lists all keys.
+//! While `tree_levels` is changed node by node, two trees may have only their roots in common. A server that
+//! notices this lists all keys.
 //!
-//! A branch is a numbered node of a tree. Two servers compare only the keys of which both are homes, that is, replicas.
+//! A branch is a numbered node of a tree. Two servers compare only the keys of which both are homes, that is,
+//! replicas.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     vec,

@@ -24,10 +24,12 @@ pub struct Config {
     pub write_quorum: usize,
     /// Whether other servers stand in for homes that do not answer.
     pub sloppy: bool,
-    /// Whether tombstones are collected. Turn it off where disks may be replaced: a server without its disk has forgotten which messages
-    /// are too old to be accepted. If it is on, collection stops when the first disk is replaced.
+    /// Whether tombstones are collected. Turn it off where disks may be replaced: a server without its disk
+    /// has forgotten which messages are too old to be accepted. If it is on, collection stops when the first
+    /// disk is replaced.
     pub collects: bool,
-    /// A hash tree has this many levels below its root, and 8 times as many branches on each as on the one above.
+    /// A hash tree has this many levels below its root, and 8 times as many branches on each as on the one
+    /// above.
     pub tree_levels: u32,
     /// A server that has not answered a call after this time counts as silent.
     pub patience: Range<Duration>,
@@ -40,7 +42,8 @@ pub struct Config {
 }
 
 impl Config {
-    /// Returns settings with N = 3 and R = W = 2, as in the paper, with sloppy quorums. Fewer than three servers are all homes.
+    /// Returns settings with N = 3 and R = W = 2, as in the paper, with sloppy quorums. Fewer than three
+    /// servers are all homes.
     pub fn new(members: impl IntoIterator<Item = NodeId>) -> Config {
         let members: Vec<_> = members.into_iter().collect();
         let replicas = members.len().min(3);
@@ -84,8 +87,8 @@ impl Config {
         check_pause("collect_every", &self.collect_every)
     }
 
-    /// Returns whether a get sees every put that was acknowledged before it, as long as no disk is lost. That takes R + W > N, and no
-    /// stand-ins.
+    /// Returns whether a get sees every put that was acknowledged before it, as long as no disk is lost. That
+    /// takes R + W > N, and no stand-ins.
     pub fn reads_are_fresh(&self) -> bool {
         let has_stand_ins = self.sloppy && self.members.len() > self.replicas;
         !has_stand_ins && self.read_quorum + self.write_quorum > self.replicas

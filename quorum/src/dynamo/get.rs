@@ -1,7 +1,9 @@
-//! Gets (§4.5), and read repair (§5): the coordinator joins R answers, and sends the result to each home that had less.
+//! Gets (§4.5), and read repair (§5): the coordinator joins R answers, and sends the result to each home that
+//! had less.
 //!
-//! The homes of a key are its N replicas. `call.filled` has the homes that have answered, in person or through a substitute (sloppy
-//! quorum). `Work::Find` is a put at another server, which sends gets only to find a live home.
+//! The homes of a key are its N replicas. `call.filled` has the homes that have answered, in person or
+//! through a substitute (sloppy quorum). `Work::Find` is a put at another server, which sends gets only to
+//! find a live home.
 use alloc::{collections::BTreeMap, vec::Vec};
 
 use synod_protocol::{Caller, Data, Effects, NodeId};
@@ -84,7 +86,8 @@ impl<V: Data> Dynamo<V> {
     }
 }
 
-/// Returns the values for the client, without tombstones. A put that was tried at two servers has two versions, and counts once.
+/// Returns the values for the client, without tombstones. A put that was tried at two servers has two
+/// versions, and counts once.
 fn siblings<V: Clone>(versions: &Versions<V>) -> Vec<Sibling<V>> {
     let values = versions.values().filter_map(|sibling| Some((sibling.by, sibling.value.clone()?)));
     values.collect::<BTreeMap<_, _>>().into_iter().map(|(by, value)| Sibling { by, value }).collect()

@@ -1,8 +1,8 @@
 //! Dynamo's safety invariants, and its convergence after faults end.
 //!
-//! The homes of a key are its N replicas, and a hint is data that another server keeps for a home. A dot identifies one version by its
-//! writer's name and a counter, and a context (`seen`) is a version vector. A census is the poll of all servers that permits collecting a
-//! tombstone.
+//! The homes of a key are its N replicas, and a hint is data that another server keeps for a home. A dot
+//! identifies one version by its writer's name and a counter, and a context (`seen`) is a version vector. A
+//! census is the poll of all servers that permits collecting a tombstone.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     format,
@@ -16,15 +16,17 @@ use synod_vector_clock::{Dot, VersionVector};
 use super::{Body, Context, Dynamo, DynamoEvent, Sibling, Versions};
 use crate::{CallId, Key};
 
-/// Some disk has each acknowledged put, unless a write whose client had read it has replaced it, or W disks were lost.
+/// Some disk has each acknowledged put, unless a write whose client had read it has replaced it, or W disks
+/// were lost.
 pub const NO_WRITE_IS_LOST: &str = "No Write Is Lost";
-/// W disks have each acknowledged write that nothing has replaced, less one for each disk that was lost (§4.5).
+/// W disks have each acknowledged write that nothing has replaced, less one for each disk that was lost
+/// (§4.5).
 pub const WRITES_HAVE_W_COPIES: &str = "Writes Have W Copies";
-/// Once a census allows a tombstone to be forgotten, no server has a version that it replaced. And a put or a delete replaces each
-/// value that its client had read.
+/// Once a census allows a tombstone to be forgotten, no server has a version that it replaced. And a put or a
+/// delete replaces each value that its client had read.
 pub const DELETED_STAYS_DELETED: &str = "Deleted Stays Deleted";
-/// Where [`Config::reads_are_fresh`](super::Config::reads_are_fresh), a get returns each put that was acknowledged before it
-/// began, unless that put is replaced. Its context has each such delete.
+/// Where [`Config::reads_are_fresh`](super::Config::reads_are_fresh), a get returns each put that was
+/// acknowledged before it began, unless that put is replaced. Its context has each such delete.
 pub const READS_ARE_FRESH: &str = "Reads Are Fresh";
 
 /// Tracks the acknowledged writes, for a simulation and for a model checker.
@@ -65,8 +67,8 @@ impl Ledger {
                 }
             }
             DynamoEvent::Forgot { key, seen } => {
-                // A delete whose tombstone is collected needs no copies any more. Puts stay in the ledger, so that collecting one by
-                // mistake shows as a lost write.
+                // A delete whose tombstone is collected needs no copies any more. Puts stay in the ledger, so
+                // that collecting one by mistake shows as a lost write.
                 self.replace(*key, seen, |write| write.is_delete);
                 self.collectable.entry(*key).or_default().join(seen);
             }
@@ -74,7 +76,8 @@ impl Ledger {
         }
     }
 
-    /// Notes a message that some server sends. A `Forget` counts from here on, because it may arrive at any time.
+    /// Notes a message that some server sends. A `Forget` counts from here on, because it may arrive at any
+    /// time.
     pub fn note_sent<V>(&mut self, body: &Body<V>) {
         if let Body::Forget { key, seen } = body {
             self.collectable.entry(*key).or_default().join(seen);
@@ -115,7 +118,8 @@ impl Ledger {
         fresh(get, expected.iter().find(is_missed))
     }
 
-    /// Checks [`READS_ARE_FRESH`] for the deletes that were due. A get returns no tombstones, so only its context shows them.
+    /// Checks [`READS_ARE_FRESH`] for the deletes that were due. A get returns no tombstones, so only its
+    /// context shows them.
     ///
     /// # Errors
     /// Names a delete that the get has missed.
@@ -132,7 +136,8 @@ impl Ledger {
         )
     }
 
-    /// Checks [`NO_WRITE_IS_LOST`], [`WRITES_HAVE_W_COPIES`] and [`DELETED_STAYS_DELETED`] for a key, of which `held` has the versions on all disks.
+    /// Checks [`NO_WRITE_IS_LOST`], [`WRITES_HAVE_W_COPIES`] and [`DELETED_STAYS_DELETED`] for a key, of
+    /// which `held` has the versions on all disks.
     ///
     /// # Errors
     /// Names the write that is lost or resurrected.
@@ -180,7 +185,8 @@ impl Ledger {
         writes.map(|((_, call), write)| (*call, write))
     }
 
-    /// Marks as replaced each write of the key that has a version in `seen`, and that passes `is_replaceable`.
+    /// Marks as replaced each write of the key that has a version in `seen`, and that passes
+    /// `is_replaceable`.
     fn replace(&mut self, key: Key, seen: &VersionVector, is_replaceable: fn(&Write) -> bool) {
         let goes = |write: &Write| is_replaceable(write) && write.dots.iter().any(|dot| seen.contains(*dot));
         let calls: Vec<_> = self.of(key).filter(|(_, write)| goes(write)).map(|(call, _)| call).collect();
@@ -191,9 +197,11 @@ impl Ledger {
     }
 }
 
-/// Checks [`DELETED_STAYS_DELETED`] for a write whose client had `read` the key, and which replaces what is in `replaced`.
+/// Checks [`DELETED_STAYS_DELETED`] for a write whose client had `read` the key, and which replaces what is
+/// in `replaced`.
 ///
-/// A server may drop a writer from the client's context once that writer's versions are collected, so this compares stored values only.
+/// A server may drop a writer from the client's context once that writer's versions are collected, so this
+/// compares stored values only.
 pub(super) fn check_write<V: Data>(
     call: CallId,
     key: Key,
@@ -221,8 +229,8 @@ fn fresh(get: CallId, missed: Option<&CallId>) -> Result<(), Violation> {
     })
 }
 
-/// Describes why the servers that are up have not converged: homes of a key differ, a hint is not at its home, or a tombstone is not
-/// collected although all members are up and have their first disks.
+/// Describes why the servers that are up have not converged: homes of a key differ, a hint is not at its
+/// home, or a tombstone is not collected although all members are up and have their first disks.
 pub fn disagreement<V: Data>(nodes: Nodes<'_, Dynamo<V>>) -> Option<String> {
     let answer_a_census = nodes.iter().filter(|(_, server)| server.has_first_disk()).count();
     for (id, server) in nodes.iter() {

@@ -18,7 +18,8 @@ pub enum Request<V> {
         /// Its position on the ring decides which N servers are its homes.
         key: Key,
     },
-    /// Replaces the versions that `context` has seen. Without a value it is a delete; without a context it replaces nothing.
+    /// Replaces the versions that `context` has seen. Without a value it is a delete; without a context it
+    /// replaces nothing.
     Put {
         /// Its position on the ring decides which N servers are its homes.
         key: Key,
@@ -78,9 +79,9 @@ pub enum Body<V> {
         /// The receiver itself, or the home for which it is to stand in.
         home: NodeId,
     },
-    /// Counts for the get with this `call`, and only in the era in which it was sent. An answer to an earlier try of the call counts
-    /// too, also after a crash of the coordinator, because it was given after the client had called. A server on a replaced disk
-    /// answers with what it has, so a get may then be stale.
+    /// Counts for the get with this `call`, and only in the era in which it was sent. An answer to an earlier
+    /// try of the call counts too, also after a crash of the coordinator, because it was given after the
+    /// client had called. A server on a replaced disk answers with what it has, so a get may then be stale.
     Versions {
         /// Echoes the call of the `Get`.
         call: CallId,
@@ -102,12 +103,14 @@ pub enum Body<V> {
         /// All versions that the sender has of the key, including tombstones.
         versions: Versions<V>,
     },
-    /// Counts for the put with this `call`, in any era. It is sent when the versions in the `Put` are durable at the sender, so it holds
-    /// for every try of the call. They lack the call's version if a later write has replaced it, or if the coordinator has handed it off
-    /// before it resumed the call. That does no harm: a hint is dropped only when its homes have it on their disks.
+    /// Counts for the put with this `call`, in any era. It is sent when the versions in the `Put` are durable
+    /// at the sender, so it holds for every try of the call. They lack the call's version if a later write
+    /// has replaced it, or if the coordinator has handed it off before it resumed the call. That does no
+    /// harm: a hint is dropped only when its homes have it on their disks.
     ///
-    /// A coordinator that has lost its disk makes a second version of the call, and may count a copy of the first: both have the
-    /// same value, and replace the same versions. If the sender loses its disk, one of the W copies is gone.
+    /// A coordinator that has lost its disk makes a second version of the call, and may count a copy of the
+    /// first: both have the same value, and replace the same versions. If the sender loses its disk, one of
+    /// the W copies is gone.
     Stored {
         /// Echoes the call of the `Put`.
         call: CallId,
@@ -130,8 +133,8 @@ pub enum Body<V> {
         /// All versions that the sender has of the key, including tombstones.
         versions: Versions<V>,
     },
-    /// The home has the versions that `seen` names. It counts for any hint that has no others. A late copy does no harm, because
-    /// no server uses the name of a version twice, not even on a new disk.
+    /// The home has the versions that `seen` names. It counts for any hint that has no others. A late copy
+    /// does no harm, because no server uses the name of a version twice, not even on a new disk.
     Taken {
         /// Echoes the key of the `Handoff`.
         key: Key,
@@ -140,17 +143,20 @@ pub enum Body<V> {
     },
     /// Branches of the sender's tree, each with its hash.
     Hashes(Vec<(u32, u64)>),
-    /// These leaves differ. The sender has these keys in them, each with the hash of its versions. The root stands for all leaves.
+    /// These leaves differ. The sender has these keys in them, each with the hash of its versions. The root
+    /// stands for all leaves.
     Differ {
         /// Branch numbers: the root is 1, and the children of b are 8b to 8b + 7.
         leaves: BTreeSet<u32>,
         /// Only keys of which both servers are homes are listed.
         keys: Vec<(Key, u64)>,
     },
-    /// Asks which of these keys have had no value at the receiver in this era. A receiver that is in a later era does not answer.
+    /// Asks which of these keys have had no value at the receiver in this era. A receiver that is in a later
+    /// era does not answer.
     Census(BTreeSet<Key>),
-    /// Counts for the census that the receiver began in the era of this message. There is only one: the era is durable before the requests
-    /// are sent, the census after a crash has a later era, and a server on a replaced disk begins none.
+    /// Counts for the census that the receiver began in the era of this message. There is only one: the era
+    /// is durable before the requests are sent, the census after a crash has a later era, and a server on a
+    /// replaced disk begins none.
     Dead(BTreeSet<Key>),
     /// No server has a value that `seen` names, and no message will bring one.
     Forget {

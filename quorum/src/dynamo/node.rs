@@ -25,7 +25,8 @@ pub struct Dynamo<V: Data> {
     pub(super) ring: Arc<Ring<NodeId>>,
     pub(super) disks_replaced: u64,
     pub(super) disk: Stable<Disk<V>>,
-    /// The hash trees for anti-entropy. Like `hints` and `tombstones`, they are rebuilt from the disk at boot.
+    /// The hash trees for anti-entropy. Like `hints` and `tombstones`, they are rebuilt from the disk at
+    /// boot.
     pub(super) trees: Trees,
     pub(super) hints: BTreeSet<Key>,
     pub(super) tombstones: BTreeSet<Key>,
@@ -101,7 +102,8 @@ impl<V: Data> Node for Dynamo<V> {
         if !self.is_well_formed(from, body) {
             return out.note(DynamoEvent::IgnoredNonsense { from });
         }
-        // Enters the sender's era if it is later, and rejects versions and census messages from an earlier one.
+        // Enters the sender's era if it is later, and rejects versions and census messages from an earlier
+        // one.
         if !self.admits(from, *era, body, out) {
             return;
         }
@@ -158,8 +160,8 @@ impl<V: Data> Dynamo<V> {
         out.send(to, DynamoMessage { era: self.disk.era, body });
     }
 
-    /// Returns whether a correct member could have sent this. A server may act for a key's home only if it is that home, or, with sloppy
-    /// quorums, if it is none of the key's homes.
+    /// Returns whether a correct member could have sent this. A server may act for a key's home only if it is
+    /// that home, or, with sloppy quorums, if it is none of the key's homes.
     fn is_well_formed(&self, from: NodeId, body: &Body<V>) -> bool {
         let may_fill = |server: NodeId, key: Key, home: NodeId| {
             let homes = self.homes(key);

@@ -2,8 +2,9 @@
 //!
 //! A call has a slot for each home, which one acknowledgement fills.
 //!
-//! A context is the version vector that the client has read. Its entries are names (`Writer`): a server, its disk and an epoch. A server
-//! takes a new epoch whenever it writes a key from scratch, so that it never reuses a counter.
+//! A context is the version vector that the client has read. Its entries are names (`Writer`): a server, its
+//! disk and an epoch. A server takes a new epoch whenever it writes a key from scratch, so that it never
+//! reuses a counter.
 use alloc::vec::Vec;
 use core::cmp::Ordering;
 
@@ -14,8 +15,8 @@ use super::{Context, Dynamo, DynamoEvent, Entry, Record, Refusal, Response, Sibl
 use crate::{CallId, Key};
 
 impl<V: Data> Dynamo<V> {
-    /// Starts a put. A server that is not a home redirects the client to a home that is up. It makes the version itself only if all homes
-    /// are silent, because each such write adds a name to the key's context.
+    /// Starts a put. A server that is not a home redirects the client to a home that is up. It makes the
+    /// version itself only if all homes are silent, because each such write adds a name to the key's context.
     ///
     /// Spec: Dynamo!BeginFind, Dynamo!ResumePut
     pub(super) fn put(
@@ -33,8 +34,8 @@ impl<V: Data> Dynamo<V> {
         if self.is_under_way(call, out) {
             return;
         }
-        // `written` has each client's latest call for which this server has made a version. An older request is a late copy, and is
-        // ignored.
+        // `written` has each client's latest call for which this server has made a version. An older request
+        // is a late copy, and is ignored.
         match self.disk.written.get(&call.client).map(|latest| call.number.cmp(latest)) {
             Some(Ordering::Less) => {}
             // A second version of the same call would be a sibling that no client has put.
@@ -91,12 +92,14 @@ impl<V: Data> Dynamo<V> {
             Err(refusal) => return out.reply(caller, Response::Refused(refusal)),
         };
         out.note(DynamoEvent::Wrote { call, key, dot, seen, is_delete, is_stand_in });
-        // Persists the entry together with the call's ID, so that a retry after a crash makes no second version.
+        // Persists the entry together with the call's ID, so that a retry after a crash makes no second
+        // version.
         self.change(key, Record::Kept { key, entry, by: Some(call) }, out);
         self.replicate(caller, key, out);
     }
 
-    /// Returns the name under which this server writes the entry. An entry that it has not written yet gets a new one.
+    /// Returns the name under which this server writes the entry. An entry that it has not written yet gets a
+    /// new one.
     fn name(&self, entry: &mut Entry<V>) -> Result<Writer, Refusal> {
         if entry.epoch == 0 {
             entry.epoch = self.disk.epochs.checked_add(1).ok_or(Refusal::OutOfNames)?;
@@ -105,7 +108,8 @@ impl<V: Data> Dynamo<V> {
         Ok(Writer { server: self.id, disk, epoch: entry.epoch })
     }
 
-    /// Replicates a put. The coordinator has the version, and fills a slot: its own, or as a stand-in that of the first home.
+    /// Replicates a put. The coordinator has the version, and fills a slot: its own, or as a stand-in that of
+    /// the first home.
     fn replicate(&mut self, caller: Caller, key: Key, out: &mut Effects<Self>) {
         let homes = self.homes(key);
         let own = if homes.contains(&self.id) { self.id } else { homes[0] };
@@ -149,8 +153,9 @@ impl<V: Data> Dynamo<V> {
 
 /// Returns a client's context without the names that homes have retired, unless the entry still has them.
 ///
-/// A home takes a later name for a key on the same disk only after it has collected the key, so no value of the earlier name is left to be
-/// replaced. If old contexts brought such names back, the key's context would grow with each collection.
+/// A home takes a later name for a key on the same disk only after it has collected the key, so no value of
+/// the earlier name is left to be replaced. If old contexts brought such names back, the key's context would
+/// grow with each collection.
 fn without_retired<V: Data>(seen: &VersionVector, entry: &Entry<V>, homes: &[NodeId]) -> VersionVector {
     let known = entry.versions.context();
     let writers: Vec<Writer> = seen.iter().chain(known.iter()).map(|(name, _)| name.into()).collect();

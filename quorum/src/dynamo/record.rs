@@ -1,6 +1,7 @@
 //! The durable state of a server.
 //!
-//! An epoch is part of a server's ID in a key's version vector. The server takes a new one whenever it writes a key from scratch.
+//! An epoch is part of a server's ID in a key's version vector. The server takes a new one whenever it writes
+//! a key from scratch.
 use alloc::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
@@ -14,7 +15,8 @@ use crate::{CallId, Key};
 pub struct Entry<V> {
     /// The siblings and tombstones that no write known here has replaced.
     pub versions: Versions<V>,
-    /// The epoch of the [`Writer`](super::Writer) as which the server writes this key; 0 if it has not written it.
+    /// The epoch of the [`Writer`](super::Writer) as which the server writes this key; 0 if it has not
+    /// written it.
     pub epoch: u32,
     /// The homes for which the server keeps the versions as a hint. It is empty at a home.
     pub hint_for: BTreeSet<NodeId>,

@@ -1,8 +1,9 @@
 //! A server with a replaced disk finds out when it has its keys again, so that the next disk can be replaced.
 //!
-//! Equal hash trees cannot tell that, because under steady writes they may never be equal. Instead, each peer lists the keys that the two
-//! share. The server is done with a peer when each key of the first list has arrived from it, or was equal in some list. The last list
-//! answers a request that has waited for the disk, so the keys are durable by then.
+//! Equal hash trees cannot tell that, because under steady writes they may never be equal. Instead, each peer
+//! lists the keys that the two share. The server is done with a peer when each key of the first list has
+//! arrived from it, or was equal in some list. The last list answers a request that has waited for the disk,
+//! so the keys are durable by then.
 //!
 //! These are the messages of anti-entropy, so a peer need not know that it helps a new disk.
 use alloc::{collections::BTreeSet, vec, vec::Vec};

@@ -1,4 +1,5 @@
-//! A server's storage of versions. All changes of a key pass through here, so that the indexes follow the disk.
+//! A server's storage of versions. All changes of a key pass through here, so that the indexes follow the
+//! disk.
 use alloc::{collections::BTreeSet, vec::Vec};
 
 use synod_protocol::{Data, Effects, NodeId};

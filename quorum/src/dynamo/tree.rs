@@ -1,10 +1,11 @@
 //! Hash trees (§4.7), which are kept up to date with each change of a key.
 //!
-//! The root is branch 1, and the children of branch b are 8b to 8b + 7. The hash of a key picks its leaf. The hash of a branch
-//! is the sum of those of the keys below it, so a change costs one addition on each level.
+//! The root is branch 1, and the children of branch b are 8b to 8b + 7. The hash of a key picks its leaf. The
+//! hash of a branch is the sum of those of the keys below it, so a change costs one addition on each level.
 //!
-//! Deviation: the paper has a tree for each range of the ring. Here a server has one for each other server, over all keys of
-//! which both are homes. So two servers that agree exchange one hash, however many virtual nodes they have.
+//! Deviation: the paper has a tree for each range of the ring. Here a server has one for each other server,
+//! over all keys of which both are homes. So two servers that agree exchange one hash, however many virtual
+//! nodes they have.
 //!
 //! The homes of a key are its N replicas.
 use alloc::collections::BTreeMap;
@@ -39,7 +40,8 @@ impl Trees {
         Trees { levels, keys: BTreeMap::new(), branches: BTreeMap::new() }
     }
 
-    /// Notes the hash of a key's versions in the tree of each of its homes. `None` means that the key is gone.
+    /// Notes the hash of a key's versions in the tree of each of its homes. `None` means that the key is
+    /// gone.
     pub(super) fn set(&mut self, key: Key, versions: Option<u64>, homes: &[NodeId]) {
         let first_leaf = 1 << (BITS * self.levels);
         let leaf = first_leaf + hash(&key) as u32 % first_leaf;

@@ -1,7 +1,8 @@
 //! The versions of a key, and the names that tell them apart (§4.4).
 //!
-//! Deviation: the paper has a vector clock for each version, which it truncates at a threshold. Here a key has one dotted version vector
-//! set (Almeida et al. 2014), so two puts through one server are known to be concurrent, and nothing is truncated.
+//! Deviation: the paper has a vector clock for each version, which it truncates at a threshold. Here a key
+//! has one dotted version vector set (Almeida et al. 2014), so two puts through one server are known to be
+//! concurrent, and nothing is truncated.
 use serde::{Deserialize, Serialize};
 use synod_protocol::NodeId;
 use synod_vector_clock::{DottedVersionVectorSet, ProcessId, VersionVector};
@@ -25,7 +26,8 @@ pub fn has_value<V: Clone>(versions: &Versions<V>) -> bool {
     versions.values().any(|sibling| sibling.value.is_some())
 }
 
-/// The versions of a key that a get has seen. The client gives it back unchanged with its next put or delete of that key.
+/// The versions of a key that a get has seen. The client gives it back unchanged with its next put or delete
+/// of that key.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Context {
     /// A put of any other key is refused with this context.
@@ -36,8 +38,9 @@ pub struct Context {
 
 /// The name under which a server counts its writes of one key.
 ///
-/// A server that has forgotten a key would count from 1 again, and its new writes would look like old ones that were replaced long ago. So
-/// it takes a new name whenever it begins to write a key from scratch: after a handoff, after a collection, and on a new disk.
+/// A server that has forgotten a key would count from 1 again, and its new writes would look like old ones
+/// that were replaced long ago. So it takes a new name whenever it begins to write a key from scratch: after
+/// a handoff, after a collection, and on a new disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Writer {
     /// The server that makes the versions. Its number must fit into 16 bits.

@@ -1,7 +1,7 @@
 //! Checks the invariants over a whole run.
 //!
-//! The `Ledger` tracks acknowledged writes, and has the checks: no write is lost, each has W copies, deleted values stay deleted, and
-//! reads are fresh. This monitor feeds it events and the contents of all disks.
+//! The `Ledger` tracks acknowledged writes, and has the checks: no write is lost, each has W copies, deleted
+//! values stay deleted, and reads are fresh. This monitor feeds it events and the contents of all disks.
 use alloc::{collections::BTreeMap, string::String, vec::Vec};
 
 use synod_protocol::{
@@ -19,12 +19,14 @@ use crate::{CallId, Key};
 #[derive(Clone, Debug)]
 pub struct Watch<V> {
     ledger: Ledger,
-    /// The versions of each key at each server. A server that is down counts with all that it wrote, until its boot shows what is left.
+    /// The versions of each key at each server. A server that is down counts with all that it wrote, until
+    /// its boot shows what is left.
     stored: BTreeMap<Key, BTreeMap<NodeId, Versions<V>>>,
-    /// The open call of each client: its number, its key, and the puts and the deletes that it should see if it is a get.
+    /// The open call of each client: its number, its key, and the puts and the deletes that it should see if
+    /// it is a get.
     open: BTreeMap<ClientId, (u64, Key, [Vec<CallId>; 2])>,
-    /// The client's context of each put that has arrived at a server which is not a home. If no home answers, that server writes in a
-    /// later step, whose input no longer shows the context.
+    /// The client's context of each put that has arrived at a server which is not a home. If no home answers,
+    /// that server writes in a later step, whose input no longer shows the context.
     postponed: BTreeMap<(NodeId, CallId), VersionVector>,
     write_quorum: usize,
     reads_are_fresh: bool,
@@ -118,7 +120,8 @@ impl<V: Data> Watch<V> {
         self.check_all()
     }
 
-    /// Compares each write of a step with the context in its client's request. The event has only the part that the server kept.
+    /// Compares each write of a step with the context in its client's request. The event has only the part
+    /// that the server kept.
     fn check_writes(
         &mut self,
         id: NodeId,

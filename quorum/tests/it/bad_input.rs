@@ -13,7 +13,8 @@ use synod_quorum::{
 };
 use synod_vector_clock::VersionVector;
 
-/// A selector for the kind of input, and six numbers for its fields. The last two, `a` and `b`, fill whichever fields that kind has.
+/// A selector for the kind of input, and six numbers for its fields. The last two, `a` and `b`, fill
+/// whichever fields that kind has.
 type RawInput = (u8, [u64; 6]);
 
 /// There are few numbers, so that inputs collide, and they include the greatest.
@@ -88,7 +89,8 @@ fn dynamo_input((kind, [from, era, number, key, a, b]): RawInput) -> Input<Dynam
         18 => Body::Forget { key, seen },
         _ => Body::Outdated,
     };
-    // A server rejects data from an era (a round of tombstone collection) below the highest that it has seen, so high eras are rare.
+    // A server rejects data from an era (a round of tombstone collection) below the highest that it has seen,
+    // so high eras are rare.
     let era = if kind > 250 { era } else { era % 2 };
     Input::Message(NodeId(from as u32), DynamoMessage { era, body })
 }

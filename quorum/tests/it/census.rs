@@ -1,9 +1,9 @@
-//! Tests of Dynamo's tombstone collection with delayed messages. All three servers replicate the key, and the invariant monitor (`Watch`)
-//! fails a test if a deleted value comes back.
+//! Tests of Dynamo's tombstone collection with delayed messages. All three servers replicate the key, and the
+//! invariant monitor (`Watch`) fails a test if a deleted value comes back.
 //!
-//! `Timer::Collect` starts a census in a new numbered era. The server sends `Census` to all, and each answers `Dead` with the keys that
-//! have had no value there in this era. If all agree, it sends `Forget`, which drops the tombstones. `Timer::Compare` starts
-//! anti-entropy.
+//! `Timer::Collect` starts a census in a new numbered era. The server sends `Census` to all, and each answers
+//! `Dead` with the keys that have had no value there in this era. If all agree, it sends `Forget`, which
+//! drops the tombstones. `Timer::Compare` starts anti-entropy.
 use synod_protocol::{
     Answer, Message as _, NodeId,
     by_hand::{Cluster, Envelope},
@@ -13,7 +13,8 @@ use synod_quorum::dynamo::{Body, Config, Context, Dynamo, DynamoMessage, Request
 type Servers = Cluster<Dynamo<char>, Watch<char>>;
 type Late = Vec<Envelope<DynamoMessage<char>>>;
 
-/// Reads key 0 through server `via`. Returns its concurrent values, one character each, and the context for a later put.
+/// Reads key 0 through server `via`. Returns its concurrent values, one character each, and the context for a
+/// later put.
 fn get(cluster: &mut Servers, via: u32) -> (String, Context) {
     let call = cluster.call(via, cluster.answers.len() as u32 + 1, 1, Request::Get { key: 0 });
     cluster.deliver();
@@ -23,7 +24,8 @@ fn get(cluster: &mut Servers, via: u32) -> (String, Context) {
     (siblings.iter().map(|sibling| sibling.value).collect(), context.clone())
 }
 
-/// Starts a put of key 0 at server `via`, or a delete if `value` is `None`. It replaces the versions in `context`.
+/// Starts a put of key 0 at server `via`, or a delete if `value` is `None`. It replaces the versions in
+/// `context`.
 fn put(cluster: &mut Servers, via: u32, value: Option<char>, context: Option<Context>) {
     cluster.call(via, cluster.answers.len() as u32 + 1, 1, Request::Put { key: 0, value, context });
 }
@@ -41,7 +43,8 @@ fn with_census_begun() -> Servers {
     cluster
 }
 
-/// 'b' is put at n2 and n3, and deleted through n1, which then begins a census and gets the late answers. n3 misses the delete.
+/// 'b' is put at n2 and n3, and deleted through n1, which then begins a census and gets the late answers. n3
+/// misses the delete.
 fn check_deleted_stays_deleted(mut cluster: Servers, late: Late) {
     cluster.isolate(1);
     put(&mut cluster, 2, Some('b'), None);
@@ -94,7 +97,8 @@ fn an_answer_does_not_count_after_the_server_that_asked_has_crashed_or_lost_its_
     }
 }
 
-/// A server that has lost its disk cannot know whether it has sent a value in this era, so it must not declare the key dead.
+/// A server that has lost its disk cannot know whether it has sent a value in this era, so it must not
+/// declare the key dead.
 #[test]
 fn a_server_on_a_new_disk_answers_no_census() {
     let mut cluster = with_census_begun();

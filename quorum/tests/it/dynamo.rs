@@ -1,8 +1,9 @@
 //! Dynamo. The sections are those of DeCandia et al. 2007.
 //!
-//! By default N = 3 and R = W = 2. Tests address servers by their index in key 0's preference list, so 0 to 2 are its homes. A string
-//! such as `"ab"` lists concurrent values (siblings). `Timer::Patience` is a call's timeout, `Compare` starts anti-entropy, and `Collect`
-//! collects tombstones. A name is a server's ID in version vectors.
+//! By default N = 3 and R = W = 2. Tests address servers by their index in key 0's preference list, so 0 to 2
+//! are its homes. A string such as `"ab"` lists concurrent values (siblings). `Timer::Patience` is a call's
+//! timeout, `Compare` starts anti-entropy, and `Collect` collects tombstones. A name is a server's ID in
+//! version vectors.
 use insta::assert_snapshot;
 use synod_protocol::{
     Answer, Caller, ClientId, Effect, Message as _, NodeId, Nodes, Observer, StepKind, by_hand,
@@ -38,7 +39,8 @@ impl Store {
         store
     }
 
-    /// Sends a new client's request to the server with this index, and fires its timeouts until the call is closed.
+    /// Sends a new client's request to the server with this index, and fires its timeouts until the call is
+    /// closed.
     fn call(&mut self, index: usize, request: Request<char>) -> Option<Answer<Response<char>>> {
         self.clients += 1;
         let caller = self.cluster.call(self.ring[index], self.clients, 1, request);
@@ -54,7 +56,8 @@ impl Store {
         self.cluster.answers_to(caller).last().copied().cloned()
     }
 
-    /// Puts key 0, or deletes it if `value` is `None`, replacing the versions in `context`. Returns whether that was acknowledged.
+    /// Puts key 0, or deletes it if `value` is `None`, replacing the versions in `context`. Returns whether
+    /// that was acknowledged.
     fn put(&mut self, index: usize, value: Option<char>, context: Option<Context>) -> bool {
         self.call(index, Request::Put { key: 0, value, context }) == Some(Answer::Done(Response::Written))
     }
@@ -194,7 +197,8 @@ fn a_delete_spares_a_put_that_it_has_not_seen() {
 fn a_put_that_is_tried_again_is_one_sibling() {
     let mut store = Store::new(config(3));
     let put = Request::Put { key: 0, value: Some('a'), context: None };
-    // A retry at the same server makes no new version. One at another server does, but a get returns the two as one sibling.
+    // A retry at the same server makes no new version. One at another server does, but a get returns the two
+    // as one sibling.
     for (index, versions) in [(0, "a"), (0, "a"), (1, "aa")] {
         store.run_only(&[]);
         store.run_only(ALL);

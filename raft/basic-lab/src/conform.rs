@@ -2,7 +2,8 @@
 //!
 //! An action's `m` is the message that it handles.
 //!
-//! * `Done` is one step of a node. `actions` pairs each spec action with the index of the effect that reports it.
+//! * `Done` is one step of a node. `actions` pairs each spec action with the index of the effect that reports
+//!   it.
 //! * `post` gives the part of a node's state that the spec compares after a step.
 //! * `on_disk` derives such fields from the durable state, as a cross-check.
 //! * `unknown` returns the reason why runs with a configuration cannot be validated, if there is one.
@@ -73,7 +74,8 @@ impl Conforms for BasicRaft {
     }
 }
 
-/// Writes a message as the spec has it. The trace spec also serves the full Raft, whose reads need `round`; here it stays 0.
+/// Writes a message as the spec has it. The trace spec also serves the full Raft, whose reads need `round`;
+/// here it stays 0.
 fn message(from: NodeId, to: NodeId, rpc: &Rpc<Command>) -> Json {
     let mut message = match rpc {
         Rpc::AppendEntries(rpc) => json!({

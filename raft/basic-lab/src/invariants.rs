@@ -1,7 +1,9 @@
-//! Checks the five properties of Figure 3, and that committed entries stay on a majority. Sweeps and the model checker share this code.
+//! Checks the five properties of Figure 3, and that committed entries stay on a majority. Sweeps and the
+//! model checker share this code.
 //!
-//! `Observer` is the simulator's hook, and `Watch` the model checker's. `ALWAYS` names the invariants, and `SOMETIMES` the coverage
-//! goals. Throughout, `unchanged` is the length of the log prefix that a step has left untouched.
+//! `Observer` is the simulator's hook, and `Watch` the model checker's. `ALWAYS` names the invariants, and
+//! `SOMETIMES` the coverage goals. Throughout, `unchanged` is the length of the log prefix that a step has
+//! left untouched.
 //!
 //! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014).
 use synod::{
@@ -79,7 +81,8 @@ impl History {
         }
     }
 
-    /// Checks State Machine Safety for the entries that the server has just committed, which follow the index `after`.
+    /// Checks State Machine Safety for the entries that the server has just committed, which follow the index
+    /// `after`.
     fn check_applied(&mut self, (id, server): Running<'_>, after: Index) -> Verdict {
         for index in after.min(self.committed.len()) + 1..=server.commit_index {
             let entry = &server.disk.log[index - 1];
@@ -130,7 +133,8 @@ impl History {
     }
 }
 
-/// Checks the induction step of Log Matching: entries with equal index and term are equal, and follow equal terms.
+/// Checks the induction step of Log Matching: entries with equal index and term are equal, and follow equal
+/// terms.
 fn check_logs_match((id, one): Running<'_>, (other_id, other): Running<'_>, unchanged: Index) -> Verdict {
     for (before, (a, b)) in one.disk.log.iter().zip(&other.disk.log).enumerate().skip(unchanged) {
         if a.term == b.term && (a != b || one.disk.term_at(before) != other.disk.term_at(before)) {

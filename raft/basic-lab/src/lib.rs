@@ -1,8 +1,11 @@
-//! Figure 2 of the Raft paper, and nothing else. `raft.rs` is the whole algorithm, and the other files test it.
+//! Figure 2 of the Raft paper, and nothing else. `raft.rs` is the whole algorithm, and the other files test
+//! it.
 //!
-//! In a registry entry, `held_to_spec` enables trace validation against the TLA+ spec, and `explored` enables model checking.
+//! In a registry entry, `held_to_spec` enables trace validation against the TLA+ spec, and `explored` enables
+//! model checking.
 
-// `synod` lists this algorithm, so this crate cannot depend on `synod`. It uses the same items under the same paths.
+// `synod` lists this algorithm, so this crate cannot depend on `synod`. It uses the same items under the same
+// paths.
 extern crate synod_lab_core as synod;
 
 use synod::{Entry, Listing, hot};

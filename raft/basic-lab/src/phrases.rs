@@ -15,7 +15,8 @@ pub(super) fn phrase(step: &Step<'_, KvServer>, event: &Action) -> Option<String
     })
 }
 
-/// The action does not say whether the server has accepted the entries, so this reads the request and the reply.
+/// The action does not say whether the server has accepted the entries, so this reads the request and the
+/// reply.
 fn verdict_on_entries(step: &Step<'_, KvServer>) -> Option<String> {
     let StepKind::Handled { input, view, .. } = &step.what else { return None };
     let Input::Message(_, Rpc::AppendEntries(request)) = &**input else { return None };

@@ -1,15 +1,18 @@
-//! Raft, as in Figure 2 of Ongaro & Ousterhout, *In Search of an Understandable Consensus Algorithm (Extended Version)*, 2014.
+//! Raft, as in Figure 2 of Ongaro & Ousterhout, *In Search of an Understandable Consensus Algorithm (Extended
+//! Version)*, 2014.
 //!
-//! The servers elect a leader for a *term*. The leader appends each client command to its log, and copies the log to the others. An
-//! entry of the leader's term that a majority has stored is *committed*: every later leader will have it. All servers apply the
-//! committed entries in order, so their state machines agree.
+//! The servers elect a leader for a *term*. The leader appends each client command to its log, and copies the
+//! log to the others. An entry of the leader's term that a majority has stored is *committed*: every later
+//! leader will have it. All servers apply the committed entries in order, so their state machines agree.
 //!
-//! The file follows the figure's four boxes: State, AppendEntries, RequestVote, and Rules for Servers. A handler does no I/O. It
-//! lists its effects in `out`, and **a message leaves only after the writes before it are fsynced**. `out.note` changes nothing; it
-//! reports a step to diagrams, and to trace validation against `tla/raft/Raft.tla`.
+//! The file follows the figure's four boxes: State, AppendEntries, RequestVote, and Rules for Servers. A
+//! handler does no I/O. It lists its effects in `out`, and **a message leaves only after the writes before it
+//! are fsynced**. `out.note` changes nothing; it reports a step to diagrams, and to trace validation against
+//! `tla/raft/Raft.tla`.
 //!
-//! `Deviation:` marks each departure from the figure. There are no snapshots, membership changes or pre-votes, and reads go through
-//! the log. A cluster has at least two servers, which trust each other: they do not validate messages.
+//! `Deviation:` marks each departure from the figure. There are no snapshots, membership changes or
+//! pre-votes, and reads go through the log. A cluster has at least two servers, which trust each other: they
+//! do not validate messages.
 use synod::prelude::*;
 
 pub type Term = u64;
@@ -38,7 +41,8 @@ pub struct Server<S: StateMachine> {
     pub(crate) commit_index: Index,
     last_applied: Index,
     role: Role,
-    /// Deviation: the state machine remembers each client's latest call, so that a retried command takes effect once (§8).
+    /// Deviation: the state machine remembers each client's latest call, so that a retried command takes
+    /// effect once (§8).
     pub(crate) state_machine: Replicated<S>,
 }
 
@@ -55,7 +59,8 @@ enum Role {
 struct Progress {
     /// The next entry to send. This is a guess, and a wrong one only costs time.
     next_index: Index,
-    /// The follower has confirmed the leader's log up to here. Commitment relies on this, so it is never a guess.
+    /// The follower has confirmed the leader's log up to here. Commitment relies on this, so it is never a
+    /// guess.
     match_index: Index,
 }
 
@@ -118,11 +123,13 @@ impl<C> Persistent<C> {
     }
 }
 
-/// The two RPCs and their replies. The network names the sender, so `leaderId` and `candidateId` need no fields.
+/// The two RPCs and their replies. The network names the sender, so `leaderId` and `candidateId` need no
+/// fields.
 ///
-/// Deviation: a reply is a message of its own, and may be late or duplicated. An AppendEntriesReply therefore says what it answers:
-/// its `index` is the request's last entry after a success, and the request's `prev_log_index` after a mismatch. It is 0 if the
-/// request's term was stale, so that a sender that has since been elected again ignores it.
+/// Deviation: a reply is a message of its own, and may be late or duplicated. An AppendEntriesReply therefore
+/// says what it answers: its `index` is the request's last entry after a success, and the request's
+/// `prev_log_index` after a mismatch. It is 0 if the request's term was stale, so that a sender that has
+/// since been elected again ignores it.
 #[data(Message)]
 pub enum Rpc<C> {
     AppendEntries(AppendEntries<C>),
@@ -166,12 +173,14 @@ impl<S: StateMachine> Server<S> {
         self.role = Role::Follower { leader: Some(from) };
         self.reset_election_timer(out);
 
-        // 2. If two logs have the same term at one index, they are equal up to there. This check is the induction step of that claim.
+        // 2. If two logs have the same term at one index, they are equal up to there. This check is the
+        //    induction step of that claim.
         if self.disk.term_at(prev) != Some(rpc.prev_log_term) {
             return out.send(from, Rpc::AppendEntriesReply { term, success: false, index: prev });
         }
 
-        // 3, 4. Only a conflict truncates the log. A late request must not remove entries that this server has since acknowledged.
+        // 3, 4. Only a conflict truncates the log. A late request must not remove entries that this server
+        // has since acknowledged.
         let mut entries = rpc.entries.iter().zip(prev + 1..);
         if let Some(new) = entries.position(|(entry, index)| self.disk.term_at(index) != Some(entry.term)) {
             self.disk.write(Record::Append { after: prev + new, entries: rpc.entries[new..].to_vec() }, out);
@@ -179,8 +188,8 @@ impl<S: StateMachine> Server<S> {
         let last_new = prev + rpc.entries.len();
         out.send(from, Rpc::AppendEntriesReply { term, success: true, index: last_new });
 
-        // 5. The request vouches for the log only up to its last entry. Later entries could be left over from another leader,
-        //    although `send_entries` always sends enough to overwrite them first.
+        // 5. The request vouches for the log only up to its last entry. Later entries could be left over from
+        //    another leader, although `send_entries` always sends enough to overwrite them first.
         self.commit(rpc.leader_commit.min(last_new), out);
     }
 
@@ -190,17 +199,19 @@ impl<S: StateMachine> Server<S> {
         let current_term = self.disk.current_term;
         // Each server has one vote in a term, and two majorities overlap. So a term has at most one leader.
         let is_free = self.disk.voted_for.is_none_or(|candidate| candidate == from);
-        // For each committed entry, every majority includes a server that has it, and refuses a candidate without it. The later
-        // last term wins, and the length only breaks a tie.
+        // For each committed entry, every majority includes a server that has it, and refuses a candidate
+        // without it. The later last term wins, and the length only breaks a tie.
         let is_up_to_date = last >= self.disk.last();
-        // Deviation: a server that knows the term's leader refuses, as in Raft.tla. The candidate could not win anyway.
+        // Deviation: a server that knows the term's leader refuses, as in Raft.tla. The candidate could not
+        // win anyway.
         let vote_granted = term == current_term && is_free && is_up_to_date && self.leader().is_none();
 
         out.note(Action::HandleRequestVote { candidate: from, vote_granted });
         if vote_granted {
             // The write comes before the reply, or a restart could let this server vote twice.
             self.disk.write(Record::Vote { current_term, voted_for: Some(from) }, out);
-            // A refusal must not reset the timer, or a candidate with an old log could keep better ones from standing.
+            // A refusal must not reset the timer, or a candidate with an old log could keep better ones from
+            // standing.
             self.reset_election_timer(out);
         }
         out.send(from, Rpc::RequestVoteReply { term: current_term, vote_granted });
@@ -248,7 +259,8 @@ impl<S: StateMachine> Server<S> {
         out.set_timer(Timer::Election, self.config.election_timeout..2 * self.config.election_timeout);
     }
 
-    /// Runs when the election timer fires: a follower has heard from no leader, or a candidate has not won in time.
+    /// Runs when the election timer fires: a follower has heard from no leader, or a candidate has not won in
+    /// time.
     fn start_election(&mut self, out: &mut Effects<Self>) {
         let term = self.disk.current_term + 1;
         out.note(Action::StartElection { term });
@@ -277,7 +289,8 @@ impl<S: StateMachine> Server<S> {
         let progress = Progress { next_index: self.disk.log.len() + 1, match_index: 0 };
         self.role = Role::Leader { followers: self.peers().map(|peer| (peer, progress)).collect() };
         out.cancel_timer(Timer::Election);
-        // Deviation: the leader starts with an empty entry (§8). Entries of earlier terms then commit without waiting for a client.
+        // Deviation: the leader starts with an empty entry (§8). Entries of earlier terms then commit without
+        // waiting for a client.
         self.append(None, out);
     }
 
@@ -287,7 +300,8 @@ impl<S: StateMachine> Server<S> {
         self.broadcast(out);
     }
 
-    /// Sends each follower the entries that it lacks, if any. This is both the heartbeat and the retry of lost messages.
+    /// Sends each follower the entries that it lacks, if any. This is both the heartbeat and the retry of
+    /// lost messages.
     fn broadcast(&self, out: &mut Effects<Self>) {
         self.peers().for_each(|peer| self.send_entries(peer, out));
         out.set_timer(Timer::Heartbeat, self.config.heartbeat_interval..self.config.heartbeat_interval);
@@ -321,7 +335,8 @@ impl<S: StateMachine> Server<S> {
                 self.send_entries(from, out);
             }
         } else if index == follower.next_index - 1 {
-            // Deviation: the leader steps back by a full message, and not by one entry, so that a long gap closes sooner.
+            // Deviation: the leader steps back by a full message, and not by one entry, so that a long gap
+            // closes sooner.
             follower.next_index = index.saturating_sub(self.config.max_entries).max(follower.match_index) + 1;
             self.send_entries(from, out);
         }
@@ -334,8 +349,9 @@ impl<S: StateMachine> Server<S> {
         stored.push(self.disk.log.len());
         stored.sort_unstable();
         let on_majority = stored[stored.len() - majority(stored.len())];
-        // An entry of an earlier term is not safe even on a majority: a server whose last entry has a later term could still win an
-        // election and overwrite it (Figure 8). Such an entry commits together with a later entry of the current term.
+        // An entry of an earlier term is not safe even on a majority: a server whose last entry has a later
+        // term could still win an election and overwrite it (Figure 8). Such an entry commits together with a
+        // later entry of the current term.
         if self.disk.term_at(on_majority) == Some(self.disk.current_term) {
             self.commit(on_majority, out);
         }

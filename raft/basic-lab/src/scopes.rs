@@ -1,8 +1,9 @@
-//! The model checker's scopes. Each plays an opening that leads to the brink of a classic bug, and then tries every continuation.
+//! The model checker's scopes. Each plays an opening that leads to the brink of a classic bug, and then tries
+//! every continuation.
 //!
-//! A scope is a small cluster with a `Budget` of further faults, timeouts and requests. In an opening, `Call(i, node)` sends the next
-//! request of client script `i`, `Deliver(kind, node)` delivers the messages of that kind to the node, `Lose(node)` drops all messages to
-//! it, and `Settle` delivers everything.
+//! A scope is a small cluster with a `Budget` of further faults, timeouts and requests. In an opening,
+//! `Call(i, node)` sends the next request of client script `i`, `Deliver(kind, node)` delivers the messages
+//! of that kind to the node, `Lose(node)` drops all messages to it, and `Settle` delivers everything.
 use synod::{
     explore::Explored,
     prelude::{Opening::*, *},

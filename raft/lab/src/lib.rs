@@ -1,6 +1,7 @@
 //! Raft in the lab: what the harnesses need to simulate, model-check, validate and draw it.
 //!
-//! In a registry entry, `held_to_spec` enables trace validation against the TLA+ spec, and `explored` enables model checking.
+//! In a registry entry, `held_to_spec` enables trace validation against the TLA+ spec, and `explored` enables
+//! model checking.
 // The modules below name the generic lab as `crate::…`.
 use synod_lab_core::*;
 
@@ -28,7 +29,8 @@ pub const RAFT: Listing = Listing {
 #[used]
 static HOT: &[fn()] = &[hot::explored::<FullRaft>];
 
-/// The tests of several crates run the plain [`raft::Raft`], and share this copy of its loops. No program has it.
+/// The tests of several crates run the plain [`raft::Raft`], and share this copy of its loops. No program has
+/// it.
 #[cfg(debug_assertions)]
 #[used]
 static HOT_IN_TESTS: fn() = hot::explored::<raft::Raft>;

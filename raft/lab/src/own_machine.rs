@@ -1,4 +1,5 @@
-//! Raft, replicating a user's state machine. The settings and faults are those of [`FullRaft`], and the members do not change in a sweep.
+//! Raft, replicating a user's state machine. The settings and faults are those of [`FullRaft`], and the
+//! members do not change in a sweep.
 use std::marker::PhantomData;
 
 use synod_model_check::{Opening, Scope};
@@ -16,7 +17,8 @@ use crate::{
     readable,
 };
 
-/// Replicates the state machine `M` by Raft. A majority of the nodes must be up, and nodes can be added and removed.
+/// Replicates the state machine `M` by Raft. A majority of the nodes must be up, and nodes can be added and
+/// removed.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Raft<M>(PhantomData<M>);

@@ -1,5 +1,5 @@
-//! Backup and restore for Raft. A backup is the store after the last log entry. A restore writes a log of puts in term 1,
-//! or for a user's state machine, a snapshot.
+//! Backup and restore for Raft. A backup is the store after the last log entry. A restore writes a log of
+//! puts in term 1, or for a user's state machine, a snapshot.
 use serde_json::Value as Json;
 use synod_kv::Command;
 use synod_protocol::{Algorithm, Data, Effects, Input, NodeId, Shared, StateMachine, Time};
@@ -60,8 +60,9 @@ fn recency<C: Data>(durable: &Persistent<C>, _: NodeId) -> Option<Recency> {
 
 /// Rebuilds the state machine from a server's disk, and says how far its log went.
 ///
-/// A log does not say how far it is committed, and its last entry may have been acknowledged. So a follower boots from the log, and
-/// hears that all of it is committed. Sessions then keep a repeated call from taking effect twice, as in the old cluster.
+/// A log does not say how far it is committed, and its last entry may have been acknowledged. So a follower
+/// boots from the log, and hears that all of it is committed. Sessions then keep a repeated call from taking
+/// effect twice, as in the old cluster.
 fn replayed<S: StateMachine>(durable: Persistent<S::Command>) -> Result<(S, String), String> {
     let follower = NodeId(1);
     let leader = NodeId(2);
@@ -90,7 +91,8 @@ fn seed(_: &Json, _: NodeId, batches: &mut dyn Iterator<Item = Batch>, records: 
     first_log(batches, &mut |record| records.write(&record));
 }
 
-/// All servers get the same entries of term 1. The first leader has a later term, and commits them with its first entry.
+/// All servers get the same entries of term 1. The first leader has a later term, and commits them with its
+/// first entry.
 pub fn first_log<C: Data>(
     batches: &mut dyn Iterator<Item = Vec<(u64, C)>>,
     write: &mut dyn FnMut(Record<C>),

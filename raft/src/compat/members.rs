@@ -1,8 +1,10 @@
-//! Serializes [`Members`]. Without addresses they have exactly the four fields that earlier releases read and write.
+//! Serializes [`Members`]. Without addresses they have exactly the four fields that earlier releases read and
+//! write.
 //!
-//! A format such as postcard stores neither the names of fields nor their number. So in binary formats, a last call that no client can
-//! make announces the fifth field. In every format, the disks are first calls that no client can make, which a server of an earlier
-//! release reads and passes on. So a disk can be admitted during a rolling upgrade.
+//! A format such as postcard stores neither the names of fields nor their number. So in binary formats, a
+//! last call that no client can make announces the fifth field. In every format, the disks are first calls
+//! that no client can make, which a server of an earlier release reads and passes on. So a disk can be
+//! admitted during a rolling upgrade.
 use alloc::vec::Vec;
 use core::fmt;
 
@@ -47,7 +49,8 @@ fn disks_as_calls(disks: &Disks) -> Vec<(ClientId, u64)> {
     disks.0.iter().flat_map(calls).collect()
 }
 
-/// A leader of an earlier release drops the oldest calls, so the first disk may be incomplete. Its server then asks to be named again.
+/// A leader of an earlier release drops the oldest calls, so the first disk may be incomplete. Its server
+/// then asks to be named again.
 fn take_disks(calls: &mut Vec<(ClientId, u64)>) -> Vec<(NodeId, DiskId)> {
     let end = calls.iter().rposition(|call| *call == DISK_PRECEDES).map_or(0, |last| last + 1);
     let taken: Vec<_> = calls.drain(..end).collect();

@@ -1,7 +1,8 @@
 //! The record and the message with which a server stores the length of its pledge.
 //!
-//! Both use values that have no other meaning. The length is stored as an empty chunk in the middle of a snapshot, which a server of an
-//! earlier release ignores. In a serialized log, that chunk comes first. The message is a `Stored` of term 0, which has no leader.
+//! Both use values that have no other meaning. The length is stored as an empty chunk in the middle of a
+//! snapshot, which a server of an earlier release ignores. In a serialized log, that chunk comes first. The
+//! message is a `Stored` of term 0, which has no leader.
 use alloc::{string::String, sync::Arc};
 use core::time::Duration;
 
@@ -46,7 +47,8 @@ impl<C> Record<C> {
     }
 }
 
-/// `remote = "Self"` has turned the derived code into inherent functions, which this impl and the next one wrap.
+/// `remote = "Self"` has turned the derived code into inherent functions, which this impl and the next one
+/// wrap.
 impl Serialize for Compacted {
     fn serialize<W: Serializer>(&self, serializer: W) -> Result<W::Ok, W::Error> {
         let mut written = self.clone();

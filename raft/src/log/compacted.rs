@@ -1,4 +1,5 @@
-//! The parts of a log beyond Figure 2: the snapshot that replaces its prefix (§7), and its configurations (§6).
+//! The parts of a log beyond Figure 2: the snapshot that replaces its prefix (§7), and its configurations
+//! (§6).
 use alloc::{sync::Arc, vec::Vec};
 use core::mem;
 
@@ -19,7 +20,8 @@ pub(crate) struct Compacted {
     pub(crate) chunks: Vec<Chunk>,
     /// The members of the snapshot, and those of the entries after it, in the order of the log.
     changes: Vec<(Index, Arc<Members>)>,
-    /// The entry as of which this server was readmitted after it lost its disk. It votes for no log that ends before it.
+    /// The entry as of which this server was readmitted after it lost its disk. It votes for no log that ends
+    /// before it.
     floor: Option<LastLog>,
     /// How long a leader's lease may depend on this server. `compat` serializes it.
     #[serde(skip)]
@@ -50,7 +52,8 @@ const RECORD_BYTES: usize = 1 << 20;
 const MAX_RESERVED_ENTRIES: usize = 1 << 16;
 
 impl<C: Data> Log<C> {
-    /// Stores the snapshot and drops the entries up to `base`. Drops all entries if the log lacks the snapshot's last entry.
+    /// Stores the snapshot and drops the entries up to `base`. Drops all entries if the log lacks the
+    /// snapshot's last entry.
     pub(crate) fn compact(&mut self, snapshot: &Snapshot, base: Index) -> Garbage {
         let index = snapshot.index();
         let is_prefix = self.has(snapshot.head.last);
@@ -181,7 +184,8 @@ impl<C: Clone + PartialEq> Log<C> {
         self.compacted.changes.iter().rev().find(|(at, _)| *at <= index).map(|(_, members)| members)
     }
 
-    /// Returns the index of the entry or snapshot that last changed the members; 0 if there is none. Admissions of disks do not count.
+    /// Returns the index of the entry or snapshot that last changed the members; 0 if there is none.
+    /// Admissions of disks do not count.
     pub(crate) fn last_change(&self) -> Index {
         let mut changes = &self.compacted.changes[..];
         while let [earlier @ .., (at, members)] = changes {

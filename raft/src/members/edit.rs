@@ -1,4 +1,5 @@
-//! An operator's change of the members. The leader applies it to the members that it has then, so concurrent edits cannot undo each other.
+//! An operator's change of the members. The leader applies it to the members that it has then, so concurrent
+//! edits cannot undo each other.
 use alloc::{string::String, vec::Vec};
 use core::fmt;
 
@@ -25,8 +26,8 @@ pub struct MembersEdit {
     pub addresses: Vec<(NodeId, String)>,
     /// These addresses are for the members that have none yet.
     pub default_addresses: Vec<(NodeId, String)>,
-    /// The servers that the transport reaches. The edit is denied unless they are a majority of the new voters, because the cluster would
-    /// stop, and could not even undo the change. `None` skips that check.
+    /// The servers that the transport reaches. The edit is denied unless they are a majority of the new
+    /// voters, because the cluster would stop, and could not even undo the change. `None` skips that check.
     pub live: Option<Vec<NodeId>>,
 }
 

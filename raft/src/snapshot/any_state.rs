@@ -1,4 +1,5 @@
-//! Snapshots of states that JSON cannot express, such as a map whose keys are tuples, and the snapshot with which a restored cluster begins.
+//! Snapshots of states that JSON cannot express, such as a map whose keys are tuples, and the snapshot with
+//! which a restored cluster begins.
 use alloc::{string::String, sync::Arc};
 
 use synod_protocol::{Replicated, Shared, StateMachine};
@@ -8,7 +9,8 @@ use super::{State, checksum};
 use crate::{Index, LastLog, Members, Server, Settings, Snapshot, SnapshotHead, Term, sessions::Expiry};
 
 impl<S: StateMachine> Server<S> {
-    /// Makes a snapshot in a binary form. Returns `None` if that does not read back either, or if JSON would do.
+    /// Makes a snapshot in a binary form. Returns `None` if that does not read back either, or if JSON would
+    /// do.
     pub(super) fn make_binary_snapshot(&self) -> Option<Snapshot> {
         let text = encode(&self.replicated, &self.expiry).ok().filter(|text| codec::is_binary_text(text))?;
         let (last, members) = (self.log().up_to(self.last_applied), self.members_at(self.last_applied));
@@ -17,7 +19,8 @@ impl<S: StateMachine> Server<S> {
 }
 
 impl Snapshot {
-    /// Makes the snapshot of a new cluster that begins with this state, as if it were the result of one entry of term 1.
+    /// Makes the snapshot of a new cluster that begins with this state, as if it were the result of one entry
+    /// of term 1.
     ///
     /// # Errors
     /// The state does not read back from a snapshot.

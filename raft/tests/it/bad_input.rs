@@ -1,6 +1,8 @@
-//! Bad input is refused, ignored with an event, or survived. The only panics are assertions that name their invariant.
+//! Bad input is refused, ignored with an event, or survived. The only panics are assertions that name their
+//! invariant.
 //!
-//! `Whatever` is an arbitrary input or a restart. `survives` feeds such inputs to one server, and calls a check after each step.
+//! `Whatever` is an arbitrary input or a restart. `survives` feeds such inputs to one server, and calls a
+//! check after each step.
 use std::{
     panic::{AssertUnwindSafe, catch_unwind},
     sync::Arc,
@@ -28,7 +30,8 @@ fn reply(round: u64, outcome: Outcome) -> Body<Command> {
     Body::AppendEntriesReply { round, outcome }
 }
 
-/// Messages from non-members or from the server itself, and messages that no correct member sends, are reported and ignored.
+/// Messages from non-members or from the server itself, and messages that no correct member sends, are
+/// reported and ignored.
 #[test]
 fn bad_input_is_ignored() {
     let mut cluster = Cluster::with_leader(3);
@@ -84,7 +87,8 @@ fn a_round_to_come_confirms_nothing() {
     assert_eq!(cluster.answers_to(read), <[&Answer<_>; 0]>::default());
 }
 
-/// The highest term works like any other, but has no successor: a server in it follows, votes and leads, but starts no further election.
+/// The highest term works like any other, but has no successor: a server in it follows, votes and leads, but
+/// starts no further election.
 #[test]
 fn after_the_last_term_comes_none() {
     let mut cluster = Cluster::new(3);
@@ -128,7 +132,8 @@ fn the_last_index_is_far_away() {
     assert_eq!(cluster.leader(), Some(1), "which was not harmed");
 }
 
-/// A call that is retried with another command keeps its first command, both while it waits and afterwards (§8).
+/// A call that is retried with another command keeps its first command, both while it waits and afterwards
+/// (§8).
 #[test]
 fn a_call_that_changes_its_mind_is_noted() {
     let mut cluster = Cluster::with_leader(3);
@@ -275,8 +280,8 @@ fn any_input(near_max: bool) -> impl Strategy<Value = Whatever> {
 pub(crate) const ALLOWED_PANICS: [&str; 2] = ["Election Safety: ", "Leader Completeness: "];
 
 proptest! {
-    /// A server answers, ignores or refuses any message, timer and request, even with numbers near `u64::MAX`. Its term never decreases,
-    /// and its disk agrees with its memory.
+    /// A server answers, ignores or refuses any message, timer and request, even with numbers near
+    /// `u64::MAX`. Its term never decreases, and its disk agrees with its memory.
     #[test]
     #[ignore = "slow"]
     fn a_server_survives_whatever_comes(members in 1..4u32, inputs in prop_oneof![vec(any_input(false), 0..60), vec(any_input(true), 0..60)]) {

@@ -1,6 +1,7 @@
 //! A scripted Raft cluster: nothing happens unless the test says so, and Figure 3 is checked after each step.
 //!
-//! It wraps the generic `by_hand::Cluster`, which holds the nodes, their disks and the messages in flight. `Watch` checks the invariants.
+//! It wraps the generic `by_hand::Cluster`, which holds the nodes, their disks and the messages in flight.
+//! `Watch` checks the invariants.
 use std::{
     ops::{Deref, DerefMut},
     sync::Arc,
@@ -145,7 +146,8 @@ impl<N: AsServer<Store>> Cluster<N> {
         lengths.collect()
     }
 
-    /// Takes the only message from one node to another off the network, so that the test can deliver it later.
+    /// Takes the only message from one node to another off the network, so that the test can deliver it
+    /// later.
     pub(crate) fn hold_back(&mut self, from: u32, to: u32) -> Wire {
         assert_eq!(self.on_the_way(from, to).len(), 1, "which message from n{from} to n{to}?");
         let on_link = |envelope: &Envelope| envelope.from == n(from) && envelope.to == n(to);

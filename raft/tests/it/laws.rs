@@ -65,7 +65,8 @@ proptest! {
         }
     }
 
-    /// A server boots with what its disk holds, and everything that is durable survives a round trip through serde.
+    /// A server boots with what its disk holds, and everything that is durable survives a round trip through
+    /// serde.
     #[test]
     fn recovery_loses_nothing(entries in entries(1, 20), term in 60..90u64, vote in prop::option::of(1..4u32)) {
         let mut disk = synod_raft::Persistent::<synod_kv::Command>::default();

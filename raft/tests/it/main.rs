@@ -1,7 +1,8 @@
-//! One binary: the paper's claims, dialogues that one would show in a lecture, laws, and the scenarios of two courses.
+//! One binary: the paper's claims, dialogues that one would show in a lecture, laws, and the scenarios of two
+//! courses.
 //!
-//! `cluster.rs`, `extensions/servers.rs` and `conformance/steps.rs` have the helpers. A project name with a number cites an issue or pull
-//! request of that project.
+//! `cluster.rs`, `extensions/servers.rs` and `conformance/steps.rs` have the helpers. A project name with a
+//! number cites an issue or pull request of that project.
 mod cluster;
 mod script;
 mod dialogues;

@@ -170,8 +170,8 @@ fn a_late_confirmation_confirms_nothing() {
     assert_eq!(cluster.answers_to(read).len(), 1);
 }
 
-/// … nor does a refusal of a question from an earlier term, although the server that asked leads again and has
-/// begun a round of the same number: a later leader may have answered writes since. Dissertation §6.4
+/// … nor does a refusal of a question from an earlier term, although the server that asked leads again and
+/// has begun a round of the same number: a later leader may have answered writes since. Dissertation §6.4
 #[test]
 fn a_refusal_from_an_earlier_leadership_confirms_nothing() {
     let mut cluster = Cluster::with_leader(3);
@@ -233,7 +233,8 @@ fn a_new_leader_waits_for_its_first_entry() {
     assert_eq!(cluster.answers_to(read), [&Answer::Done(holds(1))]);
 }
 
-/// A leader that steps down redirects its reads. The outcome of its writes is unknown, so it does not answer them. §8
+/// A leader that steps down redirects its reads. The outcome of its writes is unknown, so it does not answer
+/// them. §8
 #[test]
 fn who_steps_down_says_only_what_it_knows() {
     let mut cluster = Cluster::with_leader(3);
@@ -248,7 +249,8 @@ fn who_steps_down_says_only_what_it_knows() {
     assert!(cluster.answers_to(write).is_empty());
 }
 
-/// A redirect says nothing about an earlier attempt: here n1 had led, and replicated the write. A retry takes effect once. §8
+/// A redirect says nothing about an earlier attempt: here n1 had led, and replicated the write. A retry takes
+/// effect once. §8
 #[test]
 fn a_write_that_is_sent_away_may_have_taken_effect() {
     let mut cluster = Cluster::with_leader(3);

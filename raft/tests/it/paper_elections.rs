@@ -1,8 +1,8 @@
 //! One test per claim: leader election (§5.1, §5.2), and how a leader that works is left alone
 //! (dissertation §4.2.3, §6.2, §9.6).
 //!
-//! `Timer::LeaderContact` makes a follower forget a silent leader. `campaign(node)` fires it everywhere and starts the node's pre-vote,
-//! and `elect` also delivers all messages.
+//! `Timer::LeaderContact` makes a follower forget a silent leader. `campaign(node)` fires it everywhere and
+//! starts the node's pre-vote, and `elect` also delivers all messages.
 use synod_protocol::{NodeId, Quorum};
 use synod_raft::{Body, Outcome, RaftEvent, RoleName, Term, Timer};
 
@@ -278,8 +278,8 @@ fn who_hears_a_leader_helps_nobody_else() {
     assert_eq!(cluster.leader(), Some(2), "n3 does not hear it any more");
 }
 
-/// A pre-vote says that its giver hears no leader *now*. One from an earlier campaign, even of the same term, does
-/// not let a server depose the leader that both hear since. Dissertation §9.6
+/// A pre-vote says that its giver hears no leader *now*. One from an earlier campaign, even of the same term,
+/// does not let a server depose the leader that both hear since. Dissertation §9.6
 #[test]
 fn a_late_pre_vote_of_an_earlier_campaign_starts_no_election() {
     let mut cluster = Cluster::with_leader(3);
@@ -317,7 +317,8 @@ fn a_later_campaign_of_a_term_can_win() {
     assert_eq!(cluster.leader(), Some(3));
 }
 
-/// A pre-vote is not binding: it is not stored and postpones no election of the voter's own. Dissertation §9.6
+/// A pre-vote is not binding: it is not stored and postpones no election of the voter's own. Dissertation
+/// §9.6
 #[test]
 fn a_pre_vote_leaves_no_trace_on_the_voter() {
     let mut cluster = Cluster::new(3);
@@ -329,7 +330,8 @@ fn a_pre_vote_leaves_no_trace_on_the_voter() {
     assert!(cluster.records(2).is_empty());
 }
 
-/// A server whose term lags behind learns the term from those who refuse it, or it would be refused forever. Dissertation §9.6
+/// A server whose term lags behind learns the term from those who refuse it, or it would be refused forever.
+/// Dissertation §9.6
 #[test]
 fn a_refused_pre_vote_teaches_the_term() {
     let mut cluster = Cluster::new(3);
@@ -365,8 +367,8 @@ fn a_leader_that_hears_no_majority_steps_down() {
     assert_eq!(cluster.node(1).current_term(), Term(1), "without a new term");
 }
 
-/// … and a refusal of a question from an earlier term is no part of such a round, although the leader sent that
-/// question itself when it led before. Dissertation §6.2
+/// … and a refusal of a question from an earlier term is no part of such a round, although the leader sent
+/// that question itself when it led before. Dissertation §6.2
 #[test]
 fn a_refusal_from_an_earlier_leadership_is_no_contact() {
     let mut cluster = Cluster::with_leader(3);

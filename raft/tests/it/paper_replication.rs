@@ -4,8 +4,8 @@ use synod_raft::{Body, Config, Index, Outcome, RaftEvent, Record, Term, Timer};
 
 use crate::cluster::{Cluster, append_entries, get, holds, n, no_ops, put};
 
-/// Builds an AppendEntries of no-ops with the terms in `entries`. They follow entry `prev` of `prev_term`, and `commit` is the leader's
-/// commit index.
+/// Builds an AppendEntries of no-ops with the terms in `entries`. They follow entry `prev` of `prev_term`,
+/// and `commit` is the leader's commit index.
 fn append(prev: u64, prev_term: u64, entries: &[u64], commit: u64) -> Body<synod_kv::Command> {
     append_entries(prev, prev_term, no_ops(entries), commit)
 }
@@ -203,7 +203,8 @@ fn backing_up_takes_one_message_per_term() {
     assert!(conflicts <= 3, "{conflicts} conflicts for two terms and a shorter log");
 }
 
-/// A limited number of requests is in flight to one follower, and each entry goes out once while nothing is lost. Dissertation §10.2.1
+/// A limited number of requests is in flight to one follower, and each entry goes out once while nothing is
+/// lost. Dissertation §10.2.1
 #[test]
 fn appends_are_pipelined_within_a_window() {
     let mut cluster = Cluster::with(Config { max_appends_in_flight: 2, ..Config::new((1..=3).map(n)) });

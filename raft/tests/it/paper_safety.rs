@@ -1,6 +1,7 @@
 //! One test per claim: safety (§5.4), and the five checks of Figure 3 seen to fail.
 //!
-//! The "watch" is the observer that checks the invariants after each step of a cluster, and panics on a violation.
+//! The "watch" is the observer that checks the invariants after each step of a cluster, and panics on a
+//! violation.
 use synod_kv::{Command, Store};
 use synod_protocol::{Durable, Effects, Input, Node, NodeId, Time};
 use synod_raft::{Body, Config, Index, Persistent, Raft, RaftMessage, Record, Term, Timer, invariants};

@@ -1,6 +1,7 @@
 //! Raft's commands in a dialogue, and the format of its transcript.
 //!
-//! A dialogue is a golden file: commands that drive a scripted cluster, each followed by its expected output. `Stage` runs the commands.
+//! A dialogue is a golden file: commands that drive a scripted cluster, each followed by its expected output.
+//! `Stage` runs the commands.
 use serde::Serialize;
 use synod_kv::{Command, Output, Value};
 use synod_protocol::{

@@ -21,7 +21,8 @@ pub enum Jitter {
 
 /// Gives the range of the wait before each retry. A timer or [`draw`] picks the wait from that range.
 ///
-/// The cap limits the range and not the drawn wait. Otherwise all callers that have reached the cap would wait alike.
+/// The cap limits the range and not the drawn wait. Otherwise all callers that have reached the cap would
+/// wait alike.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Backoff {
     jitter: Jitter,
@@ -45,9 +46,11 @@ impl Backoff {
         Ok(Backoff { jitter, base: nanos(base), cap: nanos(cap) })
     }
 
-    /// Returns the range of the wait before a retry; the first retry is number 0. An empty range means exactly its start.
+    /// Returns the range of the wait before a retry; the first retry is number 0. An empty range means
+    /// exactly its start.
     ///
-    /// Only [`Jitter::Decorrelated`] reads `previous`, the wait before the previous retry. Pass zero if there was none.
+    /// Only [`Jitter::Decorrelated`] reads `previous`, the wait before the previous retry. Pass zero if there
+    /// was none.
     pub fn wait(&self, retry: u32, previous: Duration) -> Range<Duration> {
         let limit = self.base.saturating_mul(2u64.saturating_pow(retry)).min(self.cap);
         let (min, max) = match self.jitter {

@@ -20,7 +20,8 @@ pub struct BreakerSettings {
     pub open_for: Duration,
     /// How many calls a half-open breaker admits. It closes when all of them have succeeded.
     pub probes: u32,
-    /// The breaker opens again if a probe is still without an outcome this long after the latest probe was sent.
+    /// The breaker opens again if a probe is still without an outcome this long after the latest probe was
+    /// sent.
     pub probe_timeout: Duration,
 }
 
@@ -43,8 +44,9 @@ pub struct Ticket(u64);
 ///
 /// Drive a breaker in one of two ways:
 /// - **By a clock:** use [`admit_at`](Self::admit_at) and [`record_at`](Self::record_at).
-/// - **By one timer:** use [`admit`](Self::admit), [`record`](Self::record) and [`on_timer`](Self::on_timer). After each of them, reset the
-///   timer if [`take_timer`](Self::take_timer) returns a span. The timer never needs to be cancelled.
+/// - **By one timer:** use [`admit`](Self::admit), [`record`](Self::record) and [`on_timer`](Self::on_timer).
+///   After each of them, reset the timer if [`take_timer`](Self::take_timer) returns a span. The timer never
+///   needs to be cancelled.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Breaker {
     settings: BreakerSettings,
@@ -113,7 +115,8 @@ impl Breaker {
         Some(Ticket(self.period))
     }
 
-    /// Returns whether the outcome of a call with this ticket still counts, because the circuit has not changed since.
+    /// Returns whether the outcome of a call with this ticket still counts, because the circuit has not
+    /// changed since.
     pub fn is_current(&self, ticket: Ticket) -> bool {
         ticket.0 == self.period
     }
@@ -157,7 +160,8 @@ impl Breaker {
         }
     }
 
-    /// Like [`admit`](Self::admit), by a clock. A clock that steps back keeps the breaker open for that much longer.
+    /// Like [`admit`](Self::admit), by a clock. A clock that steps back keeps the breaker open for that much
+    /// longer.
     #[must_use]
     pub fn admit_at(&mut self, now: Time) -> Option<Ticket> {
         self.catch_up(now);

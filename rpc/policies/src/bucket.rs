@@ -7,10 +7,11 @@ use crate::{
     nanos,
 };
 
-/// Admits at most `burst + rate * t` calls in any time `t`, and refuses none that this bound allows. A bucket starts full.
+/// Admits at most `burst + rate * t` calls in any time `t`, and refuses none that this bound allows. A bucket
+/// starts full.
 ///
-/// The level is counted in parts so small that each nanosecond adds a whole number of them. No fraction of a token is ever rounded
-/// away, however often the bucket is asked.
+/// The level is counted in parts so small that each nanosecond adds a whole number of them. No fraction of a
+/// token is ever rounded away, however often the bucket is asked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Bucket {
     parts_per_token: u64,
@@ -36,7 +37,8 @@ impl Bucket {
         Ok(Bucket { parts_per_token, parts_per_nanosecond, capacity, level: capacity, latest: Time::ZERO })
     }
 
-    /// Takes a token, if there is one. While the clock is behind an earlier reading, the bucket gains nothing.
+    /// Takes a token, if there is one. While the clock is behind an earlier reading, the bucket gains
+    /// nothing.
     #[inline]
     #[must_use]
     pub fn try_take(&mut self, now: Time) -> bool {
@@ -55,7 +57,8 @@ impl Bucket {
         }
     }
 
-    /// Adds the tokens of a span of time. A program without a clock calls this from a timer, and takes tokens at [`Time::ZERO`].
+    /// Adds the tokens of a span of time. A program without a clock calls this from a timer, and takes tokens
+    /// at [`Time::ZERO`].
     pub fn refill(&mut self, span: Duration) {
         self.gain(nanos(span));
     }

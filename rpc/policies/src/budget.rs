@@ -4,10 +4,11 @@ use crate::{PolicyError, error::above_zero};
 /// Budgets count in thousandths of a token.
 const TOKEN: u64 = 1_000;
 
-/// Limits retries to a share of the calls. A budget starts full, and never holds back the first attempt of a call.
+/// Limits retries to a share of the calls. A budget starts full, and never holds back the first attempt of a
+/// call.
 ///
-/// The caller reports every event, and the kind of budget decides which of them count. The ceiling matters: without one, a calm day
-/// would pay for all the retries of an outage.
+/// The caller reports every event, and the kind of budget decides which of them count. The ceiling matters:
+/// without one, a calm day would pay for all the retries of an outage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Budget {
     kind: Kind,
@@ -28,7 +29,8 @@ impl Budget {
     /// No budget: every retry is allowed.
     pub const UNLIMITED: Budget = Budget { kind: Kind::Unlimited, earns: 0, ceiling: 0, balance: 0 };
 
-    /// A retry costs a token, and a success earns `per_mille` thousandths of one. During an outage, retries stop.
+    /// A retry costs a token, and a success earns `per_mille` thousandths of one. During an outage, retries
+    /// stop.
     ///
     /// # Errors
     /// Fails if the share or the ceiling, in tokens, is zero.
@@ -36,7 +38,8 @@ impl Budget {
         Budget::new(Kind::PerSuccess, per_mille, ceiling)
     }
 
-    /// A retry costs a token, and a new call earns `per_mille` thousandths of one. During an outage, retries go on at that share.
+    /// A retry costs a token, and a new call earns `per_mille` thousandths of one. During an outage, retries
+    /// go on at that share.
     ///
     /// # Errors
     /// Fails if the share or the ceiling, in tokens, is zero.
@@ -44,8 +47,9 @@ impl Budget {
         Budget::new(Kind::PerCall, per_mille, ceiling)
     }
 
-    /// The throttle of gRPC (proposal A6), with its `tokenRatio` in thousandths and its `maxTokens`. A failure costs a token, a
-    /// success earns the ratio, and retries are allowed while more than half of the tokens are left.
+    /// The throttle of gRPC (proposal A6), with its `tokenRatio` in thousandths and its `maxTokens`. A
+    /// failure costs a token, a success earns the ratio, and retries are allowed while more than half of the
+    /// tokens are left.
     ///
     /// # Errors
     /// Fails if the share or the ceiling is zero.

@@ -3,11 +3,12 @@ use core::time::Duration;
 
 use crate::{PolicyError, error::above_zero};
 
-/// The attempts of one call. While no answer has come, a further attempt is sent after each delay, or at once when one fails.
+/// The attempts of one call. While no answer has come, a further attempt is sent after each delay, or at once
+/// when one fails.
 ///
-/// A new value stands for a call whose first attempt has just left, so copy it for each call. The argument `allowed` of the methods
-/// asks a [`Budget`](crate::Budget) or a [`Bulkhead`](crate::Bulkhead). It is called only if its consent sends an attempt, so no
-/// token or permit is taken for a hedge that never leaves.
+/// A new value stands for a call whose first attempt has just left, so copy it for each call. The argument
+/// `allowed` of the methods asks a [`Budget`](crate::Budget) or a [`Bulkhead`](crate::Bulkhead). It is called
+/// only if its consent sends an attempt, so no token or permit is taken for a hedge that never leaves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Hedge {
     delay: Duration,
@@ -28,7 +29,8 @@ pub enum Next {
 }
 
 impl Hedge {
-    /// Allows at most `attempts` attempts, the first included. A good delay is the 95th percentile of the latency.
+    /// Allows at most `attempts` attempts, the first included. A good delay is the 95th percentile of the
+    /// latency.
     ///
     /// # Errors
     /// Fails if the number of attempts is zero.
@@ -69,7 +71,8 @@ impl Hedge {
         }
     }
 
-    /// Reports that an attempt succeeded, which ends the call. Returns how many other attempts are left to cancel.
+    /// Reports that an attempt succeeded, which ends the call. Returns how many other attempts are left to
+    /// cancel.
     pub fn on_success(&mut self) -> u32 {
         self.unsent = 0;
         core::mem::take(&mut self.under_way).saturating_sub(1)

@@ -10,9 +10,9 @@
 //! | [`Hedge`] | When does a slow call get a second attempt beside the first? |
 //! | [`Queue`] | Which request does a server take next, and which does it drop? |
 //!
-//! No policy reads a clock, draws a random number, locks or waits. Time is an argument, and all arithmetic is on whole numbers.
-//! Every policy is `Clone + Eq + Hash`, so it can be part of a node's state. The model checker has no clock; for it, a timer can
-//! drive the policies that depend on time.
+//! No policy reads a clock, draws a random number, locks or waits. Time is an argument, and all arithmetic is
+//! on whole numbers. Every policy is `Clone + Eq + Hash`, so it can be part of a node's state. The model
+//! checker has no clock; for it, a timer can drive the policies that depend on time.
 #![no_std]
 #![warn(missing_docs)]
 extern crate alloc;

@@ -11,11 +11,13 @@ use crate::{PolicyError, Time, error::above_zero};
 pub enum Order {
     /// First in, first out. A full queue refuses the new request.
     OldestFirst,
-    /// Last in, first out. A full queue drops its oldest request, whose caller is the most likely to have given up.
+    /// Last in, first out. A full queue drops its oldest request, whose caller is the most likely to have
+    /// given up.
     NewestFirst,
 }
 
-/// Holds requests until a worker is free. Every request comes out exactly once, so the server can refuse each one that it drops.
+/// Holds requests until a worker is free. Every request comes out exactly once, so the server can refuse each
+/// one that it drops.
 ///
 /// A program without a clock gives no deadlines, and passes [`Time::ZERO`] for `now`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -27,7 +29,8 @@ pub struct Queue<T> {
 }
 
 impl<T> Queue<T> {
-    /// Returns a queue of at most `bound` requests. It allocates only as it fills, so `usize::MAX` makes it unbounded.
+    /// Returns a queue of at most `bound` requests. It allocates only as it fills, so `usize::MAX` makes it
+    /// unbounded.
     ///
     /// # Errors
     /// Fails if the bound is zero.
@@ -48,7 +51,8 @@ impl<T> Queue<T> {
         dropped.map(|(request, _)| request)
     }
 
-    /// Takes the next request whose deadline is after `now`. Expired requests on the way to it go to `expired`.
+    /// Takes the next request whose deadline is after `now`. Expired requests on the way to it go to
+    /// `expired`.
     pub fn pop(&mut self, now: Time, mut expired: impl FnMut(T)) -> Option<T> {
         loop {
             let (request, deadline) = match self.order {
@@ -62,7 +66,8 @@ impl<T> Queue<T> {
         }
     }
 
-    /// Hands all expired requests to `expired`, the oldest first. This takes time in proportion to the length of the queue.
+    /// Hands all expired requests to `expired`, the oldest first. This takes time in proportion to the length
+    /// of the queue.
     pub fn expire(&mut self, now: Time, mut expired: impl FnMut(T)) {
         for _ in 0..self.waiting.len() {
             match self.waiting.pop_front() {

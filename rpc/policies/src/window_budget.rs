@@ -5,7 +5,8 @@ use crate::{PolicyError, Time, nanos};
 
 const SLOTS: usize = 10;
 
-/// Allows retries for a share of the recent calls, and a few each second besides. Old calls expire, so no ceiling is needed.
+/// Allows retries for a share of the recent calls, and a few each second besides. Old calls expire, so no
+/// ceiling is needed.
 ///
 /// The window moves in ten steps. While the clock is behind an earlier reading, nothing expires.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -30,7 +31,8 @@ impl WindowBudget {
     /// As in `tower`, a share below one is rounded up to the next of 1/2, 1/3, 1/4 and so on.
     ///
     /// # Errors
-    /// Fails if the window is not 1 to 60 seconds, the share is above 1,000 retries a call, or both rates are zero.
+    /// Fails if the window is not 1 to 60 seconds, the share is above 1,000 retries a call, or both rates are
+    /// zero.
     pub fn new(window: Duration, per_second: u32, per_mille: u32, now: Time) -> Result<Self, PolicyError> {
         if !(Duration::from_secs(1)..=Duration::from_secs(60)).contains(&window) {
             return Err(PolicyError::WindowOutOfRange { window });
@@ -85,7 +87,8 @@ impl WindowBudget {
         if passed < self.step {
             return;
         }
-        // The current slot closes, and an empty slot follows for each step that is wholly past. Ten of those empty the window.
+        // The current slot closes, and an empty slot follows for each step that is wholly past. Ten of those
+        // empty the window.
         for _ in 0..=((passed - 1) / self.step).min(SLOTS as u64) {
             self.balance -= self.slots[self.oldest];
             self.slots[self.oldest] = core::mem::take(&mut self.current);

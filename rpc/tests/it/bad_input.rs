@@ -96,7 +96,8 @@ proptest! {
     fn no_input_makes_a_node_panic_or_leak(config in config(), id in 1..=3u32, inputs in prop::collection::vec(input(), 0..80)) {
         let check_bounds = |node: &Rpc, _: &_| {
             let view = node.view();
-            // These are the configured limits: a queue of two, one worker, and three attempts for a call, each with a bulkhead permit.
+            // These are the configured limits: a queue of two, one worker, and three attempts for a call,
+            // each with a bulkhead permit.
             let is_sound = view.queued <= 2 && view.running <= 1 && u64::from(node.permits()) <= 3 * view.calls;
             if is_sound { Ok(()) } else { Err(format!("{view:?}, with {} permits", node.permits())) }
         };

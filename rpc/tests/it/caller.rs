@@ -1,7 +1,8 @@
 //! Retries, budgets, hedges, breakers, bulkheads and deadlines.
 //!
-//! `pair()` configures the caller n1 and the server n2, with two attempts for a call and a timeout of 1 s. Each attempt in flight holds
-//! one permit of the bulkhead, the concurrency limit for its callee. The helpers are:
+//! `pair()` configures the caller n1 and the server n2, with two attempts for a call and a timeout of 1 s.
+//! Each attempt in flight holds one permit of the bulkhead, the concurrency limit for its callee. The helpers
+//! are:
 //!
 //! * `called(config)` starts a cluster in which client 1 has made its first call.
 //! * `timeout(serial, nth)` is the timer of attempt `nth` of a node's call number `serial`.

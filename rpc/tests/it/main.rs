@@ -1,4 +1,5 @@
-//! Shared helpers for the tests of remote calls, in which each test fires the timers and delivers the messages itself.
+//! Shared helpers for the tests of remote calls, in which each test fires the timers and delivers the
+//! messages itself.
 use synod_protocol::{Answer, Caller, by_hand};
 use synod_rpc::{Config, Outcome, Rpc, RpcEvent, Service, Timer, Watch, Work};
 

@@ -1,8 +1,8 @@
 //! The three semantics, and what a server refuses.
 //!
-//! `pair()` configures the caller n1 and the server n2, and `called` starts a cluster in which client 1 has called. `timeout(1, 1)` is
-//! the timer of the first call's first attempt. `Timer::Served(1)` ends the server's first job; `serve(cluster, 2, 1)` fires it at n2,
-//! and delivers the answer.
+//! `pair()` configures the caller n1 and the server n2, and `called` starts a cluster in which client 1 has
+//! called. `timeout(1, 1)` is the timer of the first call's first attempt. `Timer::Served(1)` ends the
+//! server's first job; `serve(cluster, 2, 1)` fires it at n2, and delivers the answer.
 use std::time::Duration;
 
 use synod_protocol::{ClientId, Effect, Effects, Input, Node, NodeId, Time};
@@ -15,7 +15,8 @@ use crate::{called, outcome, pair, serve, timeout};
 
 const ALL: [Semantics; 3] = [Semantics::AtLeastOnce, Semantics::AtMostOnce, Semantics::ExactlyOnce];
 
-/// The server crashes after its work or during it, and the caller retries. Returns the executions, and whether the call succeeded.
+/// The server crashes after its work or during it, and the caller retries. Returns the executions, and
+/// whether the call succeeded.
 fn after_a_crash(semantics: Semantics, has_executed: bool) -> (u64, bool) {
     let (mut cluster, client) = called(Config { semantics, ..pair() });
     cluster.deliver();
@@ -63,8 +64,8 @@ fn a_full_queue_refuses_at_once() {
     }
 }
 
-/// Hands a server attempts at time zero, each with its time left in milliseconds. After 100 ms the first one is served. Returns why
-/// attempts were refused, and how many are running.
+/// Hands a server attempts at time zero, each with its time left in milliseconds. After 100 ms the first one
+/// is served. Returns why attempts were refused, and how many are running.
 fn refusals(config: &Config, lefts: &[u64]) -> (Vec<Failure>, u64) {
     let mut out = Effects::<Rpc>::default();
     let mut server = out.boot(Time::ZERO, NodeId(2), config, Ledger::default());

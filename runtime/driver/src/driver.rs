@@ -1,9 +1,9 @@
-//! The driver of one real node: it feeds the node its inputs, and sends the outputs. It implements `Machine` for the server, and sees the
-//! algorithm's node only as the type-erased `Hosted`.
+//! The driver of one real node: it feeds the node its inputs, and sends the outputs. It implements `Machine`
+//! for the server, and sees the algorithm's node only as the type-erased `Hosted`.
 //!
-//! An output leaves only when the records written before it are durable, unless the node has marked it as *early*. A `Parcel` is an
-//! encoded output, and `Wire` is the transport. To *emit* a step is to pass it to the recorder and the tracer, which may return
-//! a W3C trace `Context` for the step's packet.
+//! An output leaves only when the records written before it are durable, unless the node has marked it as
+//! *early*. A `Parcel` is an encoded output, and `Wire` is the transport. To *emit* a step is to pass it to
+//! the recorder and the tracer, which may return a W3C trace `Context` for the step's packet.
 use std::{collections::VecDeque, io, ops::Range, time::Duration};
 
 use rand::{RngExt, SeedableRng, rngs::Xoshiro256PlusPlus};
@@ -31,7 +31,8 @@ pub(crate) struct Driver {
     elections_won: u64,
     /// The effects that the node's steps have asked for.
     effects: CollectedEffects,
-    /// The transfers of messages that are too long for one parcel. The receiver acknowledges their fragments with receipts.
+    /// The transfers of messages that are too long for one parcel. The receiver acknowledges their fragments
+    /// with receipts.
     fragments: Fragments,
     /// How many records are durable.
     synced: u64,
@@ -57,7 +58,8 @@ struct CollectedEffects {
     frames: Vec<u8>,
     /// How many records the node has ever written, durable or not.
     written: u64,
-    /// Why a record could not be encoded. The next flush fails, and so nothing that depends on the record leaves.
+    /// Why a record could not be encoded. The next flush fails, and so nothing that depends on the record
+    /// leaves.
     encoding_error: Option<String>,
     events: Vec<(&'static str, u64)>,
     /// Draws the delays of timers.
@@ -195,7 +197,8 @@ impl Driver {
         let sequence = self.sequence;
         let parcel =
             move |kind: &'static str, payload| Parcel { life, sequence, kind: kind.into(), context, payload };
-        // A payload includes field names only for a peer that `reads_names`, which one of an earlier release does not.
+        // A payload includes field names only for a peer that `reads_names`, which one of an earlier release
+        // does not.
         let sent = match content {
             OutputContent::Message(to, message) if to == self.steps.id => {
                 return self.to_itself.push_back((packet, context, message));
@@ -208,7 +211,8 @@ impl Driver {
             OutputContent::Message(to, message) => {
                 wire.send(to, parcel(message.kind(), message.encode(wire.reads_names(to))))
             }
-            // `via` is the node to which the client is connected. If that is another node, it relays the answer.
+            // `via` is the node to which the client is connected. If that is another node, it relays the
+            // answer.
             OutputContent::Answer(caller, answer) if caller.via == self.steps.id => {
                 return self.answer(packet, caller, &answer, wire);
             }
@@ -222,8 +226,9 @@ impl Driver {
         }
     }
 
-    /// Answers a client that is connected to this node. If the client has gone, the answer counts as dropped. A typed client decodes the
-    /// answer to the algorithm's Rust type, and so needs an encoding that preserves the exact value.
+    /// Answers a client that is connected to this node. If the client has gone, the answer counts as dropped.
+    /// A typed client decodes the answer to the algorithm's Rust type, and so needs an encoding that
+    /// preserves the exact value.
     fn answer(&mut self, packet: PacketId, caller: Caller, answer: &AnyAnswer, wire: &mut dyn Wire) {
         if wire.answer(caller, self.node.answer_in_json(answer, wire.is_typed(caller))) {
             self.node.emit(&mut self.steps, DriverStep::Returned { packet, caller, answer });
@@ -232,7 +237,8 @@ impl Driver {
         }
     }
 
-    /// Sends the fragments and receipts that are due. They are not steps of the node, but they use sequence numbers, which must ascend.
+    /// Sends the fragments and receipts that are due. They are not steps of the node, but they use sequence
+    /// numbers, which must ascend.
     fn send_fragments(&mut self, wire: &mut dyn Wire) {
         for (to, kind, payload) in self.fragments.due(self.steps.now) {
             self.sequence += 1;
@@ -276,7 +282,8 @@ impl Driver {
         if message.kind() != parcel.kind {
             return Err(format!("it is a {}, but its envelope names another kind", message.kind()));
         }
-        // The node fences off a sender that runs on another disk than the cluster has admitted for it, such as one that was replaced.
+        // The node fences off a sender that runs on another disk than the cluster has admitted for it, such
+        // as one that was replaced.
         if disk.is_some_and(|disk| self.node.fences(from, disk, &*message)) {
             self.emit_dropped(packet, Loss::Lost);
         } else {
@@ -357,8 +364,8 @@ impl Machine for Driver {
 
     fn tick(&mut self, now: Time, wire: &mut dyn Wire) -> Option<Time> {
         self.steps.now = now;
-        // Each timer fires at most once after `begin_tick`. A node may do long work in steps, with a timer that sets itself for the same
-        // moment, and the server must get a turn between two of them.
+        // Each timer fires at most once after `begin_tick`. A node may do long work in steps, with a timer
+        // that sets itself for the same moment, and the server must get a turn between two of them.
         self.node.begin_tick();
         for _ in 0..STEPS_PER_TICK {
             let own_message = self.to_itself.pop_front();

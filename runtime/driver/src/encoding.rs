@@ -1,5 +1,5 @@
-//! The two encodings of a real node's records and messages: `Compact` and `Named`. The choice is a type parameter, so that each algorithm
-//! compiles only the one that it uses.
+//! The two encodings of a real node's records and messages: `Compact` and `Named`. The choice is a type
+//! parameter, so that each algorithm compiles only the one that it uses.
 use synod_protocol::Data;
 use synod_runtime_log::codec;
 
@@ -24,7 +24,8 @@ pub(crate) trait Encoding: Send + 'static {
     fn from_text<T: Data>(text: &str) -> Result<T, String>;
 }
 
-/// Identifies fields and variants by position. That is safe only for Synod's own algorithms, which never reorder them between releases.
+/// Identifies fields and variants by position. That is safe only for Synod's own algorithms, which never
+/// reorder them between releases.
 pub(crate) struct Compact;
 
 impl Encoding for Compact {
@@ -65,7 +66,8 @@ impl Encoding for Compact {
     }
 }
 
-/// Identifies fields and variants by name, checks each value that it writes, and refuses a field that it does not know.
+/// Identifies fields and variants by name, checks each value that it writes, and refuses a field that it does
+/// not know.
 pub(crate) struct Named;
 
 impl Encoding for Named {
@@ -87,7 +89,8 @@ impl Encoding for Named {
         codec::read_strictly(bytes)
     }
 
-    /// Leaves a margin of a factor of four, because the binary encoding with names can be several times as long as the JSON.
+    /// Leaves a margin of a factor of four, because the binary encoding with names can be several times as
+    /// long as the JSON.
     fn is_long<T: Data>(message: &T) -> bool {
         const LIMIT: u64 = MAX_UNFRAGMENTED_BYTES / 4;
         const LONGEST_ESCAPE: u64 = 6;

@@ -1,11 +1,12 @@
-//! Splits a real node's message into fragments if it is too long to send in one piece, and reassembles it at the receiver.
+//! Splits a real node's message into fragments if it is too long to send in one piece, and reassembles it at
+//! the receiver.
 //!
-//! Another thread encodes the message. Each fragment waits for the receipt of the one before, so that other messages pass in between. One
-//! long message at a time is in flight to a peer, and further ones are lost meanwhile, which algorithms tolerate: they are mostly the same
-//! state, sent again.
+//! Another thread encodes the message. Each fragment waits for the receipt of the one before, so that other
+//! messages pass in between. One long message at a time is in flight to a peer, and further ones are lost
+//! meanwhile, which algorithms tolerate: they are mostly the same state, sent again.
 //!
-//! A `Parcel` is the unit of transport. Its sender's incarnation (`life`) and its `sequence` identify a message, and a receipt is those
-//! two with the number of bytes received.
+//! A `Parcel` is the unit of transport. Its sender's incarnation (`life`) and its `sequence` identify a
+//! message, and a receipt is those two with the number of bytes received.
 use std::{collections::BTreeMap, sync::mpsc, thread, time::Duration};
 
 use synod_protocol::{Loss, NodeId, Time};
@@ -28,7 +29,8 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 /// The driver asks at this interval whether a message is encoded.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
-/// A fragment's header is framed like a record of the write-ahead log, and such a frame needs a record number.
+/// A fragment's header is framed like a record of the write-ahead log, and such a frame needs a record
+/// number.
 const HEADER_FRAME_NUMBER: u64 = 0;
 
 /// The message's sequence number, kind, `traceparent` and length, and the fragment's offset in it.
@@ -56,7 +58,8 @@ enum Outgoing {
 }
 
 impl Fragments {
-    /// Starts a transfer by running `encode` on a new thread. A later call of `due` returns the first fragment.
+    /// Starts a transfer by running `encode` on a new thread. A later call of `due` returns the first
+    /// fragment.
     ///
     /// # Errors
     /// Another long message is in flight to this peer, or no thread can be started.

@@ -1,7 +1,8 @@
 //! The part of a real node that has the types of its algorithm: it decodes, calls the handlers, and encodes.
 //!
-//! The driver is compiled once for all algorithms, so it sees a `TypedNode` only through the type-erased trait `Hosted`. To *emit* a
-//! step is to number it, and to pass it to the recorder and the tracer. `Context` is a W3C trace context.
+//! The driver is compiled once for all algorithms, so it sees a `TypedNode` only through the type-erased
+//! trait `Hosted`. To *emit* a step is to number it, and to pass it to the recorder and the tracer. `Context`
+//! is a W3C trace context.
 use std::{any::Any, borrow::Cow, marker::PhantomData, ops::Range, time::Duration};
 
 use synod_protocol::{
@@ -33,7 +34,8 @@ pub(crate) trait Hosted {
     );
     /// Passes the effects of the last step to `to`, in order.
     fn take_effects(&mut self, now: Time, to: &mut dyn Effects);
-    /// Emits a step that the node has not taken itself. Returns the trace context to attach to the step's packet, if any.
+    /// Emits a step that the node has not taken itself. Returns the trace context to attach to the step's
+    /// packet, if any.
     fn emit(&mut self, steps: &mut StepLog, what: DriverStep<'_>) -> Option<Context>;
     fn flush_spans(&mut self, now: Time);
     /// Tells the tracer the gRPC method of the next request.
@@ -48,14 +50,16 @@ pub(crate) trait Hosted {
     fn decode_message(&self, bytes: &[u8]) -> Result<Box<dyn AnyMessage>, String>;
     /// Parses a client's request, and refuses one that the log could not store.
     fn decode_request(&self, json: &str) -> Result<AnyRequest, String>;
-    /// Encodes an answer that another node relays to the client. The format is JSON, because some responses rely on field names.
+    /// Encodes an answer that another node relays to the client. The format is JSON, because some responses
+    /// rely on field names.
     fn encode_answer(&self, caller: Caller, answer: &AnyAnswer, with_names: bool) -> Vec<u8>;
     fn decode_answer(&self, json: &[u8]) -> Result<(Caller, AnyAnswer), String>;
-    /// Encodes an answer for its client. With `needs_exact_value`, the text must decode to the same Rust value. A response that cannot
-    /// be encoded becomes the empty string.
+    /// Encodes an answer for its client. With `needs_exact_value`, the text must decode to the same Rust
+    /// value. A response that cannot be encoded becomes the empty string.
     fn answer_in_json(&self, answer: &AnyAnswer, needs_exact_value: bool) -> Answer<String>;
 
-    /// Says whether the node ignores this message, because its sender runs on another disk than the one that the cluster has admitted.
+    /// Says whether the node ignores this message, because its sender runs on another disk than the one that
+    /// the cluster has admitted.
     fn fences(&self, from: NodeId, disk: DiskId, message: &dyn AnyMessage) -> bool;
     fn leads(&self) -> bool;
     /// Returns the algorithm's status for operators, such as its leader and members, if it offers one.
@@ -69,7 +73,8 @@ pub(crate) trait Hosted {
     fn replica(&mut self) -> Option<&mut dyn ReplicaMachine>;
 }
 
-/// Takes the effects of a step. `index` is an effect's position in the step. An early send does not wait for the disk.
+/// Takes the effects of a step. `index` is an effect's position in the step. An early send does not wait for
+/// the disk.
 pub(crate) trait Effects {
     fn send(&mut self, index: u32, to: NodeId, message: Box<dyn AnyMessage>, is_early: bool);
     fn reply(&mut self, index: u32, caller: Caller, answer: AnyAnswer);
@@ -85,8 +90,8 @@ pub(crate) trait AnyMessage: Any + Send {
     fn kind(&self) -> &'static str;
     /// Says whether the message must be sent in fragments.
     fn is_long(&self) -> bool;
-    /// Encodes the message. Unless `with_names` is set, fields and variants are identified only by their positions. If encoding fails,
-    /// the payload holds the error, which the receiver reports.
+    /// Encodes the message. Unless `with_names` is set, fields and variants are identified only by their
+    /// positions. If encoding fails, the payload holds the error, which the receiver reports.
     fn encode(&self, with_names: bool) -> Vec<u8>;
 }
 
@@ -122,7 +127,8 @@ pub(crate) struct AnyRequest(Box<dyn Any>);
 
 pub(crate) struct AnyAnswer {
     value: Box<dyn Any>,
-    /// Whether another node has relayed the answer as JSON that loses information. Only a client that wants JSON may get such an answer.
+    /// Whether another node has relayed the answer as JSON that loses information. Only a client that wants
+    /// JSON may get such an answer.
     is_inexact: bool,
 }
 
@@ -141,7 +147,8 @@ pub(crate) enum Input {
     Timer,
 }
 
-/// The steps that the driver emits. `cause` is the number of the step that produced a packet, and `effect` its index there.
+/// The steps that the driver emits. `cause` is the number of the step that produced a packet, and `effect`
+/// its index there.
 pub(crate) enum DriverStep<'a> {
     Sent { packet: PacketId, to: Place, cause: u64, effect: u32 },
     Dropped { packet: PacketId, why: Loss },
@@ -178,7 +185,8 @@ pub(crate) struct TypedNode<N: Node, E> {
     default_deployment: Deployment<N>,
     /// The buffer that the node's handlers fill. Its methods `boot` and `step` call those handlers.
     effects: protocol::Effects<N>,
-    /// A thread that keeps a second copy of the durable state for snapshots, and frees what the node discards.
+    /// A thread that keeps a second copy of the durable state for snapshots, and frees what the node
+    /// discards.
     snapshot_worker: SnapshotWorker<N::Durable>,
     /// The armed timers in ascending order, each with the time at which it is due.
     timers: Vec<(N::Timer, Time)>,
@@ -216,7 +224,8 @@ impl<N: Node> StepEmitter<N> {
 }
 
 impl<N: Node, E: Encoding> TypedNode<N, E> {
-    /// Boots the node from the durable state that `replaying` has rebuilt from the log, and emits the step of the boot.
+    /// Boots the node from the durable state that `replaying` has rebuilt from the log, and emits the step of
+    /// the boot.
     pub(crate) fn boot(
         replaying: Replaying<N, E>,
         BootInputs { disk, records, choices }: BootInputs,
@@ -417,7 +426,8 @@ impl<N: Node, E: Encoding> Hosted for TypedNode<N, E> {
 
     fn decode_request(&self, json: &str) -> Result<AnyRequest, String> {
         let request: N::Request = E::from_text(json)?;
-        // A user's algorithm is encoded with field names. The built-in ones use a compact encoding, and skip this check.
+        // A user's algorithm is encoded with field names. The built-in ones use a compact encoding, and skip
+        // this check.
         if E::HAS_NAMES {
             self.default_deployment.check_request.unwrap_or(codec::check_json)(&request)?;
         }

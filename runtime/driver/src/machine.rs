@@ -1,7 +1,8 @@
 //! The type-erased interface between a node and the server around it.
 //!
-//! The server replays the log into an [`Unbooted`] node, and boots it into a [`Machine`], which is a running node. That sends its encoded
-//! outputs, each a [`Parcel`], through the server's [`Wire`]. A `Context` identifies a tracing span, as W3C's `traceparent` does.
+//! The server replays the log into an [`Unbooted`] node, and boots it into a [`Machine`], which is a running
+//! node. That sends its encoded outputs, each a [`Parcel`], through the server's [`Wire`]. A `Context`
+//! identifies a tracing span, as W3C's `traceparent` does.
 use std::{io, sync::Arc, time::Duration};
 
 use serde_json::Value as Json;
@@ -24,17 +25,19 @@ pub trait Unbooted: Replay {
         let _ = keys;
     }
 
-    /// Sets the wall-clock time of the boot, in nanoseconds since 1970. The clock of a node with a [bound](Node::clock_bound) starts from
-    /// there.
+    /// Sets the wall-clock time of the boot, in nanoseconds since 1970. The clock of a node with a
+    /// [bound](Node::clock_bound) starts from there.
     fn set_wall_clock(&mut self, at_boot: Time) {
         let _ = at_boot;
     }
 
-    /// Sets the [nonce](DiskId::nonce) of the disk that the node boots from: a random number that tells two replacement disks apart.
+    /// Sets the [nonce](DiskId::nonce) of the disk that the node boots from: a random number that tells two
+    /// replacement disks apart.
     #[doc(hidden)]
     fn set_disk_nonce(&mut self, _nonce: u32) {}
 
-    /// Returns the operations on the user's state machine, if the node replicates one. Such a node takes a host.
+    /// Returns the operations on the user's state machine, if the node replicates one. Such a node takes a
+    /// host.
     #[doc(hidden)]
     fn machine_functions(&self) -> Option<MachineFunctions> {
         None
@@ -57,7 +60,8 @@ pub trait Unbooted: Replay {
         false
     }
 
-    /// Returns a snapshot of the replayed state with field names, if the node encodes names and its log has data without them.
+    /// Returns a snapshot of the replayed state with field names, if the node encodes names and its log has
+    /// data without them.
     #[doc(hidden)]
     fn converted(&self) -> Option<crate::Parts> {
         None
@@ -68,7 +72,8 @@ pub trait Unbooted: Replay {
         Settings::default()
     }
 
-    /// Returns how far the algorithm allows a clock to be from the true time: its [bound on clocks](Node::clock_bound).
+    /// Returns how far the algorithm allows a clock to be from the true time: its [bound on
+    /// clocks](Node::clock_bound).
     fn clock_bound(&self) -> Option<Duration> {
         None
     }
@@ -112,8 +117,8 @@ pub trait Machine {
         wire: &mut dyn Wire,
     ) -> Result<(), String>;
 
-    /// Works like [`deliver`](Machine::deliver), but lets the node [refuse](Node::fences) the message because of its sender's disk, as when
-    /// a replaced machine has booted again.
+    /// Works like [`deliver`](Machine::deliver), but lets the node [refuse](Node::fences) the message because
+    /// of its sender's disk, as when a replaced machine has booted again.
     ///
     /// # Errors
     /// The payload is not a message of this algorithm.
@@ -157,14 +162,15 @@ pub trait Machine {
     /// Reports that the first `records` records are durable, and sends the outputs that waited for them.
     fn synced(&mut self, now: Time, records: u64, wire: &mut dyn Wire);
 
-    /// Delivers the node's messages to itself and fires the timers that are due, for a bounded number of steps. Returns the time at which
-    /// to call it again.
+    /// Delivers the node's messages to itself and fires the timers that are due, for a bounded number of
+    /// steps. Returns the time at which to call it again.
     fn tick(&mut self, now: Time, wire: &mut dyn Wire) -> Option<Time>;
 
-    /// Flushes the recording. Then returns the encoded log records since the last call, and the number of all records.
+    /// Flushes the recording. Then returns the encoded log records since the last call, and the number of all
+    /// records.
     ///
-    /// The server calls this before any output from its [`Wire`] leaves the process. A recording therefore has every step whose effects
-    /// were visible outside, even if the process is killed.
+    /// The server calls this before any output from its [`Wire`] leaves the process. A recording therefore
+    /// has every step whose effects were visible outside, even if the process is killed.
     ///
     /// # Errors
     /// The recording cannot be written, or a record cannot be encoded.
@@ -182,7 +188,8 @@ pub trait Machine {
     /// Returns the node's counters, and serialises its view.
     fn status(&self) -> Status;
 
-    /// Returns the role, term, members and similar facts for probes and metrics, if the algorithm reports them.
+    /// Returns the role, term, members and similar facts for probes and metrics, if the algorithm reports
+    /// them.
     fn report(&self) -> Option<Report> {
         None
     }
@@ -206,7 +213,8 @@ pub trait Wire {
         true
     }
 
-    /// Says whether this caller decodes its answer to the algorithm's own type, and so also takes one that JSON cannot express.
+    /// Says whether this caller decodes its answer to the algorithm's own type, and so also takes one that
+    /// JSON cannot express.
     #[doc(hidden)]
     fn is_typed(&self, _caller: Caller) -> bool {
         false
@@ -233,7 +241,8 @@ impl Parcel {
     pub const ANSWER: &str = "an answer";
 }
 
-/// Names a packet in recordings, so that sender and receiver agree: 8 bits of the node, 24 of its incarnation, 32 of the sequence.
+/// Names a packet in recordings, so that sender and receiver agree: 8 bits of the node, 24 of its
+/// incarnation, 32 of the sequence.
 pub fn packet(from: NodeId, incarnation: u64, sequence: u64) -> PacketId {
     PacketId(u64::from(from.0) << 56 | (incarnation & 0xff_ffff) << 32 | sequence & 0xffff_ffff)
 }
@@ -255,7 +264,8 @@ pub struct Status {
 
 /// Turns the steps of one node into spans.
 pub trait Tracer<N: Node> {
-    /// Records a step. `parent` comes from the received packet. If the step sends a packet, attach the result to it.
+    /// Records a step. `parent` comes from the received packet. If the step sends a packet, attach the result
+    /// to it.
     fn step(&mut self, step: &Step<'_, N>, parent: Option<Context>) -> Option<Context>;
 
     #[doc(hidden)]

@@ -1,11 +1,13 @@
 //! Merges the recordings of real nodes into one trace file.
 //!
-//! Steps are ordered by their machines' clocks, except that no packet arrives before it was sent. The order is thus causal even with clock
-//! skew. The merge adds what no node can know: that it crashed, and that a packet never arrived.
+//! Steps are ordered by their machines' clocks, except that no packet arrives before it was sent. The order
+//! is thus causal even with clock skew. The merge adds what no node can know: that it crashed, and that a
+//! packet never arrived.
 //!
-//! A recording covers one incarnation (`life`) of a node: a header line, and then a JSON line for each step, with the time since the boot
-//! in `at` and `{kind: fields}` in `what`. The header has the time of the boot in `booted`, and in `disk` how often the node's disk was
-//! replaced. A step's `records` counts the durable records in the node's write-ahead log.
+//! A recording covers one incarnation (`life`) of a node: a header line, and then a JSON line for each step,
+//! with the time since the boot in `at` and `{kind: fields}` in `what`. The header has the time of the boot
+//! in `booted`, and in `disk` how often the node's disk was replaced. A step's `records` counts the durable
+//! records in the node's write-ahead log.
 use std::{
     collections::{BTreeMap, HashMap, HashSet, VecDeque},
     fmt,
@@ -21,8 +23,8 @@ use crate::recorder::{FAULTS_FILE, RECORDING_SUFFIX, SCHEMA};
 mod calls;
 use calls::CallOrder;
 
-/// A node counts as crashed if the others continue for this many nanoseconds after its last step. A packet counts as lost if it was sent
-/// this long before the end.
+/// A node counts as crashed if the others continue for this many nanoseconds after its last step. A packet
+/// counts as lost if it was sent this long before the end.
 const GRACE_NANOS: u64 = 1_000_000_000;
 /// A damaged header must not make the trace endless.
 const MAX_DISK_REPLACEMENTS: u64 = 10_000;
@@ -92,7 +94,8 @@ impl JsonLines {
         })
     }
 
-    /// Reads the next line. A truncated last line is ignored: the process was killed while writing it, so its step had no visible effect.
+    /// Reads the next line. A truncated last line is ignored: the process was killed while writing it, so its
+    /// step had no visible effect.
     fn next(&mut self) -> Result<Option<Json>, MergeError> {
         let mut line = Vec::new();
         while line.trim_ascii().is_empty() {
@@ -161,7 +164,8 @@ fn consumed_packet(step: &Json) -> Option<u64> {
     fields["packet"].as_u64().filter(|_| ["handled", "returned", "dropped"].contains(&name))
 }
 
-/// Reads a recording once, and notes the packets that end in it. `None`: the node was killed before its first step.
+/// Reads a recording once, and notes the packets that end in it. `None`: the node was killed before its first
+/// step.
 fn scan(
     path: &Path,
     consumed: &mut HashSet<u64>,
@@ -183,7 +187,8 @@ fn scan(
         incarnation.last_step_at =
             incarnation.header_number("booted").saturating_add(step["at"].as_u64().unwrap_or(0));
         consumed.extend(consumed_packet(&step));
-        // `CallOrder` must know all attempts of a client's call in advance, to put them before the call's end.
+        // `CallOrder` must know all attempts of a client's call in advance, to put them before the call's
+        // end.
         calls.scan(&step);
     }
     Ok((incarnation.last_step_at > 0).then_some(incarnation))
@@ -202,22 +207,24 @@ struct StepQueue {
     causes: HashMap<u64, Cause>,
 }
 
-/// A step that has produced messages or replies. Each leaves in a later `sent` step, whose field `cause` must be renumbered.
+/// A step that has produced messages or replies. Each leaves in a later `sent` step, whose field `cause` must
+/// be renumbered.
 struct Cause {
     number_in_trace: u64,
     unsent_outputs: usize,
 }
 
 impl StepQueue {
-    /// Reads on until a step is buffered or the queue is exhausted. Adds the crash at the end of an incarnation.
+    /// Reads on until a step is buffered or the queue is exhausted. Adds the crash at the end of an
+    /// incarnation.
     fn fill(&mut self, run_ends: u64) -> Result<(), MergeError> {
         while self.buffered.is_empty() {
             let Some((incarnation, lines)) = &mut self.reading else {
                 let Some(incarnation) = self.incarnations.pop_front() else { return Ok(()) };
                 let mut lines = JsonLines::open(&incarnation.path)?;
                 lines.next()?;
-                // Readers of a trace number a node's disks by counting its `wiped` steps, so add one for each increase of the number.
-                // A node that joins a running cluster begins above disk 0.
+                // Readers of a trace number a node's disks by counting its `wiped` steps, so add one for each
+                // increase of the number. A node that joins a running cluster begins above disk 0.
                 let wiped =
                     json!({ "place": { "node": incarnation.header_number("node") }, "what": "wiped" });
                 let disk = incarnation.header_number("disk").min(MAX_DISK_REPLACEMENTS);
@@ -242,7 +249,8 @@ impl StepQueue {
                 )
             };
             let crashed = |records| final_step(json!({ "crashed": { "records": records } }));
-            // A crash reports how many records survived it. The next boot shows that, unless the disk was replaced.
+            // A crash reports how many records survived it. The next boot shows that, unless the disk was
+            // replaced.
             match self.incarnations.front() {
                 Some(next) if next.header_number("disk") != incarnation.header_number("disk") => {
                     self.buffered.push_back(crashed(incarnation.records_at_end));
@@ -334,7 +342,8 @@ pub fn merge(folder: &Path, trace: &Path) -> Result<Merged, MergeError> {
         let (at, step) = queue.buffered.pop_front().expect("it was looked at");
         let (kind, fields) = kind_and_fields(&step);
         let sent_packet = fields["packet"].as_u64().filter(|_| kind == "sent");
-        // `arrange` reorders attempts and drops second responses, so that each call ends once and after its attempts.
+        // `arrange` reorders attempts and drops second responses, so that each call ends once and after its
+        // attempts.
         for step in calls.arrange(step) {
             writer
                 .write_step(at.saturating_sub(run_begins), step, &mut queue.causes)
@@ -368,8 +377,8 @@ pub fn merge(folder: &Path, trace: &Path) -> Result<Merged, MergeError> {
     Ok(Merged { steps: writer.steps, ..merged })
 }
 
-/// Returns the text of an object without one field and without its opening brace. The caller writes `schema` first, because
-/// programs recognise a trace by its first bytes.
+/// Returns the text of an object without one field and without its opening brace. The caller writes `schema`
+/// first, because programs recognise a trace by its first bytes.
 fn fields_without(mut object: Json, field: &str) -> String {
     object.as_object_mut().map(|fields| fields.remove(field));
     object.to_string().split_off(1)

@@ -20,13 +20,15 @@ pub struct Recency {
 }
 
 impl Recency {
-    /// Returns a key that is greatest for the newest of `all` logs, which include this one. It is `None` if the log lacks another's writes.
+    /// Returns a key that is greatest for the newest of `all` logs, which include this one. It is `None` if
+    /// the log lacks another's writes.
     pub fn order_among(&self, all: &[&Recency]) -> Option<[[u64; 3]; 2]> {
         if all.iter().any(|other| other.committed > self.last || other.extends(self)) {
             return None;
         }
 
-        // A log is at least as new as each of its prefixes, whose node may have seen a later ballot or commit.
+        // A log is at least as new as each of its prefixes, whose node may have seen a later ballot or
+        // commit.
         let prefixes = all.iter().filter(|other| self.extends(other));
         Some([prefixes.map(|prefix| prefix.rank).fold(self.rank, Ord::max), self.rank])
     }

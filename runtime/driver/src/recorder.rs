@@ -1,6 +1,8 @@
-//! Records one incarnation of a node in a file: a header line, and then one step per line, as in a trace file.
+//! Records one incarnation of a node in a file: a header line, and then one step per line, as in a trace
+//! file.
 //!
-//! Steps are numbered within the file, and their times count from the boot. [`merge`](crate::merge) makes one trace of such files.
+//! Steps are numbered within the file, and their times count from the boot. [`merge`](crate::merge) makes one
+//! trace of such files.
 use std::{
     fs::{self, File, OpenOptions},
     io::{self, Write},
@@ -36,7 +38,8 @@ pub struct RecordingHeader {
     pub booted: SystemTime,
 }
 
-/// Writes the steps of one incarnation to a file such as `n1-life-3.steps.jsonl`, at each [flush](crate::Machine::flush).
+/// Writes the steps of one incarnation to a file such as `n1-life-3.steps.jsonl`, at each
+/// [flush](crate::Machine::flush).
 #[derive(Debug)]
 pub struct Recorder {
     file: File,
@@ -65,7 +68,8 @@ impl Recorder {
         self.lines.push(b'\n');
     }
 
-    /// Writes the lines to the operating system, which keeps them if the process is killed. It does not fsync.
+    /// Writes the lines to the operating system, which keeps them if the process is killed. It does not
+    /// fsync.
     pub(crate) fn flush(&mut self) -> io::Result<()> {
         self.error.take().map_or(Ok(()), Err)?;
         self.file.write_all(&self.lines)?;
@@ -74,7 +78,8 @@ impl Recorder {
     }
 }
 
-/// Records next to the recordings that a fault begins or ends now, in a trace's notation: `cut n1 | n2 n3`, `healed`.
+/// Records next to the recordings that a fault begins or ends now, in a trace's notation: `cut n1 | n2 n3`,
+/// `healed`.
 ///
 /// # Errors
 /// The folder cannot be written.

@@ -1,7 +1,7 @@
 //! Turns the log of one node into the first records of the nodes of a new cluster, for `synod admin restore`.
 //!
-//! To *salvage* a log is to replay it, and to keep only the clients' data. The result's [`Seed`] is no random seed: it writes that data
-//! into the log of a new node.
+//! To *salvage* a log is to replay it, and to keep only the clients' data. The result's [`Seed`] is no random
+//! seed: it writes that data into the log of a new node.
 use serde_json::Value as Json;
 use synod_protocol::{Data, Node, NodeId};
 use synod_runtime_log::{Replay, codec, frame};
@@ -53,8 +53,8 @@ impl<'a> FirstRecords<'a> {
         self.append(&|bytes| codec::write_compact(bytes, record));
     }
 
-    /// Writes a record with a user's values, with the names of its fields. A record that cannot be encoded is replaced by the reason. A
-    /// node refuses to start from such a log, so check the values before.
+    /// Writes a record with a user's values, with the names of its fields. A record that cannot be encoded is
+    /// replaced by the reason. A node refuses to start from such a log, so check the values before.
     #[doc(hidden)]
     pub fn write_named(&mut self, record: &impl Data) {
         self.append(&|bytes| {

@@ -1,5 +1,5 @@
-//! Prepares a real node for its boot. A [`Setup`] becomes a `Replaying` node, which rebuilds the durable state from the log, and which
-//! the server sees as the type-erased [`Unbooted`].
+//! Prepares a real node for its boot. A [`Setup`] becomes a `Replaying` node, which rebuilds the durable
+//! state from the log, and which the server sees as the type-erased [`Unbooted`].
 //!
 //! `E` is the encoding: `Named` stores the names of fields and variants, and `Compact` only their positions.
 use std::{marker::PhantomData, sync::Arc, time::Duration};
@@ -40,7 +40,8 @@ impl<N: Node> Setup<N> {
         Box::new(self.replaying::<Named>(deployment))
     }
 
-    /// Works like [`deployed`](Setup::deployed), for a [built-in](synod_protocol::Algorithm::IS_BUILT_IN) algorithm.
+    /// Works like [`deployed`](Setup::deployed), for a [built-in](synod_protocol::Algorithm::IS_BUILT_IN)
+    /// algorithm.
     #[doc(hidden)]
     pub fn deployed_compactly(self, deployment: Deployment<N>) -> Box<dyn Unbooted> {
         Box::new(self.replaying::<Compact>(deployment))
@@ -106,8 +107,9 @@ impl<N: Node, E: Encoding> Unbooted for Replaying<N, E> {
         E::HAS_NAMES
     }
 
-    /// Returns the state as a snapshot in the `Named` encoding, if the node uses that encoding and its log still has `Compact` data.
-    /// The snapshot comes in encoded `Parts`: a first state, and any records that rebuild the rest.
+    /// Returns the state as a snapshot in the `Named` encoding, if the node uses that encoding and its log
+    /// still has `Compact` data. The snapshot comes in encoded `Parts`: a first state, and any records that
+    /// rebuild the rest.
     fn converted(&self) -> Option<Parts> {
         (E::HAS_NAMES && self.has_read_compact).then(|| parts::<_, E>(&self.durable))
     }
@@ -129,7 +131,8 @@ impl<N: Node, E: Encoding> Unbooted for Replaying<N, E> {
     }
 
     fn set_wall_clock(&mut self, at_boot: Time) {
-        // Only an algorithm that assumes bounded clock error needs the wall clock. Other clocks start at zero.
+        // Only an algorithm that assumes bounded clock error needs the wall clock. Other clocks start at
+        // zero.
         self.clock_at_boot = N::clock_bound(&self.setup.config).map_or(Time::ZERO, |_| at_boot);
         if let Some(tracer) = &mut self.setup.tracer {
             tracer.set_wall_clock(at_boot);
@@ -150,10 +153,12 @@ impl<N: Node, E: Encoding> Unbooted for Replaying<N, E> {
         N::reconnected(&self.setup.config).is_some()
     }
 
-    /// Starts the node from the replayed state, and returns the running node. `wire` is the transport for its messages and responses.
+    /// Starts the node from the replayed state, and returns the running node. `wire` is the transport for its
+    /// messages and responses.
     fn boot(self: Box<Self>, boot: Boot, wire: &mut dyn Wire) -> Box<dyn Machine> {
         let clock_at_boot = self.clock_at_boot;
-        // The untyped `Driver` calls back to build the typed node. That `FnMut` needs an `Option` to move the state out.
+        // The untyped `Driver` calls back to build the typed node. That `FnMut` needs an `Option` to move the
+        // state out.
         let mut replaying = Some(*self);
         Driver::boot(boot, clock_at_boot, wire, &mut |booting, steps| {
             Box::new(TypedNode::boot(replaying.take().expect("a node boots once"), booting, steps))

@@ -1,13 +1,16 @@
-//! The thread that applies the records to a copy of the durable state, for snapshots, and frees what the node discards.
+//! The thread that applies the records to a copy of the durable state, for snapshots, and frees what the node
+//! discards.
 //!
-//! The node holds the same state, but does not expose it. Copying or freeing a large state would stall the node for too long.
+//! The node holds the same state, but does not expose it. Copying or freeing a large state would stall the
+//! node for too long.
 use std::{any::Any, iter, sync::mpsc, thread};
 
 use synod_protocol::{Data, Durable, Garbage};
 
 use crate::{Encode, encoding::Encoding};
 
-/// The parts of a snapshot: a durable state, and the records that follow it. Each part is encoded when it is asked for.
+/// The parts of a snapshot: a durable state, and the records that follow it. Each part is encoded when it is
+/// asked for.
 pub type Parts = Box<dyn Iterator<Item = Result<Vec<u8>, String>>>;
 
 /// Encodes a node's durable state part by part. That may take long, so another thread can do it.
@@ -16,7 +19,8 @@ pub type EncodeParts = Box<dyn FnOnce() -> Parts + Send>;
 /// The thread is woken once for this many bytes of records, and not for each record.
 const BATCH_BYTES: usize = 256 << 10;
 
-/// The thread knows the durable state only as `Any`, so that it and its channels are compiled once for all algorithms.
+/// The thread knows the durable state only as `Any`, so that it and its channels are compiled once for all
+/// algorithms.
 type AnyState = Box<dyn Any + Send>;
 type Job = Box<dyn FnOnce(&mut AnyState) + Send>;
 
@@ -64,7 +68,8 @@ impl<D: Durable> SnapshotWorker<D> {
         self.bytes += bytes;
     }
 
-    /// Ends a step. If the batch of records is full or the node has discarded values (`garbage`), hands both to the thread.
+    /// Ends a step. If the batch of records is full or the node has discarded values (`garbage`), hands both
+    /// to the thread.
     pub(crate) fn end_step(&mut self, garbage: Vec<Garbage>) {
         if self.bytes >= BATCH_BYTES || !garbage.is_empty() {
             self.after_batch(move |_| drop(garbage));
@@ -108,8 +113,8 @@ impl<D: Durable> SnapshotWorker<D> {
     }
 }
 
-/// Splits a state into a small base (`first`) and the records that rebuild the rest. The state stays in one part unless they rebuild it
-/// exactly.
+/// Splits a state into a small base (`first`) and the records that rebuild the rest. The state stays in one
+/// part unless they rebuild it exactly.
 pub(crate) fn parts<D: Durable, E: Encoding>(durable: &D) -> Parts {
     let split =
         durable.split().filter(|(first, records)| with_records_applied(first.clone(), records) == *durable);
@@ -127,7 +132,8 @@ fn with_records_applied<D: Durable>(mut durable: D, records: &[D::Record]) -> D 
     durable
 }
 
-/// Encodes a part, and checks that it decodes to the same value, because the records that it replaces are deleted.
+/// Encodes a part, and checks that it decodes to the same value, because the records that it replaces are
+/// deleted.
 fn encoded<T: Data, E: Encoding>(value: &T) -> Result<Vec<u8>, String> {
     let mut bytes = Vec::new();
     E::write_checked(&mut bytes, value)

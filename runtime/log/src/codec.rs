@@ -1,6 +1,7 @@
 //! How a record becomes bytes: all of [`synod_protocol_codec`].
 //!
-//! Released programs call the five functions here. They forward, because `cargo x api` cannot follow a re-export into another crate.
+//! Released programs call the five functions here. They forward, because `cargo x api` cannot follow a
+//! re-export into another crate.
 use serde::{Serialize, de::DeserializeOwned};
 pub use synod_protocol_codec::*;
 

@@ -1,9 +1,11 @@
-//! Why a log cannot be opened or written. A node exits on any of these, because it must not continue with less data than it acknowledged.
+//! Why a log cannot be opened or written. A node exits on any of these, because it must not continue with
+//! less data than it acknowledged.
 use std::{io, path::PathBuf};
 
 use thiserror::Error;
 
-/// Why a log cannot be opened or written. A node must exit, because it may have less data than it acknowledged.
+/// Why a log cannot be opened or written. A node must exit, because it may have less data than it
+/// acknowledged.
 #[derive(Debug, Error)]
 #[non_exhaustive]
 pub enum LogError {

@@ -68,7 +68,8 @@ impl OsFolder {
 }
 
 impl Drop for OsFolder {
-    /// A child process has a copy of the handle until it executes its program, so closing ours may not release the lock.
+    /// A child process has a copy of the handle until it executes its program, so closing ours may not
+    /// release the lock.
     fn drop(&mut self) {
         let _ = self.lock.unlock();
     }
@@ -112,7 +113,8 @@ impl Folder for OsFolder {
     }
 }
 
-/// Remembers the I/O errors of a file. Recovery reports every failure as damage, and an I/O error must not be called that.
+/// Remembers the I/O errors of a file. Recovery reports every failure as damage, and an I/O error must not be
+/// called that.
 pub(crate) struct ErrorTrackingFile {
     pub(crate) file: Box<dyn File>,
     pub(crate) error: Cell<Option<io::Error>>,

@@ -1,6 +1,8 @@
-//! A disk for tests of real processes: killing the process loses what was not synced, as a power failure would.
+//! A disk for tests of real processes: killing the process loses what was not synced, as a power failure
+//! would.
 //!
-//! The operating system keeps the writes of a killed process in its cache, so SIGKILL alone would never show a missing fsync.
+//! The operating system keeps the writes of a killed process in its cache, so SIGKILL alone would never show
+//! a missing fsync.
 use std::{
     borrow::Cow,
     io,
@@ -12,10 +14,12 @@ use std::{
 
 use crate::{File, Folder};
 
-/// Wraps a log's folder, and buffers the writes to its files in this process until they are synced. A sync makes its last write in two
-/// halves, and sleeps for half of `pause` before each, so that a kill often tears a record.
+/// Wraps a log's folder, and buffers the writes to its files in this process until they are synced. A sync
+/// makes its last write in two halves, and sleeps for half of `pause` before each, so that a kill often tears
+/// a record.
 ///
-/// A sync hangs while the folder has a file named `hung-disk`, and reports a full disk while it has one named `full-disk`.
+/// A sync hangs while the folder has a file named `hung-disk`, and reports a full disk while it has one named
+/// `full-disk`.
 #[derive(Debug)]
 pub struct Forgetful<F> {
     /// The real folder. Renames, removals and truncations (`cut`) reach it at once.

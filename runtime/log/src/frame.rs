@@ -1,4 +1,5 @@
-//! The byte layout of the write-ahead log: a checksummed [`Frame`] around each record, and the [`Mark`] that counts the durable records.
+//! The byte layout of the write-ahead log: a checksummed [`Frame`] around each record, and the [`Mark`] that
+//! counts the durable records.
 use crc32c::crc32c;
 
 /// Length of the payload (4 bytes), checksum of all else (4), number of the record (8), payload.

@@ -3,8 +3,8 @@ use std::hash::{BuildHasher, RandomState};
 
 use serde::{Deserialize, Serialize};
 
-/// The format of the data folders that this release writes. Each file of format 1 is also one of format 2, so to migrate a folder
-/// is to raise its number.
+/// The format of the data folders that this release writes. Each file of format 1 is also one of format 2, so
+/// to migrate a folder is to raise its number.
 pub const FORMAT: u32 = 2;
 
 /// The node that wants to open a data folder.

@@ -1,7 +1,7 @@
 //! The log of a node on its disk. Real nodes write it, and the simulator tears and damages it.
 //!
-//! [`segment`] has the layout of one file and its recovery, over the trait [`File`]. [`Log`] keeps such files in a [`Folder`], beside
-//! a snapshot and the node's [`Identity`]. The crate's README has the format.
+//! [`segment`] has the layout of one file and its recovery, over the trait [`File`]. [`Log`] keeps such files
+//! in a [`Folder`], beside a snapshot and the node's [`Identity`]. The crate's README has the format.
 //!
 //! [`Forgetful`] is a folder for tests, which loses its unsynced writes when the process is killed.
 #![warn(missing_docs)]

@@ -1,11 +1,11 @@
 //! [`Log`], the write-ahead log of a real node: the segments and the snapshot of a data folder.
 //!
-//! Every file except the last segment is written under a temporary name, fsynced and renamed, so it is complete or absent. Nothing is
-//! removed before the file that replaces it is durable.
+//! Every file except the last segment is written under a temporary name, fsynced and renamed, so it is
+//! complete or absent. Nothing is removed before the file that replaces it is durable.
 //!
-//! The segment `log-N` holds the records from number N on, and `snapshot-N` replaces those before N. A segment begins with two copies of
-//! a *mark*, which counts the records that were *promised*, that is, reported as durable. From the offset `HEADER_BYTES` on, each record
-//! follows in a checksummed *frame*.
+//! The segment `log-N` holds the records from number N on, and `snapshot-N` replaces those before N. A
+//! segment begins with two copies of a *mark*, which counts the records that were *promised*, that is,
+//! reported as durable. From the offset `HEADER_BYTES` on, each record follows in a checksummed *frame*.
 use std::{io, path::PathBuf, sync::Arc};
 
 use crate::{
@@ -26,7 +26,8 @@ const TEMP_SUFFIX: &str = ".new";
 /// A segment with this mark has a successor. Without it, a deleted last segment would go unnoticed.
 const SEALED: u64 = u64::MAX;
 
-/// A segment preallocates this many zeros ahead of its frames. An fsync that does not change the file's length writes no metadata.
+/// A segment preallocates this many zeros ahead of its frames. An fsync that does not change the file's
+/// length writes no metadata.
 const PREALLOCATED_BYTES: usize = 256 << 10;
 
 /// Rebuilds a node's durable state from its log.
@@ -50,7 +51,8 @@ pub trait Replay {
     }
 }
 
-/// A log that is open for appending. After an error it must be dropped: a failed fsync may have lost anything since the last one.
+/// A log that is open for appending. After an error it must be dropped: a failed fsync may have lost anything
+/// since the last one.
 pub struct Log {
     folder: Arc<dyn Folder>,
     /// The last segment, the number of its first record, and its end.
@@ -85,7 +87,8 @@ impl Log {
     /// Opens a data folder, or makes one, and replays it. A segment ends when it has `segment_bytes`.
     ///
     /// # Errors
-    /// The folder is another node's, is damaged, or cannot be written. If `replay` refuses its content, no file is changed.
+    /// The folder is another node's, is damaged, or cannot be written. If `replay` refuses its content, no
+    /// file is changed.
     pub fn open(
         folder: Arc<dyn Folder>,
         owner: &Owner,
@@ -98,7 +101,8 @@ impl Log {
         let mut identity = identify(dir, owner)?;
         let names = dir.names().map_err(disk_error(dir, ""))?;
         let snapshot = file_numbers(&names, SNAPSHOT).pop();
-        // If `replay` refuses a frame whose checksum is right, the tracker reports the log as unreadable, and not as damaged.
+        // If `replay` refuses a frame whose checksum is right, the tracker reports the log as unreadable, and
+        // not as damaged.
         let mut tracker = RefusalTracker { replay, has_refused: false };
         let contents =
             read_all(dir, &names, snapshot, &mut tracker).map_err(|error| tracker.reclassify(error))?;
@@ -112,7 +116,8 @@ impl Log {
         // These are the intact frames beyond the mark, which may not be durable yet.
         let (offset, frames) =
             segment::unmarked_frames(&file, first).map_err(io_error_or_damage(dir, &last, &file))?;
-        // After a failed fsync, Linux may keep showing bytes that it will never write. Only a new write makes the next fsync include them.
+        // After a failed fsync, Linux may keep showing bytes that it will never write. Only a new write makes
+        // the next fsync include them.
         if !frames.is_empty() {
             file.write(offset, &frames).map_err(disk_error(dir, &last))?;
         }
@@ -142,7 +147,8 @@ impl Log {
         self.bytes_since_snapshot
     }
 
-    /// Appends [frames](crate::frame::append) and makes them durable with one fsync. `records` is the log's new total.
+    /// Appends [frames](crate::frame::append) and makes them durable with one fsync. `records` is the log's
+    /// new total.
     ///
     /// # Errors
     /// The disk is full, or has failed.
@@ -166,8 +172,8 @@ impl Log {
         }
         self.file.write(self.end.offset, frames)?;
         self.file.sync()?;
-        // A disk may reorder the writes before an fsync, so the marks are written after it. The next fsync makes them durable, because a
-        // separate one would halve the throughput.
+        // A disk may reorder the writes before an fsync, so the marks are written after it. The next fsync
+        // makes them durable, because a separate one would halve the throughput.
         segment::mark(&mut *self.file, records)
     }
 
@@ -215,13 +221,14 @@ impl Snapshot {
     /// Writes the state after those records, and removes the files that it replaces.
     ///
     /// # Errors
-    /// The disk is full or has failed, or the state is too large for a frame. The log stays intact in either case.
+    /// The disk is full or has failed, or the state is too large for a frame. The log stays intact in either
+    /// case.
     pub fn write(self, content: &[u8]) -> Result<(), LogError> {
         self.write_in_parts(&mut std::iter::once(Ok(content.to_vec()))).map(drop)
     }
 
-    /// Works like [`write`](Snapshot::write), with one part in memory at a time. A boot passes the first part to [`Replay::snapshot`], and
-    /// the others to [`Replay::record`]. Returns the length of all parts.
+    /// Works like [`write`](Snapshot::write), with one part in memory at a time. A boot passes the first part
+    /// to [`Replay::snapshot`], and the others to [`Replay::record`]. Returns the length of all parts.
     ///
     /// # Errors
     /// The same as for `write`, or a part could not be encoded.

@@ -5,13 +5,15 @@
 //! mark       mark       frame, frame, frame, …             one per record: length, checksum, number, content
 //! ```
 //!
-//! 1. An fsync makes frames durable. Then the *mark* is written twice. It counts the *promised* records: those that the node was told
-//!    are durable.
-//! 2. At boot the bytes are read back. If a promised frame is missing or broken, the disk is damaged, and the node does not boot. Frames
-//!    after the promised ones are kept up to the first broken one, and the rest is cut off.
+//! 1. An fsync makes frames durable. Then the *mark* is written twice. It counts the *promised* records:
+//!    those that the node was told are durable.
+//! 2. At boot the bytes are read back. If a promised frame is missing or broken, the disk is damaged, and the
+//!    node does not boot. Frames after the promised ones are kept up to the first broken one, and the rest is
+//!    cut off.
 //!
-//! There are two marks, because a crash may tear one, and then the other says what was promised before. Without marks, a damaged last
-//! record would look like a torn one, and would be cut off although it was promised.
+//! There are two marks, because a crash may tear one, and then the other says what was promised before.
+//! Without marks, a damaged last record would look like a torn one, and would be cut off although it was
+//! promised.
 use std::io;
 
 use crate::{
@@ -61,8 +63,8 @@ pub struct Damage {
 /// Decodes the content of a frame, or says why it is not a record.
 pub type Take<'a> = &'a mut dyn FnMut(&[u8]) -> Result<(), String>;
 
-/// Reads the records from a position on, truncates the torn tail, and marks the rest as durable. If `verified` is false, checksums are not
-/// checked, which the simulator uses to show what they are for.
+/// Reads the records from a position on, truncates the torn tail, and marks the rest as durable. If
+/// `verified` is false, checksums are not checked, which the simulator uses to show what they are for.
 ///
 /// # Errors
 /// A promised record is missing or damaged, or the file cannot be written.
@@ -75,13 +77,15 @@ pub fn recover(
     let promised = if verified { marked_records(file)? } else { 0 };
     let scanned = scan(file, from, promised, verified, on_record)?;
     let Position { records, offset } = scanned.end;
-    // A process that was killed may have left frames in the cache of the operating system. They are durable before a mark says so.
+    // A process that was killed may have left frames in the cache of the operating system. They are durable
+    // before a mark says so.
     let repaired = file.cut(offset).and_then(|()| file.sync()).and_then(|()| mark(file, records));
     repaired.map_err(|error| Damage { offset, what: format!("the end cannot be cut off: {error}") })?;
     Ok(scanned)
 }
 
-/// Returns the frames after the promised ones, with their offset. `first` is the number of the file's first record.
+/// Returns the frames after the promised ones, with their offset. `first` is the number of the file's first
+/// record.
 pub(crate) fn unmarked_frames(file: &dyn File, first: u64) -> Result<(usize, Vec<u8>), Damage> {
     let promised = marked_records(file)?;
     let bytes = file.read(HEADER_BYTES..usize::MAX);
@@ -100,7 +104,8 @@ pub(crate) fn unmarked_frames(file: &dyn File, first: u64) -> Result<(usize, Vec
     Ok((HEADER_BYTES + start, bytes[start..end].to_vec()))
 }
 
-/// Passes the records from a position on to `on_record`, and changes nothing. `verified` says whether to check their checksums.
+/// Passes the records from a position on to `on_record`, and changes nothing. `verified` says whether to
+/// check their checksums.
 ///
 /// # Errors
 /// The log has fewer than `promised` intact records.
@@ -144,7 +149,8 @@ pub fn mark(file: &mut dyn File, records: u64) -> io::Result<()> {
     file.write(SECTOR, &mark)
 }
 
-/// Says how many records were promised, according to the higher mark. The other one may be older, torn or damaged.
+/// Says how many records were promised, according to the higher mark. The other one may be older, torn or
+/// damaged.
 ///
 /// # Errors
 /// Both marks are damaged.

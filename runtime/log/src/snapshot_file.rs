@@ -7,7 +7,8 @@
 //!
 //! The first frame counts the parts, so that a file that was cut between two frames is noticed.
 //!
-//! N is the number of log records that the snapshot replaces. A frame is a payload with a length, a checksum and a number.
+//! N is the number of log records that the snapshot replaces. A frame is a payload with a length, a checksum
+//! and a number.
 use std::io;
 
 use crate::{File, Replay, frame, segment::Damage};
@@ -61,8 +62,8 @@ fn write_frame(file: &mut dyn File, at: usize, number: u64, content: &[u8]) -> i
     file.write(at, &bytes).map(|()| at + bytes.len())
 }
 
-/// Passes the snapshot's parts to `replay`, and returns the length of its frames. The outer error is the disk's, and the inner one says
-/// that the file is damaged.
+/// Passes the snapshot's parts to `replay`, and returns the length of its frames. The outer error is the
+/// disk's, and the inner one says that the file is damaged.
 pub(crate) fn read(
     file: &dyn File,
     records: u64,

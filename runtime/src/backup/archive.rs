@@ -1,4 +1,5 @@
-//! The file of a backup: a line with the format, a line of JSON that lists the files of a log, those files, and a SHA-256 of it all.
+//! The file of a backup: a line with the format, a line of JSON that lists the files of a log, those files,
+//! and a SHA-256 of it all.
 use std::{
     collections::BTreeMap,
     fs::{self, File},
@@ -56,13 +57,14 @@ pub(crate) struct Pieces {
 }
 
 impl Pieces {
-    /// Opens the log of a running node as a crash at this moment would leave it. An open file outlives its name, so the node may go on
-    /// and replace any of the files.
+    /// Opens the log of a running node as a crash at this moment would leave it. An open file outlives its
+    /// name, so the node may go on and replace any of the files.
     pub(crate) fn of(data: &Path, lineage: Lineage) -> io::Result<Pieces> {
         for _ in 0..1_000 {
             let names = log_files(data)?;
             let opened: io::Result<Vec<_>> = names.iter().map(|name| open(data, name)).collect();
-            // The node makes a segment before it seals the one before, so an unchanged list has the successor of each sealed segment.
+            // The node makes a segment before it seals the one before, so an unchanged list has the successor
+            // of each sealed segment.
             if log_files(data)? != names {
                 continue;
             }
@@ -91,8 +93,8 @@ impl Pieces {
     }
 }
 
-/// Opens one file for copying. A segment's header holds its marks, which count its durable records. They are read before the length and the
-/// records, so they count no record that the copy lacks.
+/// Opens one file for copying. A segment's header holds its marks, which count its durable records. They are
+/// read before the length and the records, so they count no record that the copy lacks.
 fn open(data: &Path, name: &str) -> io::Result<(ManifestEntry, Box<dyn Read + Send>)> {
     let file = File::open(data.join(name))?;
     let mut marks = Vec::new();

@@ -1,4 +1,5 @@
-//! Reads the log in a backup or in a surviving data folder. That may be the last copy of the data, so nothing here writes to it.
+//! Reads the log in a backup or in a surviving data folder. That may be the last copy of the data, so nothing
+//! here writes to it.
 use std::{
     borrow::Cow,
     collections::BTreeMap,
@@ -29,7 +30,8 @@ pub struct Source {
 
 impl Source {
     /// # Errors
-    /// The path is neither a backup nor a data folder, the backup is damaged, or the folder's node is running.
+    /// The path is neither a backup nor a data folder, the backup is damaged, or the folder's node is
+    /// running.
     pub fn open(path: &Path) -> Result<Source, Error> {
         let refused = |why: &str| Error::Setup(format!("{}: {why}", path.display()));
         let failed = |error: io::Error| match error.kind() {
@@ -73,7 +75,8 @@ impl Source {
         })
     }
 
-    /// Returns whether the log of a data folder is sound and has no record. The caller may hold the folder's lock.
+    /// Returns whether the log of a data folder is sound and has no record. The caller may hold the folder's
+    /// lock.
     pub(crate) fn is_empty_folder(data: &Path, identity: Identity) -> bool {
         // An empty folder has its identity and one segment, so a large log is never read.
         let Some(slices) = whole_files(data).ok().filter(|files| files.len() <= 2) else { return false };
@@ -136,7 +139,8 @@ impl Replay for RefuseRecords {
     }
 }
 
-/// A folder that drops all writes. Opening a log counts a boot and cuts a torn end off, and needs to read neither back.
+/// A folder that drops all writes. Opening a log counts a boot and cuts a torn end off, and needs to read
+/// neither back.
 struct ReadOnlyFolder {
     path: PathBuf,
     slices: BTreeMap<String, FileSlice>,

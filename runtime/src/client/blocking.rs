@@ -1,7 +1,8 @@
 //! The client for programs without an async runtime.
 //!
-//! The client blocks on the async `Connections`. `call_in_new_session` repeats an attempt until the deadline, under a session by which
-//! the cluster recognises retries. `may_write` says whether an unanswered attempt may have changed anything.
+//! The client blocks on the async `Connections`. `call_in_new_session` repeats an attempt until the deadline,
+//! under a session by which the cluster recognises retries. `may_write` says whether an unanswered attempt
+//! may have changed anything.
 use std::time::Duration;
 
 use synod_protocol::NodeId;
@@ -51,8 +52,8 @@ impl Client {
         self.runtime.block_on(async {
             let deadline = Instant::now() + timeout;
             let attempt = |channel, session| attempt_once(channel, Some(session), operation.clone());
-            // The leader probes the nodes before a change of members, and may then refuse it. The first attempt must outlast that probe,
-            // or the client would not know whether the change was made.
+            // The leader probes the nodes before a change of members, and may then refuse it. The first
+            // attempt must outlast that probe, or the client would not know whether the change was made.
             let first_timeout = match operation {
                 Operation::Members { .. } | Operation::EditMembers(_) => MAX_PROBE_TIMEOUT + ATTEMPT_TIMEOUT,
                 _ => ATTEMPT_TIMEOUT,
@@ -63,7 +64,8 @@ impl Client {
         })
     }
 
-    /// Reads one page of the keys that begin with `prefix`. For the next page, `after` is the last key of this one.
+    /// Reads one page of the keys that begin with `prefix`. For the next page, `after` is the last key of
+    /// this one.
     ///
     /// # Errors
     /// The call was refused, or not answered within `timeout`.
@@ -95,7 +97,8 @@ impl Client {
         self.runtime.block_on(self.connections.statuses())
     }
 
-    /// Requests the status of all nodes, and adds a sentence for each node that cannot be in one correct cluster with an earlier one.
+    /// Requests the status of all nodes, and adds a sentence for each node that cannot be in one correct
+    /// cluster with an earlier one.
     #[doc(hidden)]
     pub fn statuses_and_conflicts(&self) -> (Vec<Result<proto::StatusResponse, String>>, Vec<String>) {
         let responses = self.runtime.block_on(self.connections.status_responses());
@@ -112,13 +115,15 @@ impl Client {
         (responses.into_iter().map(|response| response.map(Response::into_inner)).collect(), conflicts)
     }
 
-    /// Returns the nodes at whose addresses a second cluster of this name answers, if the last call has learned of one.
+    /// Returns the nodes at whose addresses a second cluster of this name answers, if the last call has
+    /// learned of one.
     #[doc(hidden)]
     pub fn other_cluster_at(&self) -> Option<&str> {
         self.connections.other_cluster_at.as_deref()
     }
 
-    /// Asks one node for its role and details. Returns `None` if it does not answer, or runs an earlier release.
+    /// Asks one node for its role and details. Returns `None` if it does not answer, or runs an earlier
+    /// release.
     pub fn describe(&self, id: NodeId) -> Option<proto::Description> {
         self.runtime.block_on(self.connections.describe(id))
     }
@@ -129,7 +134,8 @@ impl Client {
         self
     }
 
-    /// Says whether an error of [`Client::statuses`] or [`Client::snapshot`] is about a node of another cluster.
+    /// Says whether an error of [`Client::statuses`] or [`Client::snapshot`] is about a node of another
+    /// cluster.
     pub fn is_of_another_cluster(why: &str) -> bool {
         compat::is_other_cluster(why)
     }

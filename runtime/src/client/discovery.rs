@@ -1,4 +1,5 @@
-//! Asks a cluster for its members, because a config file may lack those that have joined or moved since it was written.
+//! Asks a cluster for its members, because a config file may lack those that have joined or moved since it
+//! was written.
 use synod_protocol::NodeId;
 use tokio::{task::JoinSet, time::timeout};
 use tonic::{Code, Response, Status};
@@ -11,7 +12,8 @@ use crate::{
     tls::Tls,
 };
 
-/// The first round finds the members that the config lacks, and the second asks them too, because one of them may lead.
+/// The first round finds the members that the config lacks, and the second asks them too, because one of them
+/// may lead.
 const ROUNDS: usize = 2;
 
 /// The cluster's members, as the nodes of a config report them.
@@ -22,7 +24,8 @@ pub struct Discovery {
     pub config: Config,
     /// The latest list that a node gave.
     pub members: Option<MemberList>,
-    /// Whether a node that is up has no such list, because it runs an earlier release or an algorithm with fixed members.
+    /// Whether a node that is up has no such list, because it runs an earlier release or an algorithm with
+    /// fixed members.
     pub is_unsupported: bool,
     /// Why each other node gave no list.
     pub failures: Vec<(NodeId, String)>,
@@ -72,7 +75,8 @@ impl Discovery {
         })
     }
 
-    /// Keeps the list with the highest term, preferring a leader's. That list supplies the address of each unknown or failed node.
+    /// Keeps the list with the highest term, preferring a leader's. That list supplies the address of each
+    /// unknown or failed node.
     fn merge_answers(&mut self, answers: Vec<(NodeId, Result<MemberList, Status>)>) {
         self.failures.clear();
         self.not_begun = 0;

@@ -45,7 +45,8 @@ pub enum Operation {
     },
     /// Replaces all members: a node in neither list is removed.
     Members {
-        /// The ids of the new voters. A majority of them must be live, unless the client is [forced](crate::Client::forced).
+        /// The ids of the new voters. A majority of them must be live, unless the client is
+        /// [forced](crate::Client::forced).
         voters: Vec<u32>,
         /// The ids of the nodes that get the log, but have no vote.
         learners: Vec<u32>,

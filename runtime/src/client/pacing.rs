@@ -1,7 +1,7 @@
 //! How long a client waits between two tries: backoff with jitter, and a retry budget.
 //!
-//! Only a refusal for overload costs a token, so an election never empties the budget. An empty budget fails no call. It slows the
-//! client to about one try a second, until successes have earned new tokens.
+//! Only a refusal for overload costs a token, so an election never empties the budget. An empty budget fails
+//! no call. It slows the client to about one try a second, until successes have earned new tokens.
 use std::{
     hash::{BuildHasher, RandomState},
     ops::Range,
@@ -12,7 +12,8 @@ use synod_rpc_policies::{Backoff, Budget, Jitter, draw};
 
 const BASE_DELAY: Duration = Duration::from_millis(20);
 const SEARCH_CAP: Duration = Duration::from_millis(160);
-/// The search for a leader doubles its pause only after this many pauses, so that the client notices the end of an election soon.
+/// The search for a leader doubles its pause only after this many pauses, so that the client notices the end
+/// of an election soon.
 const PAUSES_PER_DOUBLING: u32 = 8;
 const OVERLOAD_CAP: Duration = Duration::from_secs(1);
 /// Ten successes earn one retry, and a client saves up ten retries at most.

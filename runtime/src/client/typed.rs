@@ -24,14 +24,16 @@ use crate::{Config, Error, proto::Session};
 pub(crate) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(10);
 /// A longer timeout could overflow the clock.
 pub(crate) const MAX_TIMEOUT: Duration = Duration::from_secs(365 * 24 * 3600);
-/// Further calls wait in the client. A node has only 1,024 sessions to give out, and refuses more open calls than that.
+/// Further calls wait in the client. A node has only 1,024 sessions to give out, and refuses more open calls
+/// than that.
 const MAX_OPEN_CALLS: usize = 256;
 
 /// Why a call has no output.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum CommandError {
-    /// The command has not taken effect, and never will. It is safe to call again, but a refusal of the command itself repeats.
+    /// The command has not taken effect, and never will. It is safe to call again, but a refusal of the
+    /// command itself repeats.
     #[error("the command was not executed: {0}")]
     NotExecuted(String),
     /// The command may have taken effect, or may still do so. Calling again could execute it twice.
@@ -42,7 +44,8 @@ pub enum CommandError {
     UnreadableOutput(String),
 }
 
-/// Calls a cluster of the algorithm `A`. Clones share their connections, and any number of tasks may call at once.
+/// Calls a cluster of the algorithm `A`. Clones share their connections, and any number of tasks may call at
+/// once.
 #[non_exhaustive]
 pub struct TypedClient<A> {
     shared: Arc<Shared>,
@@ -54,7 +57,8 @@ struct Shared {
     /// Each call works on a copy, and leaves it here, so that the next one begins at the leader.
     connections: Mutex<Connections>,
     open_calls: Semaphore,
-    /// The sessions of answered writes. Each later write gives one back, so the cluster keeps few outputs for this client.
+    /// The sessions of answered writes. Each later write gives one back, so the cluster keeps few outputs for
+    /// this client.
     finished: Mutex<Vec<Session>>,
 }
 
@@ -80,7 +84,8 @@ impl<N: Replica, A: Algorithm<Node = N>> TypedClient<A> {
         }
         let pinned_node = None;
         let mut connections = Connections::to(config, pinned_node)?;
-        // This flag asks the nodes for answers that decode to the exact Rust value, even where JSON cannot express it.
+        // This flag asks the nodes for answers that decode to the exact Rust value, even where JSON cannot
+        // express it.
         connections.metadata.is_typed = true;
         let shared = Shared {
             connections: connections.into(),
@@ -96,14 +101,15 @@ impl<N: Replica, A: Algorithm<Node = N>> TypedClient<A> {
         TypedClient { timeout: timeout.min(MAX_TIMEOUT), ..self }
     }
 
-    /// Executes the command at most once, and returns its output. The client finds the leader, and retries under the same call number
-    /// until its timeout. If the future is dropped, the outcome is unknown.
+    /// Executes the command at most once, and returns its output. The client finds the leader, and retries
+    /// under the same call number until its timeout. If the future is dropped, the outcome is unknown.
     ///
     /// # Errors
     /// The variant says whether the command has taken effect.
     pub async fn call(&self, command: CommandOf<N>) -> Result<OutputOf<N>, CommandError> {
         let may_write = !N::Machine::is_read_only(&command);
-        // The algorithm wraps the command in its own request type, and `output_in` below unwraps the state machine's output.
+        // The algorithm wraps the command in its own request type, and `output_in` below unwraps the state
+        // machine's output.
         let request = codec::check_json(&command).and_then(|()| codec::to_text(&N::request_for(command)));
         let request = request.map_err(CommandError::NotExecuted)?;
         let response = self.shared.call(request, may_write, Instant::now() + self.timeout).await?;
@@ -125,7 +131,8 @@ impl Shared {
         self.finished.lock().expect("no thread panics with the lock")
     }
 
-    /// All attempts that may take effect share one session (a client id and a call number), so the cluster recognises retries.
+    /// All attempts that may take effect share one session (a client id and a call number), so the cluster
+    /// recognises retries.
     async fn write(
         &self,
         connections: &mut Connections,

@@ -1,6 +1,8 @@
-//! The thread that keeps the handles' copy of the state, by applying the commands that have taken effect at the node.
+//! The thread that keeps the handles' copy of the state, by applying the commands that have taken effect at
+//! the node.
 //!
-//! A reader shares the copy while its closure runs. If it is slow, the thread goes on with a clone, so that other readers do not wait.
+//! A reader shares the copy while its closure runs. If it is slow, the thread goes on with a clone, so that
+//! other readers do not wait.
 use std::{
     sync::{Arc, mpsc},
     thread,
@@ -15,7 +17,8 @@ use tokio::sync::{Mutex, watch};
 
 use super::Leadership;
 
-/// The thread looks at this interval whether the readers have finished. A state that is cloned faster than that never waits.
+/// The thread looks at this interval whether the readers have finished. A state that is cloned faster than
+/// that never waits.
 const READER_POLL: Duration = Duration::from_micros(50);
 
 pub(crate) enum Update {
@@ -83,7 +86,8 @@ impl<M: StateMachine> Mirror<M> {
         }
     }
 
-    /// Waits for the readers as long as a clone takes, and then clones. That costs at most twice the better choice.
+    /// Waits for the readers as long as a clone takes, and then clones. That costs at most twice the better
+    /// choice.
     fn unshared<'a>(&mut self, copy: &'a mut Arc<M>) -> &'a mut M {
         let began = Instant::now();
         while Arc::strong_count(copy) > 1 {

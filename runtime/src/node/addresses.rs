@@ -2,10 +2,12 @@
 //!
 //! 1. The config file is all that a new node has. Nobody may have edited it since the peer joined or moved.
 //! 2. The replicated members are outdated on a node whose log lags.
-//! 3. A peer announces its own address when it connects. So a lagging node can answer a leader that joined while it was down.
+//! 3. A peer announces its own address when it connects. So a lagging node can answer a leader that joined
+//!    while it was down.
 //!
-//! The node therefore tries them in turn. A wrong address does no harm, because a node refuses a stream that is meant for another.
-//! But a node that is being added is *pinned* to the address that the operator gave, or another process could catch up in its place.
+//! The node therefore tries them in turn. A wrong address does no harm, because a node refuses a stream that
+//! is meant for another. But a node that is being added is *pinned* to the address that the operator gave, or
+//! another process could catch up in its place.
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::{Arc, Weak},
@@ -24,11 +26,11 @@ pub(super) struct Addresses {
     file: Config,
     /// The members' addresses according to the replicated log.
     pub(super) replicated: Vec<(NodeId, String)>,
-    /// The addresses that peers have announced, each with the time of its latest announcement. If two processes announce one id, the
-    /// earlier one comes first, so that the later one does not displace it.
+    /// The addresses that peers have announced, each with the time of its latest announcement. If two
+    /// processes announce one id, the earlier one comes first, so that the later one does not displace it.
     announced: Vec<(NodeId, String, Instant)>,
-    /// The fixed addresses of nodes that are being added. A pin lasts while an operator's request to add the node holds the `Arc` behind
-    /// this `Weak`, or while that membership change is pending.
+    /// The fixed addresses of nodes that are being added. A pin lasts while an operator's request to add the
+    /// node holds the `Arc` behind this `Weak`, or while that membership change is pending.
     pinned: BTreeMap<NodeId, (String, Weak<()>)>,
     /// The address that is in use for a peer, if the node has had to try more than one.
     chosen: BTreeMap<NodeId, String>,
@@ -70,7 +72,8 @@ impl Addresses {
         !self.pinned.is_empty()
     }
 
-    /// Makes this the only address to try for the peer. Returns the token that keeps the pin alive, which all callers for this peer share.
+    /// Makes this the only address to try for the peer. Returns the token that keeps the pin alive, which all
+    /// callers for this peer share.
     pub(super) fn pin(&mut self, peer: NodeId, address: &str) -> Arc<()> {
         let token = self.pinned.get(&peer).and_then(|(_, token)| token.upgrade()).unwrap_or_default();
         self.pinned.insert(peer, (address.to_owned(), Arc::downgrade(&token)));
@@ -78,7 +81,8 @@ impl Addresses {
         token
     }
 
-    /// Removes each pin whose token was dropped, unless the algorithm reports an unfinished membership change with that address.
+    /// Removes each pin whose token was dropped, unless the algorithm reports an unfinished membership change
+    /// with that address.
     pub(super) fn unpin_unless_pending(&mut self, report: &Report) {
         let is_pending = |peer: &NodeId, address: &String| {
             report.pending.is_some() && report.addresses.contains(&(*peer, address.clone()))

@@ -1,5 +1,6 @@
-//! The facts by which `synod admin status` notices that the nodes of a config are not one cluster. They travel as JSON in the gRPC
-//! metadata of a node's status. A node of an earlier release sends none, and is not compared.
+//! The facts by which `synod admin status` notices that the nodes of a config are not one cluster. They
+//! travel as JSON in the gRPC metadata of a node's status. A node of an earlier release sends none, and is
+//! not compared.
 use std::ops::RangeInclusive;
 
 use serde::{Deserialize, Serialize};

@@ -1,14 +1,17 @@
-//! Admission control for a real node: estimates how long a new call would wait, so that the node can refuse one that would time out.
+//! Admission control for a real node: estimates how long a new call would wait, so that the node can refuse
+//! one that would time out.
 //!
-//! The node measures its throughput in rounds. A round watches only the calls that were open at its start, so that quick later reads cannot
-//! hide a queue of writes. The round ends when all watched calls are answered, or after [`ROUND`] if at least one is.
+//! The node measures its throughput in rounds. A round watches only the calls that were open at its start, so
+//! that quick later reads cannot hide a queue of writes. The round ends when all watched calls are answered,
+//! or after [`ROUND`] if at least one is.
 //!
-//! If watched calls are left over, the node has a standing queue, and only then does it refuse calls. For example, if 10 of 50 calls are
-//! answered in 100 ms, each takes 10 ms, and a new call would wait 400 ms behind the other 40. A burst that drains within a round is no
-//! overload, and neither is a stall in which nothing is answered.
+//! If watched calls are left over, the node has a standing queue, and only then does it refuse calls. For
+//! example, if 10 of 50 calls are answered in 100 ms, each takes 10 ms, and a new call would wait 400 ms
+//! behind the other 40. A burst that drains within a round is no overload, and neither is a stall in which
+//! nothing is answered.
 //!
-//! A call that a later write has overtaken does not count as queued: the algorithm has dropped it, or it waits by design, as for a job or a
-//! lock.
+//! A call that a later write has overtaken does not count as queued: the algorithm has dropped it, or it
+//! waits by design, as for a job or a lock.
 use std::{
     collections::HashMap,
     time::{Duration, Instant},
@@ -17,18 +20,20 @@ use std::{
 use synod_protocol::Caller;
 
 const ROUND: Duration = Duration::from_millis(100);
-/// An overload is over this long after the last round that showed it. A round that lasts as long was a stall, and does not count.
+/// An overload is over this long after the last round that showed it. A round that lasts as long was a stall,
+/// and does not count.
 const OVERLOAD_EXPIRY: Duration = Duration::from_secs(1);
 /// The backlog counts no more calls than this, which bounds its memory.
 const MAX_OPEN: usize = 1 << 14;
 
-/// The calls that the algorithm has taken and not answered. A call whose client has gone still counts, because its work is still done.
+/// The calls that the algorithm has taken and not answered. A call whose client has gone still counts,
+/// because its work is still done.
 pub(super) struct Backlog {
     /// When each call was admitted, and in which round.
     open: HashMap<Caller, (Instant, u64)>,
     round: Round,
-    /// The total duration and the answers of past rounds, as exponentially decaying sums. Answers come in batches, so one round alone
-    /// would be a poor estimate.
+    /// The total duration and the answers of past rounds, as exponentially decaying sums. Answers come in
+    /// batches, so one round alone would be a poor estimate.
     busy_time: Duration,
     answers: f64,
     overloaded_until: Instant,
@@ -80,7 +85,8 @@ impl Backlog {
         self.open.contains_key(&caller)
     }
 
-    /// Returns how long a new call would wait, or `None` if there is no standing queue, or the queue does not move.
+    /// Returns how long a new call would wait, or `None` if there is no standing queue, or the queue does not
+    /// move.
     pub(super) fn expected_wait(&mut self, now: Instant) -> Option<Duration> {
         self.end_round_if_due(now);
         // The wait is the average time per answer, times the open calls.

@@ -1,7 +1,8 @@
 //! Streams a node's data files as a backup (`proto/backup.proto`).
 //!
-//! A node answers a read only when its log has every write that was acknowledged before, and a reply leaves only when the records before
-//! it are on the disk. So the files have all those writes once the node itself has answered a read.
+//! A node answers a read only when its log has every write that was acknowledged before, and a reply leaves
+//! only when the records before it are on the disk. So the files have all those writes once the node itself
+//! has answered a read.
 use std::sync::Arc;
 
 use serde_json::Value as Json;
@@ -46,8 +47,9 @@ impl Service {
                 "with `reads = eventual` no server knows that it has all writes; stop the tail, and restore from its data folder",
             ));
         }
-        // In chain replication, a server other than the tail relays the read, so its answer says nothing about its own log. A role
-        // changes only with the epoch, so the same epoch before and after proves that this node was the tail throughout.
+        // In chain replication, a server other than the tail relays the read, so its answer says nothing
+        // about its own log. A role changes only with the epoch, so the same epoch before and after proves
+        // that this node was the tail throughout.
         let before = self.role_and_epoch().await?;
         if before.as_ref().is_some_and(|(role, _)| role != "tail" && role != "alone") {
             return Err(elsewhere());

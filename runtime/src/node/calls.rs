@@ -1,7 +1,7 @@
 //! The calls of clients that wait for the node's answer.
 //!
-//! A session is a client id and a call number, by which the algorithm recognizes a retry. `Backlog` estimates how long a new call would
-//! wait, so that the node can refuse one that would miss its deadline.
+//! A session is a client id and a call number, by which the algorithm recognizes a retry. `Backlog` estimates
+//! how long a new call would wait, so that the node can refuse one that would miss its deadline.
 use std::{
     collections::HashMap,
     hash::{BuildHasher, RandomState},
@@ -27,14 +27,15 @@ use crate::{
     proto::Session,
 };
 
-/// The maximum number of calls that wait at one node. The node also has this many client ids, which it assigns round-robin to calls that
-/// arrive without a session.
+/// The maximum number of calls that wait at one node. The node also has this many client ids, which it
+/// assigns round-robin to calls that arrive without a session.
 pub(super) const MAX_CALLS: usize = 1_024;
 pub(super) const CALL_TIMEOUT: Duration = Duration::from_secs(10);
-/// While fewer calls than this are waiting, the node admits every call. Its estimate of the wait may be wrong, and these calls correct it.
+/// While fewer calls than this are waiting, the node admits every call. Its estimate of the wait may be
+/// wrong, and these calls correct it.
 const MIN_CALLS: usize = 32;
-/// After an answer has come too late for its client, this threshold replaces `MIN_CALLS`, and grows back by one each second. A jump back to
-/// `MIN_CALLS` would make a whole queue of calls late again.
+/// After an answer has come too late for its client, this threshold replaces `MIN_CALLS`, and grows back by
+/// one each second. A jump back to `MIN_CALLS` would make a whole queue of calls late again.
 const MIN_CALLS_IF_LATE: usize = 4;
 /// The node remembers the latest write of this many clients, and then starts over.
 const MAX_CLIENTS: usize = 1 << 16;
@@ -61,18 +62,22 @@ pub(super) type Reply = oneshot::Sender<Result<(Session, Option<Answer<String>>)
 pub(super) struct Calls {
     id: NodeId,
     pub(super) sessions: Sessions,
-    /// Says which of the algorithm's coordinators this node reaches, if each client has a fixed one: its id modulo their number.
+    /// Says which of the algorithm's coordinators this node reaches, if each client has a fixed one: its id
+    /// modulo their number.
     pub(super) is_coordinator_up: Vec<bool>,
     waiting: HashMap<Caller, WaitingCall>,
-    /// The number of each client's latest write that was answered here. The algorithms silently ignore an earlier one.
+    /// The number of each client's latest write that was answered here. The algorithms silently ignore an
+    /// earlier one.
     latest_write: HashMap<ClientId, u64>,
-    /// The calls that the algorithm has taken and not answered. Unlike `waiting`, this keeps those whose clients have gone.
+    /// The calls that the algorithm has taken and not answered. Unlike `waiting`, this keeps those whose
+    /// clients have gone.
     backlog: Backlog,
     /// Lets the gRPC server refuse calls by itself while the node is full.
     pub(super) shedder: Arc<Shedder>,
     last_late_answer: Option<Instant>,
     pub(super) answered: u64,
-    /// The calls that were refused for overload, and those that were dropped because their clients had given up.
+    /// The calls that were refused for overload, and those that were dropped because their clients had given
+    /// up.
     pub(super) refused: u64,
     pub(super) expired: u64,
 }
@@ -85,8 +90,8 @@ struct WaitingCall {
     is_read: Option<bool>,
 }
 
-/// Returns the overload error for an attempt that the algorithm has not seen. It names its node, because an older follower passes it on
-/// unchanged.
+/// Returns the overload error for an attempt that the algorithm has not seen. It names its node, because an
+/// older follower passes it on unchanged.
 pub(super) fn overloaded(id: NodeId, why: &str, expected_wait: Option<Duration>) -> Status {
     let why = format!("this node is overloaded: {why}. This try has not taken effect; try again later");
     let wait = expected_wait.map(|wait| (EXPECTED_WAIT, wait.as_millis().to_string()));
@@ -150,8 +155,8 @@ impl Calls {
         self.sessions.open(is_read)
     }
 
-    /// Returns whether more numbers must be reserved. One iteration of the event loop gives an id out at most twice. Each coordinator may
-    /// make the node skip it once more.
+    /// Returns whether more numbers must be reserved. One iteration of the event loop gives an id out at most
+    /// twice. Each coordinator may make the node skip it once more.
     pub(super) fn needs_session_numbers(&self) -> bool {
         self.sessions.spare_numbers() <= 2 + self.is_coordinator_up.len() as u64
     }
@@ -218,8 +223,8 @@ impl Calls {
         is_outdated.then(|| Reason::SessionOutdated.status(why, session_metadata(session_of(caller))))
     }
 
-    /// Refuses a call if too many are open, or if it would wait for more than half of the time that it has `left`. The other half is the
-    /// margin for errors of the estimate.
+    /// Refuses a call if too many are open, or if it would wait for more than half of the time that it has
+    /// `left`. The other half is the margin for errors of the estimate.
     fn overload_refusal(&mut self, caller: Option<Caller>, left: Duration, now: Instant) -> Option<Status> {
         let expected_wait = self.backlog.expected_wait(now);
         let regained = |then: Instant| MIN_CALLS_IF_LATE + (now - then).as_secs() as usize;
@@ -238,7 +243,8 @@ impl Calls {
         self.refused += 1;
         self.backlog.on_refusal();
         let refusal = overloaded(self.id, &why, expected_wait);
-        // Only this refusal holds for every call, whatever its session and its deadline, so the gRPC server may repeat it by itself.
+        // Only this refusal holds for every call, whatever its session and its deadline, so the gRPC server
+        // may repeat it by itself.
         if is_full {
             self.shedder.cache_refusal(&refusal, expected_wait);
         }

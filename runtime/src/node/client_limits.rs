@@ -1,7 +1,8 @@
-//! Fails a client's call with `RESOURCE_EXHAUSTED` if the node has too many connections, or too many unread answers. Each connection has
-//! a `Slot`, which keeps the counts.
+//! Fails a client's call with `RESOURCE_EXHAUSTED` if the node has too many connections, or too many unread
+//! answers. Each connection has a `Slot`, which keeps the counts.
 //!
-//! An answer above 1 KiB counts against its connection until it is written to the socket, so clients that stop reading cannot use up the memory.
+//! An answer above 1 KiB counts against its connection until it is written to the socket, so clients that
+//! stop reading cannot use up the memory.
 use std::{collections::HashMap, sync::Arc};
 
 use http_body_util::{BodyExt, BodyStream, StreamBody};
@@ -20,7 +21,8 @@ use super::{
 };
 use crate::warn;
 
-/// An answer up to this length is never refused, so a write always gets its result. The limit on calls bounds such answers.
+/// An answer up to this length is never refused, so a write always gets its result. The limit on calls bounds
+/// such answers.
 const MAX_UNCOUNTED_BYTES: usize = 1 << 10;
 
 fn exhausted(reason: &str, why: String) -> Status {
@@ -51,7 +53,8 @@ impl AsRef<[u8]> for UnreadBytes {
     }
 }
 
-/// Counts the answer's bytes against its connection until they are written to the socket. Fails if too many are unread already.
+/// Counts the answer's bytes against its connection until they are written to the socket. Fails if too many
+/// are unread already.
 pub(super) async fn count_until_read(
     response: http::Response<Body>,
     slot: &Arc<Slot>,
@@ -84,8 +87,8 @@ impl LongAnswerBudget {
         LongAnswerBudget(Arc::new(Semaphore::new(LongAnswerBudget::MAX_BYTES)))
     }
 
-    /// Reserves room for a long answer, or refuses it. A spawned task frees the room once the tasks that are ready now have run, which is
-    /// about when the answer reaches `count_until_read`.
+    /// Reserves room for a long answer, or refuses it. A spawned task frees the room once the tasks that are
+    /// ready now have run, which is about when the answer reaches `count_until_read`.
     pub(super) fn admit(&self, bytes: usize) -> Result<(), Status> {
         if bytes > LongAnswerBudget::LONG_ANSWER_BYTES {
             let room = self.0.clone().try_acquire_many_owned(bytes.min(LongAnswerBudget::MAX_BYTES) as u32);

@@ -1,7 +1,8 @@
-//! Ties a node's monotonic clock to the wall clock of its machine, and compares it with the clocks of the peers.
+//! Ties a node's monotonic clock to the wall clock of its machine, and compares it with the clocks of the
+//! peers.
 //!
-//! Some algorithms are safe only if each clock is within a bound of the true time. Their nodes stop serving when the comparison shows
-//! that their own clock is the wrong one. Other algorithms only log a warning.
+//! Some algorithms are safe only if each clock is within a bound of the true time. Their nodes stop serving
+//! when the comparison shows that their own clock is the wrong one. Other algorithms only log a warning.
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use synod_protocol::{NodeId, Time};
@@ -10,7 +11,8 @@ use crate::warn;
 
 /// The key of the gRPC metadata in which a node tells a peer its time, in nanoseconds since 1970.
 pub(super) const CLOCK: &str = "synod-clock";
-/// An algorithm without a bound on clocks gets a warning from this offset on, because logs and spans no longer line up.
+/// An algorithm without a bound on clocks gets a warning from this offset on, because logs and spans no
+/// longer line up.
 const WARNING_OFFSET: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Copy)]
@@ -27,8 +29,8 @@ fn wall_time() -> Time {
 }
 
 impl Clock {
-    /// Reads the monotonic clock and the wall clock together. The thread may be preempted between the two, so this keeps the quickest of
-    /// five attempts.
+    /// Reads the monotonic clock and the wall clock together. The thread may be preempted between the two, so
+    /// this keeps the quickest of five attempts.
     pub(super) fn start(bound: Option<Duration>) -> Clock {
         let read_both = || {
             let moment = Instant::now();
@@ -39,8 +41,8 @@ impl Clock {
         Clock { bound, booted, at_boot }
     }
 
-    /// Returns the time to compare with peers, in nanoseconds since 1970. An algorithm with a bound never sees a jump of the wall clock,
-    /// so the comparison must not see one either.
+    /// Returns the time to compare with peers, in nanoseconds since 1970. An algorithm with a bound never
+    /// sees a jump of the wall clock, so the comparison must not see one either.
     pub(super) fn read(&self) -> u64 {
         self.bound.map_or_else(wall_time, |_| self.at_boot.after(self.booted.elapsed())).0
     }
@@ -50,16 +52,19 @@ impl Clock {
         Duration::from_secs(if self.bound.is_some() { 1 } else { 10 })
     }
 
-    /// Returns by how many seconds a peer's clock is certainly ahead, or a negative number if it is behind. The peer read `theirs` during
-    /// a round trip that began at `before`, so a reading within that round trip gives 0.
+    /// Returns by how many seconds a peer's clock is certainly ahead, or a negative number if it is behind.
+    /// The peer read `theirs` during a round trip that began at `before`, so a reading within that round trip
+    /// gives 0.
     pub(super) fn offset(&self, before: u64, theirs: u64) -> f64 {
         (i128::from(theirs) - i128::from(theirs.clamp(before, self.read().max(before)))) as f64 / 1e9
     }
 
-    /// Says why the node must not serve. Two clocks within the bound differ by at most twice the bound. Of two that differ by more,
-    /// either may be wrong, so the node goes with the majority, and first waits for half of the cluster.
+    /// Says why the node must not serve. Two clocks within the bound differ by at most twice the bound. Of
+    /// two that differ by more, either may be wrong, so the node goes with the majority, and first waits for
+    /// half of the cluster.
     ///
-    /// A peer of an earlier release reports no clock, and has the offset NaN. It counts towards the half, but has no vote on the offset.
+    /// A peer of an earlier release reports no clock, and has the offset NaN. It counts towards the half, but
+    /// has no vote on the offset.
     pub(super) fn reason_to_pause(&self, offsets: &[(NodeId, Option<f64>)]) -> Option<String> {
         let limit = self.bound.map_or(WARNING_OFFSET, |bound| 2 * bound);
         let compared = offsets.iter().filter_map(|(peer, offset)| Some((peer, (*offset)?)));

@@ -1,8 +1,10 @@
-//! Migrates a node's write-ahead log from the encoding of an earlier release to the current one, at the first boot after an upgrade.
+//! Migrates a node's write-ahead log from the encoding of an earlier release to the current one, at the first
+//! boot after an upgrade.
 //!
-//! The old encoding identifies fields and enum variants by position, so reordering them in a user's state machine would silently change the
-//! stored data. The migration replaces the log by a snapshot that identifies them by name. The node cannot tell whether the types were
-//! reordered already, so it keeps a copy of the old files.
+//! The old encoding identifies fields and enum variants by position, so reordering them in a user's state
+//! machine would silently change the stored data. The migration replaces the log by a snapshot that
+//! identifies them by name. The node cannot tell whether the types were reordered already, so it keeps a copy
+//! of the old files.
 use std::{fs, io, path::Path};
 
 use synod_runtime_driver::Parts;
@@ -12,8 +14,8 @@ use crate::{Error, backup::archive::log_files, warn};
 
 const OLD_FILES_FOLDER: &str = "before-names";
 
-/// Backs up the log, and replaces it by a snapshot of `encoded_state`. Returns the length of the snapshot, or `None` if it could not be
-/// encoded or written.
+/// Backs up the log, and replaces it by a snapshot of `encoded_state`. Returns the length of the snapshot, or
+/// `None` if it could not be encoded or written.
 pub(super) fn convert(
     log: &mut Log,
     data_folder: &Path,
@@ -34,7 +36,8 @@ pub(super) fn convert(
     Ok(written.ok())
 }
 
-/// Copies the files, unless an earlier boot has done so. The folder is renamed last, so a crash cannot leave an incomplete backup.
+/// Copies the files, unless an earlier boot has done so. The folder is renamed last, so a crash cannot leave
+/// an incomplete backup.
 fn back_up_log_files(data_folder: &Path, backup_folder: &Path) -> io::Result<()> {
     if backup_folder.exists() {
         return Ok(());

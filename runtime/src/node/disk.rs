@@ -1,4 +1,5 @@
-//! The thread that writes the log. One fsync covers all records that came during the one before (group commit).
+//! The thread that writes the log. One fsync covers all records that came during the one before (group
+//! commit).
 use std::{
     fs, io,
     path::{Path, PathBuf},
@@ -19,7 +20,8 @@ use crate::{Error, metrics::Histogram, proto::SnapshotResponse, warn};
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 enum Job {
-    /// Each frame is one encoded record with its checksum. `records` is the length of the whole log after them.
+    /// Each frame is one encoded record with its checksum. `records` is the length of the whole log after
+    /// them.
     Write { frames: Vec<u8>, records: u64 },
     /// The function encodes the node's durable state, part by part.
     Snapshot(EncodeParts),
@@ -91,7 +93,8 @@ impl Disk {
         }
     }
 
-    /// A snapshot is due when the log outweighs the last one, so that snapshots take time in proportion to what is written.
+    /// A snapshot is due when the log outweighs the last one, so that snapshots take time in proportion to
+    /// what is written.
     pub(super) fn wants_snapshot(&self) -> bool {
         let is_due = self.log_bytes > self.min_bytes_between_snapshots.max(self.snapshot_bytes);
         self.snapshot_in_progress.is_none() && (is_due || !self.snapshot_waiters.is_empty())
@@ -140,7 +143,8 @@ impl Disk {
     }
 }
 
-/// Notices that the data folder was removed or exchanged. An open file outlives its name, so the log itself would go on without an error.
+/// Notices that the data folder was removed or exchanged. An open file outlives its name, so the log itself
+/// would go on without an error.
 struct FolderCheck {
     data: PathBuf,
     /// The file that identifies the data folder. While it is open, no other file gets its inode.

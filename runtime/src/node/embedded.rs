@@ -62,7 +62,8 @@ impl RunningNode {
         Ok(node)
     }
 
-    /// Shuts the node down as SIGTERM does, and waits until its port and its data folder are free. A Raft leader first hands over.
+    /// Shuts the node down as SIGTERM does, and waits until its port and its data folder are free. A Raft
+    /// leader first hands over.
     ///
     /// # Errors
     /// The node had failed, and [`ended`](RunningNode::ended) has not reported that yet.
@@ -71,7 +72,8 @@ impl RunningNode {
         self.ended().await
     }
 
-    /// Waits until the node ends by itself, which it does only if it fails. This is safe to cancel, as in `tokio::select!`.
+    /// Waits until the node ends by itself, which it does only if it fails. This is safe to cancel, as in
+    /// `tokio::select!`.
     ///
     /// # Errors
     /// The node's disk has failed, a peer has refused its data folder, or its state machine has panicked.

@@ -1,4 +1,5 @@
-//! The event loop of a node. It delivers messages, calls and timers to the algorithm, and passes the algorithm's records to the disk.
+//! The event loop of a node. It delivers messages, calls and timers to the algorithm, and passes the
+//! algorithm's records to the disk.
 //!
 //! A periodic check expires calls, notices a disk that hangs, and updates the node's readiness.
 use std::{
@@ -45,19 +46,20 @@ const MAX_WAITING_OUTPUTS: usize = 1 << 16;
 const MAX_UNSYNCED_BYTES: u64 = 64 << 20;
 /// The time that open calls get to finish during a shutdown.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(1);
-/// A disk hangs when a write has waited for this many checks. Elapsed time would wrongly blame the disk after the whole process was
-/// suspended.
+/// A disk hangs when a write has waited for this many checks. Elapsed time would wrongly blame the disk after
+/// the whole process was suspended.
 const HUNG_AFTER_CHECKS: u32 = 50;
 
-/// A message to the loop from another part of this process. Unlike the inputs of peers and clients, it is taken even while the node is
-/// full.
+/// A message to the loop from another part of this process. Unlike the inputs of peers and clients, it is
+/// taken even while the node is full.
 pub(super) enum Control {
     Disk(disk::Report),
     Status(oneshot::Sender<proto::StatusResponse>),
     /// Asks for the algorithm's report, and for the peers that the node reaches.
     Report(oneshot::Sender<(Report, Vec<NodeId>)>),
     Metrics(oneshot::Sender<Vec<Metric>>),
-    /// Asks for a new session, and for the leader that the node knows. The client may give back a session that it has finished with.
+    /// Asks for a new session, and for the leader that the node knows. The client may give back a session
+    /// that it has finished with.
     OpenSession(Option<proto::Session>, oneshot::Sender<(proto::Session, Option<u64>)>),
     Snapshot(disk::SnapshotWaiter),
     Stop,
@@ -79,8 +81,8 @@ pub(super) struct Outputs {
     pub(super) host: Option<Arc<ReplicaHost>>,
 }
 
-/// The algorithm's messages and answers leave through this trait. `send` and `answer` only fill queues. Other tasks of this thread empty
-/// them, and so nothing leaves before the loop awaits something.
+/// The algorithm's messages and answers leave through this trait. `send` and `answer` only fill queues. Other
+/// tasks of this thread empty them, and so nothing leaves before the loop awaits something.
 impl Wire for Outputs {
     fn send(&mut self, to: NodeId, parcel: Parcel) -> Result<(), Loss> {
         self.peers.send(to, parcel)
@@ -105,12 +107,14 @@ impl Wire for Outputs {
         self.calls.answer(caller, answer, Instant::now())
     }
 
-    /// Returns whether the peer can decode messages that are encoded with field names. A node of an earlier release cannot.
+    /// Returns whether the peer can decode messages that are encoded with field names. A node of an earlier
+    /// release cannot.
     fn reads_names(&self, peer: NodeId) -> bool {
         self.peers.reads_names(peer)
     }
 
-    /// Returns whether the caller decodes its answer to the algorithm's own Rust type, and so does not need plain JSON.
+    /// Returns whether the caller decodes its answer to the algorithm's own Rust type, and so does not need
+    /// plain JSON.
     fn is_typed(&self, caller: Caller) -> bool {
         self.calls.is_typed(caller)
     }
@@ -139,7 +143,8 @@ pub(super) struct EventLoop {
     /// For how many periodic checks the log and the peer table's file have each waited for the disk.
     log_stalled_checks: u32,
     peer_table_stalled_checks: u32,
-    /// Why the node takes no step: its disk hangs, or its clock is wrong. To its peers it looks like a node that has crashed.
+    /// Why the node takes no step: its disk hangs, or its clock is wrong. To its peers it looks like a node
+    /// that has crashed.
     pub(super) pause_reason: Option<String>,
     pub(super) readiness: Readiness,
     /// The leadership transfer during a shutdown.
@@ -176,7 +181,8 @@ impl EventLoop {
         }
     }
 
-    /// Runs the node until an error, or until a shutdown has transferred the leadership and drained the open calls.
+    /// Runs the node until an error, or until a shutdown has transferred the leadership and drained the open
+    /// calls.
     pub(super) async fn run(mut self, mut inputs: Inputs, server: ServerHandle) -> Result<(), Error> {
         let mut periodic_check = time::interval(CHECK_INTERVAL);
         let mut was_leader = false;
@@ -195,7 +201,8 @@ impl EventLoop {
             if let Some(next_tick) = next_tick.filter(|_| !is_due_now) {
                 let deadline =
                     time::Instant::from_std(self.info.clock.booted) + Duration::from_nanos(next_tick.0);
-                // Most steps move a timer to a later time. An occasional early wake-up is cheaper than resetting tokio's timer each time.
+                // Most steps move a timer to a later time. An occasional early wake-up is cheaper than
+                // resetting tokio's timer each time.
                 if timer.is_elapsed() || deadline < timer.deadline() {
                     timer.as_mut().reset(deadline);
                 }
@@ -295,13 +302,14 @@ impl EventLoop {
         }
     }
 
-    /// Warns if the config file lacks a current voter. A node that has lost its data asks only the peers in that file whether a cluster
-    /// exists, and could otherwise start a second one.
+    /// Warns if the config file lacks a current voter. A node that has lost its data asks only the peers in
+    /// that file whether a cluster exists, and could otherwise start a second one.
     fn warn_of_outdated_file(&self, voters: &[NodeId]) {
         let NodeInfo { id, members, live_config, .. } = &*self.info;
         let current = live_config.get();
         let missing = voters.iter().find(|voter| current.addresses.file().member(**voter).is_none());
-        // The risk exists only if the algorithm replicates its membership, and this node is one of the first members (`members.ids`).
+        // The risk exists only if the algorithm replicates its membership, and this node is one of the first
+        // members (`members.ids`).
         if let Some(missing) = missing.filter(|_| members.changes_are_in_log() && members.ids.contains(id)) {
             warn(&format!(
                 "the config of {id} lacks the voter {missing}. Add it, or always start {id} with --join, so that {id} cannot begin a \
@@ -310,7 +318,8 @@ impl EventLoop {
         }
     }
 
-    /// Decides whether the node is paused and whether it is ready for clients, and publishes the result for its peers.
+    /// Decides whether the node is paused and whether it is ready for clients, and publishes the result for
+    /// its peers.
     fn update_readiness(&mut self) {
         let hung = self.is_disk_hung().then(|| {
             format!("{DISK_HANGS}: an fsync has taken more than {:?}", CHECK_INTERVAL * HUNG_AFTER_CHECKS)
@@ -355,7 +364,8 @@ impl EventLoop {
             || self.machine.waiting() < MAX_WAITING_OUTPUTS && self.disk.unsynced_bytes < MAX_UNSYNCED_BYTES
     }
 
-    /// Passes the new records to the disk. It also begins a snapshot and reserves session numbers when those are due.
+    /// Passes the new records to the disk. It also begins a snapshot and reserves session numbers when those
+    /// are due.
     fn flush(&mut self) -> Result<(), Error> {
         let (frames, records) =
             self.machine.flush(self.now()).map_err(|error| Error::Machine(error.to_string()))?;
@@ -376,7 +386,8 @@ impl EventLoop {
             Control::Disk(report) => {
                 if let Some(records) = self.disk.handle_report(report)? {
                     self.log_stalled_checks = 0;
-                    // An fsync has made this many records durable. The peer table and the links note that, and the waiting outputs leave.
+                    // An fsync has made this many records durable. The peer table and the links note that,
+                    // and the waiting outputs leave.
                     self.peer_table.note_own_records(records);
                     self.outputs.peers.note_synced(records);
                     self.machine.synced(self.now(), records, &mut self.outputs);

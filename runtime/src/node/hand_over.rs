@@ -1,4 +1,5 @@
-//! A leader that is shutting down first makes another node the leader, which spares the cluster an election timeout.
+//! A leader that is shutting down first makes another node the leader, which spares the cluster an election
+//! timeout.
 use std::time::{Duration, Instant};
 
 use serde_json::json;
@@ -24,7 +25,8 @@ pub(super) struct HandOver {
 impl HandOver {
     /// Returns the error if the algorithm has refused the transfer.
     ///
-    /// Raft denies a transfer during a change of members. To wait then would only prolong the outage, because the node takes no calls.
+    /// Raft denies a transfer during a change of members. To wait then would only prolong the outage, because
+    /// the node takes no calls.
     fn denial(&mut self) -> Option<Status> {
         let Ok(Ok((_, Some(Answer::Done(json))))) = self.answer.try_recv() else { return None };
         // `Response::read` turns a response that denies the request into an error.
@@ -33,14 +35,15 @@ impl HandOver {
 }
 
 impl EventLoop {
-    /// Asks the algorithm for a transfer to the voter that is best prepared. Does nothing if the algorithm has no such request.
+    /// Asks the algorithm for a transfer to the voter that is best prepared. Does nothing if the algorithm
+    /// has no such request.
     pub(super) fn begin_hand_over(&mut self) {
         let id = self.info.id;
         let status = self.status();
         let voters =
             self.outputs.peers.reachable().into_iter().filter(|(peer, _)| status.voters.contains(&peer.0));
-        // Each peer comes with its latest progress report. A ready voter is preferred, and then the highest commit index. A peer that sends
-        // no reports counts as ready.
+        // Each peer comes with its latest progress report. A ready voter is preferred, and then the highest
+        // commit index. A peer that sends no reports counts as ready.
         let best =
             voters.max_by_key(|(_, report)| report.map_or((true, 0), |it| (it.is_ready, it.commit_index)));
         // A node is paused while its disk hangs or its clock is wrong, and then takes no step.
@@ -48,16 +51,17 @@ impl EventLoop {
         let Some((to, _)) = best.filter(|_| is_active_leader) else {
             return;
         };
-        // The node requests the transfer as its own client. Recorded calls must be numbered from 1 for each client, so the id includes the
-        // boot count. The id cannot collide with one from `Calls::open`, whose bits 10 to 16 hold a node's id and are zero here.
+        // The node requests the transfer as its own client. Recorded calls must be numbered from 1 for each
+        // client, so the id includes the boot count. The id cannot collide with one from `Calls::open`, whose
+        // bits 10 to 16 hold a node's id and are zero here.
         let client = ClientId(0b111 << 29 | (self.info.boots as u32 & 0xfff) << 17 | id.0);
         let caller = Caller { client, number: 1, via: id };
         let request = json!({ "transfer_leadership": to.0 }).to_string();
         let (reply, answer) = oneshot::channel();
         let no_deadline = None;
         let no_parent_span = None;
-        // `admit` adds the call to the table of open calls, which passes its response to `reply`. A node with too many calls still
-        // transfers leadership, and only misses a denial.
+        // `admit` adds the call to the table of open calls, which passes its response to `reply`. A node with
+        // too many calls still transfers leadership, and only misses a denial.
         let _ = self.outputs.calls.admit(
             Some(Session { client: client.0, number: 1 }),
             no_deadline,
@@ -77,7 +81,8 @@ impl EventLoop {
         }
     }
 
-    /// Returns whether the transfer is still running. The node stays until it hears from the next leader, which may need its vote.
+    /// Returns whether the transfer is still running. The node stays until it hears from the next leader,
+    /// which may need its vote.
     pub(super) fn is_handing_over(&mut self) -> bool {
         let Some(hand_over) = &mut self.hand_over else { return false };
         let to = hand_over.to;

@@ -1,6 +1,7 @@
 //! gRPC's health service, and the pages `/readyz`, `/livez` and `/metrics`.
 //!
-//! `tonic_health` has a service too. Its `Watch` fails for an unknown name, where the protocol asks for `SERVICE_UNKNOWN`.
+//! `tonic_health` has a service too. Its `Watch` fails for an unknown name, where the protocol asks for
+//! `SERVICE_UNKNOWN`.
 use std::pin::Pin;
 
 use axum::{Router, http::StatusCode, routing::get};

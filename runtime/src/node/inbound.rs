@@ -1,8 +1,10 @@
-//! The gRPC server for the other nodes: authenticates each peer, and passes the messages of its stream to the event loop.
+//! The gRPC server for the other nodes: authenticates each peer, and passes the messages of its stream to the
+//! event loop.
 //!
-//! A peer identifies itself in metadata: `Hello` has its id, cluster and incarnation, and `Origin` the members that its cluster began
-//! with. A *probe* is a stream that only asks whether it would be accepted. Each envelope carries one message. Apart from the stream, a
-//! peer reports its count of durable records and its `Standing` (readiness and commit index).
+//! A peer identifies itself in metadata: `Hello` has its id, cluster and incarnation, and `Origin` the
+//! members that its cluster began with. A *probe* is a stream that only asks whether it would be accepted.
+//! Each envelope carries one message. Apart from the stream, a peer reports its count of durable records and
+//! its `Standing` (readiness and commit index).
 use std::{
     sync::{Arc, atomic::Ordering::Relaxed},
     time::Instant,
@@ -43,7 +45,8 @@ pub(super) const ADDRESS: &str = "synod-address";
 pub(super) const SENDS_REPORTS: &str = "synod-reports";
 /// The value of this key is the size of the peer's key-value store.
 pub(super) const STORE_BYTES: &str = "synod-store-bytes";
-/// A peer that does not set this key must be sent the compact encoding, without the names of fields and variants.
+/// A peer that does not set this key must be sent the compact encoding, without the names of fields and
+/// variants.
 pub(super) const READS_FIELD_NAMES: &str = "synod-names";
 /// A peer sets this key while it handles no messages, so that the others do not count it as reachable.
 pub(super) const PAUSED: &str = "synod-paused";
@@ -53,7 +56,8 @@ pub(super) const MAX_ENVELOPE_BYTES: usize = 64 << 20;
 pub(super) struct InboundMessage {
     pub(super) stream: Arc<Stream>,
     pub(super) parcel: Parcel,
-    /// The parcel's share of its stream's byte budget. A stream is not read while its queued parcels use up `MAX_ENVELOPE_BYTES`.
+    /// The parcel's share of its stream's byte budget. A stream is not read while its queued parcels use up
+    /// `MAX_ENVELOPE_BYTES`.
     pub(super) permit: OwnedSemaphorePermit,
 }
 
@@ -75,8 +79,8 @@ pub(super) struct Service {
     pub(super) to_node: mpsc::Sender<InboundMessage>,
     /// The peers' data folders as last seen, by which the node refuses a peer that has lost data.
     pub(super) peer_table: PeerTable,
-    /// Whether a peer with a replaced disk is safe to admit while some node runs Synod's first release, which can mistake that disk for the
-    /// peer's original one.
+    /// Whether a peer with a replaced disk is safe to admit while some node runs Synod's first release, which
+    /// can mistake that disk for the peer's original one.
     pub(super) takes_replaced_disks: bool,
     pub(super) links: Arc<Links>,
 }
@@ -85,7 +89,8 @@ fn metadata<M: Message + Default, T>(request: &Request<T>, name: &str) -> Option
     M::decode(request.metadata().get_bin(name)?.to_bytes().ok()?).ok()
 }
 
-/// Separates a request's metadata from its body. A streaming body is not `Sync`, so the whole request cannot be borrowed across an await.
+/// Separates a request's metadata from its body. A streaming body is not `Sync`, so the whole request cannot
+/// be borrowed across an await.
 fn split<T>(request: Request<T>) -> (Request<()>, T) {
     let (metadata, extensions, message) = request.into_parts();
     (Request::from_parts(metadata, extensions, ()), message)
@@ -107,7 +112,8 @@ impl Service {
             return Err(Status::permission_denied(format!("the certificate is not that of {from}")));
         }
         let origin: Option<Origin> = metadata(request, ORIGIN);
-        // A node with an empty folder sends a probe without an algorithm, to learn how often its disk was replaced.
+        // A node with an empty folder sends a probe without an algorithm, to learn how often its disk was
+        // replaced.
         let asks_for_replacement_count =
             hello.algorithm.is_empty() && origin.as_ref().is_some_and(|it| it.is_probe);
         if (&hello.cluster, hello.to) != (&config.name, id.0)
@@ -121,15 +127,18 @@ impl Service {
         // The peer must agree on the cluster's first members, and on the settings that cannot change.
         members.check_peer((*id, from), origin.as_ref(), request.metadata())?;
         let address = request.metadata().get(ADDRESS).and_then(|it| it.to_str().ok());
-        // An announced address counts only if the algorithm's log manages membership, and if a config file could have that address too.
+        // An announced address counts only if the algorithm's log manages membership, and if a config file
+        // could have that address too.
         let announced_address =
             address.filter(|it| members.changes_are_in_log() && self.info.check_address(from, it).is_ok());
         if from == *id || announced_address.is_none() && live_config.get().config.member(from).is_none() {
             return Err(Status::failed_precondition(format!("{from} is not a peer of {id} in its config")));
         }
-        // The profile describes the peer's data folder. The peer table compares the handshake with what it last saw of that peer.
+        // The profile describes the peer's data folder. The peer table compares the handshake with what it
+        // last saw of that peer.
         let profile = DiskProfile::read(request.metadata());
-        // A peer that sends its address runs a release that can also read members' addresses in the replicated log.
+        // A peer that sends its address runs a release that can also read members' addresses in the
+        // replicated log.
         let reads_addresses = address.is_some();
         let handshake = PeerHandshake { hello, origin, profile, reported_records, reads_addresses };
         self.check_address_of_new_disk(&handshake).await?;
@@ -143,17 +152,20 @@ impl Service {
         Ok(handshake)
     }
 
-    /// Checks that a peer with a replaced disk is the process at its configured address, and not one that was started elsewhere by mistake.
-    /// This matters if the algorithm's log does not manage membership, because the new disk then supersedes the old one at once.
+    /// Checks that a peer with a replaced disk is the process at its configured address, and not one that was
+    /// started elsewhere by mistake. This matters if the algorithm's log does not manage membership, because
+    /// the new disk then supersedes the old one at once.
     async fn check_address_of_new_disk(&self, handshake: &PeerHandshake) -> Result<(), Status> {
         let NodeInfo { id, members, live_config, greeting, .. } = &*self.info;
-        // The profile identifies the peer's data folder. A peer of an earlier release sends none, so probing it would prove nothing.
+        // The profile identifies the peer's data folder. A peer of an earlier release sends none, so probing
+        // it would prove nothing.
         let can_be_probed = handshake.profile.is_some() && !handshake.is_probe();
         if members.changes_are_in_log() || !can_be_probed || !self.peer_table.is_new_disk(&handshake.hello) {
             return Ok(());
         }
         let (current, from) = (live_config.get(), NodeId(handshake.hello.from));
-        // This node probes the configured address with its own handshake (`greeting`). The answer names the data folder in use there.
+        // This node probes the configured address with its own handshake (`greeting`). The answer names the
+        // data folder in use there.
         let answers =
             outbound::probe(&current.config, current.tls.as_ref(), greeting, &[from], tls::PING_TIMEOUT)
                 .await;
@@ -166,14 +178,16 @@ impl Service {
         )))
     }
 
-    /// Returns the outbound link to the caller. Returns `None` if the caller has no records yet and the link leads to a process with
-    /// another data folder: two processes then claim one node id, and the empty one must not change the link's state.
+    /// Returns the outbound link to the caller. Returns `None` if the caller has no records yet and the link
+    /// leads to a process with another data folder: two processes then claim one node id, and the empty one
+    /// must not change the link's state.
     fn link_to(&self, handshake: &PeerHandshake) -> Option<Arc<Link>> {
         let link = self.links.get(NodeId(handshake.hello.from))?;
         (handshake.has_records() || !link.is_to_other_folder(handshake.hello.folder)).then_some(link)
     }
 
-    /// Builds a response whose metadata describes this node's data folder, and what this node knows of the caller's.
+    /// Builds a response whose metadata describes this node's data folder, and what this node knows of the
+    /// caller's.
     fn response_with_profile<T>(&self, handshake: &PeerHandshake, message: T) -> Response<T> {
         let mut response = Response::new(message);
         self.peer_table.profile_for(handshake.hello.from).write(response.metadata_mut());
@@ -187,14 +201,16 @@ impl Progress for Service {
         let (request, Synced { records, standing }) = split(request);
         let handshake = self.admit(&request, records).await?;
         if let Some(link) = self.link_to(&handshake) {
-            // The link stores the peer's standing, and what `PAUSED`, `STORE_BYTES` and `READS_FIELD_NAMES` say.
+            // The link stores the peer's standing, and what `PAUSED`, `STORE_BYTES` and `READS_FIELD_NAMES`
+            // say.
             link.note_peer_report(standing, request.metadata());
             if let Some(host) = &self.info.host {
                 host.digests().receive(NodeId(handshake.hello.from), request.metadata());
             }
         }
         let mut response = self.response_with_profile(&handshake, Nothing {});
-        // The response carries this node's time, from which the peer estimates the offset between their clocks.
+        // The response carries this node's time, from which the peer estimates the offset between their
+        // clocks.
         response.metadata_mut().insert(CLOCK, self.info.clock.read().into());
         Ok(response)
     }
@@ -223,7 +239,8 @@ impl Peer for Service {
                 .with_profile(hello.from, Status::unavailable("this node waits for its disk")));
         }
         if let Some(link) = self.link_to(&handshake) {
-            // A new stream resets the peer's standing until its first report. A probe must not, because no report follows it.
+            // A new stream resets the peer's standing until its first report. A probe must not, because no
+            // report follows it.
             if !is_probe {
                 link.note_peer_report(
                     request.metadata().contains_key(SENDS_REPORTS).then(Standing::default),
@@ -251,7 +268,8 @@ impl Peer for Service {
     }
 }
 
-/// Forwards the messages of a stream to the event loop. Always ends with an error, which is the status that closes the call.
+/// Forwards the messages of a stream to the event loop. Always ends with an error, which is the status that
+/// closes the call.
 async fn read_envelopes(
     mut envelopes: Streaming<Envelope>,
     stream: &Arc<Stream>,
@@ -269,7 +287,8 @@ async fn read_envelopes(
             return Err(Status::permission_denied(why));
         }
         let Ok(permit) = byte_budget.clone().acquire_many_owned(payload.len() as u32).await else { break };
-        // The disk's number grows with each replacement, so the incarnation grows even when the count of boots starts again.
+        // The disk's number grows with each replacement, so the incarnation grows even when the count of
+        // boots starts again.
         let sender_incarnation = incarnation(hello.disk, hello.boots);
         let trace_context = Context::from_envelope(&traceparent);
         let parcel =

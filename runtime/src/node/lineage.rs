@@ -1,10 +1,11 @@
 //! Tells apart two clusters that have the same name and the same first members.
 //!
-//! No node can draw an id for a new cluster, because its first members start independently. But each data folder has a random id. A
-//! node's *lineage* records the earliest folder of each node that it has met or heard of, and peers merge their lineages.
+//! No node can draw an id for a new cluster, because its first members start independently. But each data
+//! folder has a random id. A node's *lineage* records the earliest folder of each node that it has met or
+//! heard of, and peers merge their lineages.
 //!
-//! Any two majorities of the first members share a node. So if two separate clusters have each had a majority, their lineages list
-//! different folders for that node, and agree on none.
+//! Any two majorities of the first members share a node. So if two separate clusters have each had a
+//! majority, their lineages list different folders for that node, and agree on none.
 use std::{collections::BTreeMap, path::Path};
 
 use serde::{Deserialize, Serialize};
@@ -15,7 +16,8 @@ use crate::Error;
 /// The file of a data folder that has its lineage.
 pub(super) const LINEAGE: &str = "lineage";
 
-/// Maps the id of a node to `(disk, folder)`: how often its disk had been replaced, and the random id of the data folder on that disk.
+/// Maps the id of a node to `(disk, folder)`: how often its disk had been replaced, and the random id of the
+/// data folder on that disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub(crate) struct Lineage(BTreeMap<u32, (u64, u64)>);
@@ -25,7 +27,8 @@ impl Lineage {
         read_json(data, LINEAGE)
     }
 
-    /// Records a folder, unless one on the same or an earlier disk is known. All nodes of a cluster thus converge on the same entry.
+    /// Records a folder, unless one on the same or an earlier disk is known. All nodes of a cluster thus
+    /// converge on the same entry.
     pub(crate) fn add(&mut self, node: u32, disk: u64, folder: u64) {
         if self.0.get(&node).is_none_or(|(known, _)| disk < *known) {
             self.0.insert(node, (disk, folder));
@@ -49,8 +52,9 @@ impl Lineage {
         self.0.keys().all(|it| *it == node)
     }
 
-    /// Returns whether the lineages belong to different clusters: they disagree on more folders than they agree on. A node that was once
-    /// started with the wrong folder can leave one wrong entry, which must neither split a cluster nor unite two.
+    /// Returns whether the lineages belong to different clusters: they disagree on more folders than they
+    /// agree on. A node that was once started with the wrong folder can leave one wrong entry, which must
+    /// neither split a cluster nor unite two.
     pub(crate) fn is_foreign_to(&self, other: &Lineage) -> bool {
         let compared =
             self.0.iter().filter_map(|(node, (disk, ours))| Some(other.folder(*node, *disk)? == *ours));

@@ -1,6 +1,8 @@
-//! Accepts the connections to a node's two ports: gRPC over HTTP/2 for peers and clients, and the HTTP pages for monitoring.
+//! Accepts the connections to a node's two ports: gRPC over HTTP/2 for peers and clients, and the HTTP pages
+//! for monitoring.
 //!
-//! A connection that finds no free slot is a *guest*, and may be closed at any time. The pages are `/metrics`, `/readyz` and `/livez`.
+//! A connection that finds no free slot is a *guest*, and may be closed at any time. The pages are
+//! `/metrics`, `/readyz` and `/livez`.
 use std::{
     io,
     net::IpAddr,
@@ -63,7 +65,8 @@ pub(super) struct ServerHandle {
     pub(super) accepting: watch::Sender<()>,
 }
 
-/// Serves peers and clients in tasks of their own. A `Router` passes each call to its service, and `shedder` refuses calls under overload.
+/// Serves peers and clients in tasks of their own. A `Router` passes each call to its service, and `shedder`
+/// refuses calls under overload.
 pub(super) fn serve(
     listener: TcpListener,
     peers: inbound::Service,
@@ -87,7 +90,8 @@ pub(super) fn serve(
     Ok(ServerHandle { is_ready: ready_sender, accepting })
 }
 
-/// The node uses hyper directly, because tonic's server clones its layers and sets a second timer for each call.
+/// The node uses hyper directly, because tonic's server clones its layers and sets a second timer for each
+/// call.
 async fn serve_connection(connection: Connection, router: Arc<Router>, mut stopped: watch::Receiver<()>) {
     let remote = connection.remote.clone();
     // hyper moves a call's future several times, and a box is cheap to move.
@@ -157,7 +161,8 @@ async fn accept(
                 continue;
             }
         };
-        // Every connection gets a `Slot` as its handle, but stays a guest unless it can claim one of the limited places.
+        // Every connection gets a `Slot` as its handle, but stays a guest unless it can claim one of the
+        // limited places.
         let (slot, mut closed) = slots.admit();
         let tls = tls();
         let connections = connections.clone();

@@ -1,8 +1,9 @@
-//! Refuses a data folder or a peer whose unchangeable settings differ from this node's. These settings are the cluster's initial
-//! membership (its *first members*), and those that the algorithm declares as fixed.
+//! Refuses a data folder or a peer whose unchangeable settings differ from this node's. These settings are
+//! the cluster's initial membership (its *first members*), and those that the algorithm declares as fixed.
 //!
-//! By default the first members are all nodes of the config. A config with more nodes therefore describes a different cluster, and its
-//! quorums may not intersect those of the original. Each data folder keeps the settings, and peers compare them.
+//! By default the first members are all nodes of the config. A config with more nodes therefore describes a
+//! different cluster, and its quorums may not intersect those of the original. Each data folder keeps the
+//! settings, and peers compare them.
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::Path,
@@ -21,12 +22,14 @@ use crate::{
 /// The key of the gRPC metadata in which a node sends its fixed settings to a peer.
 pub(super) const FIXED_SETTINGS: &str = "synod-fixed-bin";
 
-/// The settings in which the algorithms list their first members. These and [`LAYOUT`] are fixed whatever the algorithm declares, because
-/// nodes of earlier releases compare them. The settings `spares` and `workers` also list nodes, but may grow.
+/// The settings in which the algorithms list their first members. These and [`LAYOUT`] are fixed whatever the
+/// algorithm declares, because nodes of earlier releases compare them. The settings `spares` and `workers`
+/// also list nodes, but may grow.
 const MEMBER_SETTINGS: [&str; 6] =
     ["members", "servers", "master", "coordinator", "masters.members", "chain.servers"];
 
-/// The settings that divide nodes into groups and keys among the groups. They must not change either, but their numbers name no nodes.
+/// The settings that divide nodes into groups and keys among the groups. They must not change either, but
+/// their numbers name no nodes.
 pub const LAYOUT: [&str; 3] = ["group_sizes", "shards", "joined"];
 
 /// The initial members of the cluster and its other fixed settings, as this node's config gives them.
@@ -50,8 +53,8 @@ pub(super) fn setting<'a>(node_config: &'a Json, name: &str) -> Option<&'a Json>
     name.split('.').try_fold(node_config, |json, field| json.get(field))
 }
 
-/// Returns the first members that are stored in a Raft node's data folder. Returns `None` if the folder is not on this machine, or has not
-/// stored them yet.
+/// Returns the first members that are stored in a Raft node's data folder. Returns `None` if the folder is
+/// not on this machine, or has not stored them yet.
 #[doc(hidden)]
 pub fn stored_first_members(config: &Config, id: NodeId) -> Option<Vec<u32>> {
     let data_folder = &config.member(id)?.data;
@@ -61,7 +64,8 @@ pub fn stored_first_members(config: &Config, id: NodeId) -> Option<Vec<u32>> {
     serde_json::from_str(first_members_text.strip_prefix("members = ")?).ok()
 }
 
-/// Returns whether no node has ever written a record to this data folder. Its first members may then be a mere guess.
+/// Returns whether no node has ever written a record to this data folder. Its first members may then be a
+/// mere guess.
 #[doc(hidden)]
 pub fn is_unused(data: &Path) -> bool {
     identity(data).is_some_and(|identity| {
@@ -71,17 +75,20 @@ pub fn is_unused(data: &Path) -> bool {
 }
 
 impl FirstMembers {
-    /// Returns whether the algorithm replicates membership changes, with the nodes' addresses, in its own log.
+    /// Returns whether the algorithm replicates membership changes, with the nodes' addresses, in its own
+    /// log.
     pub(super) fn changes_are_in_log(&self) -> bool {
         self.declared.replicates_members()
     }
 
-    /// Returns whether the algorithm is Multi-Paxos, whose log picks the voters among the nodes of the config.
+    /// Returns whether the algorithm is Multi-Paxos, whose log picks the voters among the nodes of the
+    /// config.
     pub(super) fn reconfigures(&self) -> bool {
         self.declared.reconfigures()
     }
 
-    /// Extracts the unchangeable settings. `config` is the cluster's config file, and `node_config` has the algorithm's settings.
+    /// Extracts the unchangeable settings. `config` is the cluster's config file, and `node_config` has the
+    /// algorithm's settings.
     pub(super) fn new(
         config: &Config,
         algorithm: &str,
@@ -139,8 +146,9 @@ impl FirstMembers {
         }
     }
 
-    /// Compares the settings with those of a data folder's last boot, and fails if a fixed one has changed. A setting that only one side
-    /// has is ignored, because releases differ. Returns a warning for each changed setting that is declared neither fixed nor free.
+    /// Compares the settings with those of a data folder's last boot, and fails if a fixed one has changed. A
+    /// setting that only one side has is ignored, because releases differ. Returns a warning for each changed
+    /// setting that is declared neither fixed nor free.
     pub(super) fn check_stored(&self, folder: &str, stored: &Json) -> Result<Vec<String>, String> {
         for name in self.declared.fixed() {
             if let Some((old, new)) =
@@ -165,8 +173,8 @@ impl FirstMembers {
         Ok(unclassified.map(warning).collect())
     }
 
-    /// Refuses a peer that has other first members or other fixed settings. The peer sends the former in `origin`, and the latter in
-    /// `metadata`. Whatever it leaves out is not compared. `id` is this node.
+    /// Refuses a peer that has other first members or other fixed settings. The peer sends the former in
+    /// `origin`, and the latter in `metadata`. Whatever it leaves out is not compared. `id` is this node.
     pub(super) fn check_peer(
         &self,
         (id, peer): (NodeId, NodeId),
@@ -204,7 +212,8 @@ impl FirstMembers {
     }
 }
 
-/// Returns the names of the settings that both have, with different values. A duration or a range is one setting.
+/// Returns the names of the settings that both have, with different values. A duration or a range is one
+/// setting.
 fn changed_settings(name: &str, old: &Json, new: &Json) -> BTreeSet<String> {
     let is_duration_or_range = old.get("nanos").is_some() || old.get("start").is_some();
     match old.as_object().zip(new.as_object()).filter(|_| !is_duration_or_range) {

@@ -2,8 +2,8 @@
 //!
 //! A folder of an earlier release has no such file, and gets one at its next boot.
 //!
-//! The *first members* are those that the cluster began with. The file also reserves session numbers, which identify clients' calls and
-//! must never repeat.
+//! The *first members* are those that the cluster began with. The file also reserves session numbers, which
+//! identify clients' calls and must never repeat.
 use std::{
     collections::BTreeMap,
     fs,
@@ -33,7 +33,8 @@ pub(super) struct Meta {
     /// The path of the data folder.
     #[serde(skip)]
     data: PathBuf,
-    /// The random id of the data folder, as the file `identity` has it. This file is ignored if the two differ.
+    /// The random id of the data folder, as the file `identity` has it. This file is ignored if the two
+    /// differ.
     folder: u64,
     /// `None`: the node has not yet compared its first members with those of its peers.
     pub(super) first_members: Option<String>,
@@ -43,14 +44,18 @@ pub(super) struct Meta {
     pub(super) stamps: BTreeMap<u64, u64>,
     /// No session from this folder has this number, or a higher one.
     sessions_below: u64,
-    /// Whether the node has ever run chain replication with the setting `rejoins` off. If so, it refuses a peer's replaced disk while
-    /// any node runs Synod's first release, whose master would mistake that disk for the server's original one.
+    /// Whether the node has ever run chain replication with the setting `rejoins` off. If so, it refuses a
+    /// peer's replaced disk while any node runs Synod's first release, whose master would mistake that disk
+    /// for the server's original one.
     pub(super) ran_without_rejoins: bool,
-    /// Whether this replaced disk has once copied all its data from its peers. A later boot is then ready even if one of them is down.
+    /// Whether this replaced disk has once copied all its data from its peers. A later boot is then ready
+    /// even if one of them is down.
     pub(super) is_refilled: bool,
-    /// Whether Multi-Paxos may start with other `spares`. It must first execute the log of an earlier release with those of that time.
+    /// Whether Multi-Paxos may start with other `spares`. It must first execute the log of an earlier release
+    /// with those of that time.
     pub(super) may_change_spares: bool,
-    /// Why a peer has refused this folder. The node stays down, because that peer may be down at the next boot.
+    /// Why a peer has refused this folder. The node stays down, because that peer may be down at the next
+    /// boot.
     pub(super) refused: Option<String>,
     /// The facts of that refusal, which an earlier release does not store.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -64,7 +69,8 @@ pub(super) struct Meta {
 pub(super) struct Restored {
     /// The digest of the data that the cluster began with.
     pub(super) digest: String,
-    /// The members for which the restore wrote the log. A node's records depend on its role: the master of a chain gets no data.
+    /// The members for which the restore wrote the log. A node's records depend on its role: the master of a
+    /// chain gets no data.
     pub(super) first_members: String,
     pub(super) is_finished: bool,
 }
@@ -79,7 +85,8 @@ impl Meta {
         write_json(&self.data, FILE_NAME, self).map_err(Error::file(&self.data.join(FILE_NAME)))
     }
 
-    /// Returns the first members that this folder must be used with, if a comparison with peers or a restore has fixed them.
+    /// Returns the first members that this folder must be used with, if a comparison with peers or a restore
+    /// has fixed them.
     pub(super) fn bound_to(&self) -> Option<&str> {
         self.first_members.as_deref().or(self.restored.as_ref().map(|it| &*it.first_members))
     }
@@ -119,21 +126,23 @@ impl Meta {
         let why = refusal.why.clone();
         self.refusal = Some(refusal);
         self.refused = Some(why.clone());
-        // The peer's reason matters more to the operator than a failed write, and the peer will refuse the folder again.
+        // The peer's reason matters more to the operator than a failed write, and the peer will refuse the
+        // folder again.
         let _ = self.write();
         Error::Refused(why)
     }
 }
 
-/// Returns the next range of session numbers, above both the stored limit and the clock. The limit protects against a clock that is set
-/// back, and the clock against a folder that is lost or is an old copy: a node uses far less than one number in a microsecond. If both go
-/// back, the jitter makes a repeat unlikely.
+/// Returns the next range of session numbers, above both the stored limit and the clock. The limit protects
+/// against a clock that is set back, and the clock against a folder that is lost or is an old copy: a node
+/// uses far less than one number in a microsecond. If both go back, the jitter makes a repeat unlikely.
 fn next_session_numbers(sessions_below: u64, clock_micros: u64, jitter: u16) -> Range<u64> {
     let first = sessions_below.max(clock_micros).saturating_add(1 + u64::from(jitter));
     first..first.saturating_add(SESSION_NUMBERS_PER_WRITE)
 }
 
-/// Reads a file of the data folder that may be absent. The error advises removing it only if its content is invalid.
+/// Reads a file of the data folder that may be absent. The error advises removing it only if its content is
+/// invalid.
 pub(super) fn read_json<T: DeserializeOwned + Default>(data: &Path, name: &str) -> Result<T, Error> {
     let path = data.join(name);
     match fs::read(&path) {

@@ -1,9 +1,10 @@
-//! The streams to the other nodes. Each has a bounded queue, and is opened again with back-off when it breaks.
+//! The streams to the other nodes. Each has a bounded queue, and is opened again with back-off when it
+//! breaks.
 //!
 //! A message that cannot leave now is dropped. Algorithms tolerate loss, and send again what matters.
 //!
-//! Each call identifies this node by the metadata of a `Greeting`. Beside the stream, the node periodically reports its `Standing`: whether
-//! it is ready, whether it leads, and how far it has committed.
+//! Each call identifies this node by the metadata of a `Greeting`. Beside the stream, the node periodically
+//! reports its `Standing`: whether it is ready, whether it leads, and how far it has committed.
 use std::{
     collections::BTreeMap,
     pin::Pin,
@@ -84,7 +85,8 @@ pub(super) struct Link {
     queue: Mutex<mpsc::Receiver<Envelope>>,
     /// The payload bytes in the queue.
     bytes: AtomicUsize,
-    /// This is also true during an attempt to connect that is likely to work: the first one, and one after the peer has called.
+    /// This is also true during an attempt to connect that is likely to work: the first one, and one after
+    /// the peer has called.
     is_up: AtomicBool,
     /// Streams are numbered, because tonic may still poll one whose call has failed.
     stream_number: AtomicUsize,
@@ -110,7 +112,8 @@ struct LinkState {
     /// The last attempt to connect has found another cluster with the same name.
     is_other_cluster: bool,
     is_peer_paused: bool,
-    /// The peer has greeted this node without asking for field names in messages, so it needs the compact, positional encoding.
+    /// The peer has greeted this node without asking for field names in messages, so it needs the compact,
+    /// positional encoding.
     needs_compact: bool,
     /// The size of this node's key-value store.
     store_bytes: u64,
@@ -141,8 +144,9 @@ impl Link {
         self.state.lock().expect("one thread has the lock")
     }
 
-    /// Stores what the peer has reported about itself. Three keys of the gRPC metadata say whether it has stopped taking steps, whether it
-    /// decodes messages with field names, and how large its key-value store is.
+    /// Stores what the peer has reported about itself. Three keys of the gRPC metadata say whether it has
+    /// stopped taking steps, whether it decodes messages with field names, and how large its key-value store
+    /// is.
     pub(super) fn note_peer_report(&self, standing: Option<Standing>, metadata: &MetadataMap) {
         let state = &mut *self.state();
         state.peer_standing = standing;
@@ -267,8 +271,8 @@ impl Peers {
         self.all().map(|(id, link)| (id, link.state().clock_offset)).collect()
     }
 
-    /// Says whether messages to this peer are encoded with field names. A peer that has not called yet gets names, because it would at
-    /// worst refuse those, and might misread positions.
+    /// Says whether messages to this peer are encoded with field names. A peer that has not called yet gets
+    /// names, because it would at worst refuse those, and might misread positions.
     pub(super) fn reads_names(&self, peer: NodeId) -> bool {
         self.links.info.greeting.encodes_field_names
             && self.links.get(peer).is_none_or(|link| !link.state().needs_compact)
@@ -370,8 +374,8 @@ async fn keep_open(
     }
 }
 
-/// Describes a peer's refusal that does not stop this node. The peer's text for `DataLoss` wrongly blames this node's data folder, so it is
-/// replaced.
+/// Describes a peer's refusal that does not stop this node. The peer's text for `DataLoss` wrongly blames
+/// this node's data folder, so it is replaced.
 pub(super) fn why_unusable(error: &Status) -> String {
     match error.code() {
         Code::DataLoss => "the process there has another history, and is not a member of this cluster".into(),
@@ -390,7 +394,8 @@ fn address(endpoint: &Endpoint) -> String {
     endpoint.uri().authority().map(ToString::to_string).unwrap_or_default()
 }
 
-/// Returns when the config has another address for the peer, and the peer answers there. A typo must not end a stream that works.
+/// Returns when the config has another address for the peer, and the peer answers there. A typo must not end
+/// a stream that works.
 async fn wait_for_new_address(mut live_config: LiveConfig, old: &Endpoint, greeting: &Greeting) {
     loop {
         let Some(new) = latest_endpoint(&live_config, greeting).filter(|new| new.uri() != old.uri()) else {
@@ -412,7 +417,8 @@ async fn run_stream(link: &Arc<Link>, endpoint: &Endpoint, greeting: &Greeting) 
         let channel = endpoint.connect().await.map_err(|error| Status::from_error(error.into()))?;
         let request = greeting.request(Envelopes(link.clone(), link.stream_number.load(Relaxed)));
         let answers = PeerClient::new(channel.clone()).deliver(request).await?;
-        // The answer's metadata identifies the peer's data folder. The check fails if a newer disk has replaced that process.
+        // The answer's metadata identifies the peer's data folder. The check fails if a newer disk has
+        // replaced that process.
         let peer_disk = greeting.peer_table.check_answer(greeting.hello.to, answers.metadata())?;
         link.state().peer_folder = peer_disk.map(|disk| disk.folder);
         Ok((answers.into_inner(), channel))
@@ -433,8 +439,9 @@ async fn run_stream(link: &Arc<Link>, endpoint: &Endpoint, greeting: &Greeting) 
     end.err().unwrap_or_else(|| Status::unavailable("it has ended the stream"))
 }
 
-/// Reports the log length and the node's standing to the peer, and compares the clocks, until a call fails. A peer of the first release
-/// fails the first one. An error ends the stream, because one of the two processes has refused the other.
+/// Reports the log length and the node's standing to the peer, and compares the clocks, until a call fails. A
+/// peer of the first release fails the first one. An error ends the stream, because one of the two processes
+/// has refused the other.
 async fn report_progress(link: &Link, channel: Channel, greeting: &Greeting) -> Result<(), Status> {
     let mut client = ProgressClient::new(channel);
     let mut last_sent = None;
@@ -468,7 +475,8 @@ async fn report_progress(link: &Link, channel: Channel, greeting: &Greeting) -> 
                 Err(_) => return Ok(()),
             };
             greeting.peer_table.check_answer(greeting.hello.to, answer.metadata())?;
-            // The metadata `CLOCK` has the peer's time. An earlier release sends none, and gets the offset NaN.
+            // The metadata `CLOCK` has the peer's time. An earlier release sends none, and gets the offset
+            // NaN.
             let theirs = answer.metadata().get(CLOCK).and_then(|it| it.to_str().ok()?.parse().ok());
             link.state().clock_offset =
                 Some(theirs.map_or(f64::NAN, |theirs| link.clock.offset(before, theirs)));

@@ -1,14 +1,18 @@
-//! Remembers each peer's data folder, to refuse a peer that has lost data, and its newest message, to drop duplicates.
+//! Remembers each peer's data folder, to refuse a peer that has lost data, and its newest message, to drop
+//! duplicates.
 //!
-//! A node that has lost its folder has forgotten its votes and promises, and cannot distinguish that from its first boot. Its peers can.
-//! They keep the numbers of its folder in their file `peers`, and refuse another folder unless the operator says that the disk was
-//! replaced. They also keep its latest boot and the length of its log, and refuse a copy of the folder that lacks either.
+//! A node that has lost its folder has forgotten its votes and promises, and cannot distinguish that from its
+//! first boot. Its peers can. They keep the numbers of its folder in their file `peers`, and refuse another
+//! folder unless the operator says that the disk was replaced. They also keep its latest boot and the length
+//! of its log, and refuse a copy of the folder that lacks either.
 //!
-//! A peer presents these facts in its `Hello` and `Origin`: `disk` counts its disk replacements, `folder` is the random id of its folder,
-//! and a *stamp* is a random number for each boot, in which two copies of a folder differ.
+//! A peer presents these facts in its `Hello` and `Origin`: `disk` counts its disk replacements, `folder` is
+//! the random id of its folder, and a *stamp* is a random number for each boot, in which two copies of a
+//! folder differ.
 //!
-//! These notes only catch mistakes early, because a node may never have met a peer. Raft's safety rests on its log, which names each
-//! admitted disk (`raft/src/fencing.rs`). The table gets those with the algorithm's report, and `rules.rs` decides by both.
+//! These notes only catch mistakes early, because a node may never have met a peer. Raft's safety rests on
+//! its log, which names each admitted disk (`raft/src/fencing.rs`). The table gets those with the algorithm's
+//! report, and `rules.rs` decides by both.
 use std::{
     collections::{BTreeMap, HashMap},
     fs, io,
@@ -58,11 +62,13 @@ struct TableState {
     origin: Origin,
     /// Whether this node's own log has any record.
     has_records: bool,
-    /// The algorithm's latest status, which lists the disks that its log has admitted. `None` until it has booted.
+    /// The algorithm's latest status, which lists the disks that its log has admitted. `None` until it has
+    /// booted.
     report: Option<Report>,
     /// The last known folder of each peer, by node id.
     folders: BTreeMap<u32, Folder>,
-    /// The lineage is the earliest known folder of each node, and tells two clusters of one name apart. This part is in its file.
+    /// The lineage is the earliest known folder of each node, and tells two clusters of one name apart. This
+    /// part is in its file.
     stored_lineage: Lineage,
     /// The lineage of the peers that have answered this node while it was empty.
     heard_lineage: Lineage,
@@ -73,13 +79,15 @@ struct TableState {
 /// All that a peer says about itself in one call.
 pub(super) struct PeerHandshake {
     pub(super) hello: Hello,
-    /// The stamps of the peer's boots and the length of its log. A peer that runs Synod's first release sends none.
+    /// The stamps of the peer's boots and the length of its log. A peer that runs Synod's first release sends
+    /// none.
     pub(super) origin: Option<Origin>,
     /// Further facts about the peer's disk, and what it knows of this node's, from the gRPC metadata.
     pub(super) profile: Option<DiskProfile>,
     /// The length of its log, if the peer calls to report that.
     pub(super) reported_records: u64,
-    /// Whether its release understands membership changes that carry the nodes' network addresses in the replicated log.
+    /// Whether its release understands membership changes that carry the nodes' network addresses in the
+    /// replicated log.
     pub(super) reads_addresses: bool,
 }
 
@@ -123,7 +131,8 @@ struct Folder {
     boots: u64,
     #[serde(default)]
     stamp: Option<u64>,
-    /// The folder has at least this many records. The file gets this when a peer boots, and when this node shuts down.
+    /// The folder has at least this many records. The file gets this when a peer boots, and when this node
+    /// shuts down.
     #[serde(default)]
     records: u64,
     /// Whether the release of that boot can read addresses in the replicated log.
@@ -199,7 +208,8 @@ impl PeerTable {
         self.state.lock().expect("no thread panics with the lock")
     }
 
-    /// Says whether this message or a newer one has arrived from the sender's folder. `life` is the sender's incarnation.
+    /// Says whether this message or a newer one has arrived from the sender's folder. `life` is the sender's
+    /// incarnation.
     pub(super) fn has_seen(&self, sender: &Hello, parcel: &Parcel) -> bool {
         let key = (sender.from, sender.folder);
         self.lock().newest.get(&key).is_some_and(|newest| (parcel.life, parcel.sequence) <= *newest)
@@ -209,10 +219,11 @@ impl PeerTable {
         self.lock().newest.insert((sender.from, sender.folder), (parcel.life, parcel.sequence));
     }
 
-    /// Refuses a peer of another cluster, and one whose folder is replaced, lost or an older copy. A peer's boot is persisted before its
-    /// messages are accepted.
+    /// Refuses a peer of another cluster, and one whose folder is replaced, lost or an older copy. A peer's
+    /// boot is persisted before its messages are accepted.
     ///
-    /// `takes_replaced_disks` says whether a replaced disk is safe to admit while some node still runs Synod's first release.
+    /// `takes_replaced_disks` says whether a replaced disk is safe to admit while some node still runs
+    /// Synod's first release.
     pub(super) async fn admit(
         &self,
         handshake: &PeerHandshake,
@@ -273,12 +284,14 @@ impl PeerTable {
         self.lock().folders.iter().filter(|(_, it)| it.stamp.is_none()).map(|(id, _)| *id).collect()
     }
 
-    /// Says whether the peer was last seen with a release that can read addresses in the log. `None`: it was never seen.
+    /// Says whether the peer was last seen with a release that can read addresses in the log. `None`: it was
+    /// never seen.
     pub(super) fn reads_addresses(&self, peer: NodeId) -> Option<bool> {
         self.lock().folders.get(&peer.0).map(|it| it.reads_addresses)
     }
 
-    /// Writes how long the logs of the peers are. If that fails, the file keeps smaller numbers, which are true too.
+    /// Writes how long the logs of the peers are. If that fails, the file keeps smaller numbers, which are
+    /// true too.
     pub(super) async fn save(&self) {
         let _write_guard = self.writing.lock().await;
         let (data, folders) = self.path_and_folders();
@@ -286,7 +299,8 @@ impl PeerTable {
     }
 }
 
-/// Returns the number that `--replaced-disk` needs next for a node, according to the data folders that are on this machine.
+/// Returns the number that `--replaced-disk` needs next for a node, according to the data folders that are on
+/// this machine.
 pub fn next_disk(config: &Config, id: NodeId) -> u64 {
     let own = config.member(id).and_then(|member| identity(&member.data)).map(|identity| identity.disk);
     let known = config.nodes.iter().filter_map(|peer| Some(read_folders(&peer.data).ok()?.get(&id.0)?.disk));

@@ -1,8 +1,9 @@
-//! `DiskProfile`: the facts about data folders that two peers exchange with each call and answer, in order to notice a lost or replaced
-//! folder. `Refusal` records that a peer has rejected this node's folder. A node of an earlier release sends no profile.
+//! `DiskProfile`: the facts about data folders that two peers exchange with each call and answer, in order to
+//! notice a lost or replaced folder. `Refusal` records that a peer has rejected this node's folder. A node of
+//! an earlier release sends no profile.
 //!
-//! A node's disks are numbered from 0, and each replacement of its data folder gets a higher number. The cluster must admit a
-//! replacement before it counts as that node.
+//! A node's disks are numbered from 0, and each replacement of its data folder gets a higher number. The
+//! cluster must admit a replacement before it counts as that node.
 use serde::{Deserialize, Serialize};
 use synod_protocol::{DiskId, NodeId};
 use tonic::metadata::{MetadataMap, MetadataValue};
@@ -19,7 +20,8 @@ pub(crate) struct DiskProfile {
     pub(super) disk: u64,
     /// The random id of the sender's data folder.
     pub(super) folder: u64,
-    /// Whether the sender's log has any record. A Raft node with a new disk writes its first record when it is admitted.
+    /// Whether the sender's log has any record. A Raft node with a new disk writes its first record when it
+    /// is admitted.
     pub(super) has_records: bool,
     /// Whether the sender's algorithm has yet to accept its disk, although that may have records.
     pub(super) awaits_admission: bool,
@@ -46,7 +48,8 @@ impl DiskProfile {
     }
 }
 
-/// Identifies a disk by its number, with the id of its folder as a nonce. A first disk needs no admission, and so no nonce.
+/// Identifies a disk by its number, with the id of its folder as a nonce. A first disk needs no admission,
+/// and so no nonce.
 pub(super) fn disk_id(disk: u64, folder: u64) -> DiskId {
     DiskId::new(disk).with_nonce(if disk == 0 { 0 } else { folder as u32 })
 }
@@ -59,7 +62,8 @@ pub(super) struct Refusal {
     pub(super) peer: NodeId,
     /// The peer's own disk number and folder id at that time, if it sent a profile.
     pub(super) peer_folder: Option<(u64, u64)>,
-    /// The number of the disk that has replaced the refused one, if any. This is also `None` if the refused disk has no records.
+    /// The number of the disk that has replaced the refused one, if any. This is also `None` if the refused
+    /// disk has no records.
     pub(super) replaced_by: Option<u64>,
     /// How many records this node had at its boot.
     pub(super) records: u64,

@@ -1,7 +1,9 @@
-//! Decides whether a node is ready for clients, and writes diagnostic lines about its snapshots and catch-ups.
+//! Decides whether a node is ready for clients, and writes diagnostic lines about its snapshots and
+//! catch-ups.
 //!
 //! The algorithm's [`Report`] lists what the node needs.
-//! A follower's own state does not say how far behind it is. So each node reports a [`Standing`] to its peers.
+//! A follower's own state does not say how far behind it is. So each node reports a [`Standing`] to its
+//! peers.
 use std::{
     collections::HashMap,
     mem,
@@ -15,7 +17,8 @@ use synod_protocol::{
 
 use crate::proto::Standing;
 
-/// A follower has caught up while it is at most this far behind its leader. Under load it always lags a little.
+/// A follower has caught up while it is at most this far behind its leader. Under load it always lags a
+/// little.
 const MAX_LAG: Duration = Duration::from_secs(2);
 
 const INSTALLED: &str = "has installed a peer's snapshot";
@@ -30,7 +33,8 @@ const LOGGED_EVENTS: [(&str, &str); 7] = [
     ("restored", INSTALLED),
 ];
 
-/// A peer that this node reaches, with the last standing that it sent. Earlier releases send none, and are assumed to be healthy.
+/// A peer that this node reaches, with the last standing that it sent. Earlier releases send none, and are
+/// assumed to be healthy.
 pub(super) type ReachablePeer = (NodeId, Option<Standing>);
 
 pub(super) struct Readiness {
@@ -39,8 +43,9 @@ pub(super) struct Readiness {
     members: Option<(Vec<NodeId>, Vec<NodeId>)>,
     /// `None`: the node is ready.
     pub(super) not_ready_reason: Option<String>,
-    /// What the node tells its peers: whether it is ready, whether it leads, and its commit index or its epoch in a chain.
-    /// `leads` is set by a chain's master, and by a leader only once it knows what is committed.
+    /// What the node tells its peers: whether it is ready, whether it leads, and its commit index or its
+    /// epoch in a chain. `leads` is set by a chain's master, and by a leader only once it knows what is
+    /// committed.
     pub(super) standing: Standing,
     pub(super) is_stopping: bool,
     /// The last leader that the node knew, and its term.
@@ -48,8 +53,8 @@ pub(super) struct Readiness {
     is_caught_up: bool,
     /// The node was down or cut off while this leader went on.
     was_away: bool,
-    /// The index that ends the current round, and the round's start. Like a new member in Raft (dissertation §4.2.1), a node has caught
-    /// up when a round is short.
+    /// The index that ends the current round, and the round's start. Like a new member in Raft (dissertation
+    /// §4.2.1), a node has caught up when a round is short.
     round: Option<(u64, Instant)>,
     /// The node's index at its boot, or when it was last level with the others.
     caught_up_index: Option<u64>,
@@ -80,7 +85,8 @@ impl Readiness {
 
     /// Re-evaluates the node's readiness, and returns the lines to log.
     ///
-    /// `pause_reason` is set while the event loop has paused the node, because its disk hangs or its clock cannot be trusted.
+    /// `pause_reason` is set while the event loop has paused the node, because its disk hangs or its clock
+    /// cannot be trusted.
     pub(super) fn evaluate(
         &mut self,
         report: &Report,
@@ -171,8 +177,8 @@ impl Readiness {
             self.was_away = false;
         }
         let leads = leader == self.id;
-        // The target is the index that the node must commit. A leader of an earlier release reports none, so the node's own last index
-        // stands in.
+        // The target is the index that the node must commit. A leader of an earlier release reports none, so
+        // the node's own last index stands in.
         let target = match peers.iter().find(|(peer, _)| *peer == leader) {
             // A new leader knows what is committed only when it has committed its own log.
             _ if leads => {
@@ -195,7 +201,8 @@ impl Readiness {
         } else if is_long {
             self.is_caught_up = false;
         }
-        // Log a catch-up only if the node missed entries while it was away, or has been behind for more than one evaluation.
+        // Log a catch-up only if the node missed entries while it was away, or has been behind for more than
+        // one evaluation.
         if !leads && (self.was_away && round_target > caught_up_index || !self.is_caught_up && now > began) {
             self.begin_catch_up(now);
         }
@@ -208,7 +215,8 @@ impl Readiness {
         Ok(())
     }
 
-    /// Checks that a node of chain replication reaches a master and has the latest epoch, and that the chain has at least `min` servers.
+    /// Checks that a node of chain replication reaches a master and has the latest epoch, and that the chain
+    /// has at least `min` servers.
     fn check_chain(
         &mut self,
         masters: &[NodeId],
@@ -221,7 +229,8 @@ impl Readiness {
         self.caught_up_index.get_or_insert(last_index);
         let Standing { leads, epoch, is_in_chain, .. } = self.standing;
         if !is_in_chain && servers.contains(&self.id) {
-            // In epoch 0 the server has heard of no chain yet. It may belong to the first one, and then has nothing to catch up on.
+            // In epoch 0 the server has heard of no chain yet. It may belong to the first one, and then has
+            // nothing to catch up on.
             if epoch > 0 {
                 self.begin_catch_up(now);
             }

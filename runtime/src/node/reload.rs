@@ -1,6 +1,8 @@
-//! `LiveConfig` reads the config file and the certificates again while the node runs, and warns before a certificate expires.
+//! `LiveConfig` reads the config file and the certificates again while the node runs, and warns before a
+//! certificate expires.
 //!
-//! The files are polled, because Kubernetes replaces them and sends no signal. A thread does that, so a slow disk cannot stall the node.
+//! The files are polled, because Kubernetes replaces them and sends no signal. A thread does that, so a slow
+//! disk cannot stall the node.
 use std::{
     sync::Arc,
     thread,
@@ -26,7 +28,8 @@ const REMINDER_INTERVAL: Duration = Duration::from_secs(3_600);
 pub(crate) struct CurrentConfig {
     /// The config that the node started with, but with the nodes and addresses that it knows now.
     pub(crate) config: Config,
-    /// The sources of the nodes' addresses, such as the config file and announcements. `config` is merged from them.
+    /// The sources of the nodes' addresses, such as the config file and announcements. `config` is merged
+    /// from them.
     pub(super) addresses: Addresses,
     pub(crate) tls: Option<Tls>,
     /// Whether the file on disk is unusable, so that the node keeps its earlier contents.
@@ -42,8 +45,9 @@ pub(crate) struct LiveConfig {
 }
 
 impl LiveConfig {
-    /// Starts the thread, which ends with the last handle. Without a file, only the certificates are read again.
-    /// `nodes_may_change` says whether the algorithm replicates its membership, so that the file may add or remove nodes.
+    /// Starts the thread, which ends with the last handle. Without a file, only the certificates are read
+    /// again. `nodes_may_change` says whether the algorithm replicates its membership, so that the file may
+    /// add or remove nodes.
     pub(super) fn watch(
         id: NodeId,
         config: &Config,
@@ -87,7 +91,8 @@ impl LiveConfig {
     }
 }
 
-/// Applies an edit, and merges the addresses into `config` again. Receivers are woken only if `config` has changed.
+/// Applies an edit, and merges the addresses into `config` again. Receivers are woken only if `config` has
+/// changed.
 fn update(sender: &watch::Sender<Arc<CurrentConfig>>, edit: impl FnOnce(&mut CurrentConfig)) {
     sender.send_if_modified(|current| {
         let current = Arc::make_mut(current);
@@ -131,7 +136,8 @@ fn poll_files(
     }
 }
 
-/// Returns what is new, and whether the file is ignored. Only the second failure in a row counts, because a file may be half written.
+/// Returns what is new, and whether the file is ignored. Only the second failure in a row counts, because a
+/// file may be half written.
 fn ignore_if_invalid<T>(
     read: Result<Option<T>, String>,
     last_read_failed: &mut bool,
@@ -199,8 +205,9 @@ fn reread_tls(id: NodeId, old: &CurrentConfig) -> Result<Option<Tls>, String> {
 /// Identifies a warning by the certificate's expiry, its holder, and whether it was still valid.
 type WarningKey = (SystemTime, &'static str, bool);
 
-/// Warns during the last 30 days of a certificate, or during the last quarter of its lifetime if that is shorter. A certificate that is
-/// renewed after two thirds of its lifetime therefore causes no warning. `reminders` holds the recent warnings with their times.
+/// Warns during the last 30 days of a certificate, or during the last quarter of its lifetime if that is
+/// shorter. A certificate that is renewed after two thirds of its lifetime therefore causes no warning.
+/// `reminders` holds the recent warnings with their times.
 fn warn_of_expiry(validity: &Validity, reminders: &mut Vec<(WarningKey, Instant)>) {
     let Validity { holder, path, begins, ends } = validity;
     let warning_period =

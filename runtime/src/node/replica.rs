@@ -1,5 +1,6 @@
-//! Hosts the replica of a user's state machine: guards its queries, runs its snapshots on another thread, compares its digests with the
-//! peers', publishes its commands to the program's handles, and lets old outputs expire.
+//! Hosts the replica of a user's state machine: guards its queries, runs its snapshots on another thread,
+//! compares its digests with the peers', publishes its commands to the program's handles, and lets old
+//! outputs expire.
 use std::{
     any::Any,
     collections::HashMap,
@@ -43,7 +44,8 @@ pub(super) struct ReplicaHost {
 }
 
 struct HostState {
-    /// The calls whose results come from the host: a read index, or a query's panic. An unconfirmed read index is `None`.
+    /// The calls whose results come from the host: a read index, or a query's panic. An unconfirmed read
+    /// index is `None`.
     results: HashMap<Caller, Option<Result<u64, Status>>>,
     job: Option<JoinHandle<AnyValue>>,
     sampler: Sampler,
@@ -197,7 +199,8 @@ impl EventLoop {
             host.digests().add_own(sample);
         }
 
-        // A node of an earlier release sends no digests, and could not read a snapshot with an expired output.
+        // A node of an earlier release sends no digests, and could not read a snapshot with an expired
+        // output.
         let current = self.info.live_config.get();
         if current.config.nodes.iter().all(|node| node.id == host.id || host.digests().has_heard(node.id)) {
             host.expire_outputs(replica);

@@ -1,8 +1,9 @@
-//! Builds the status response and the metrics of a running node, from the event loop's counters and from the algorithm's `Report` of its
-//! leader, term and members.
+//! Builds the status response and the metrics of a running node, from the event loop's counters and from the
+//! algorithm's `Report` of its leader, term and members.
 //!
-//! In the event loop, `machine` is the algorithm's node without its type, and `info` has the data that the gRPC services share.
-//! `info.config` is the config as of the start, and `info.live_config` has the config and certificates as they were last reloaded.
+//! In the event loop, `machine` is the algorithm's node without its type, and `info` has the data that the
+//! gRPC services share. `info.config` is the config as of the start, and `info.live_config` has the config
+//! and certificates as they were last reloaded.
 use std::{sync::atomic::Ordering::Relaxed, time::UNIX_EPOCH};
 
 use serde_json::Value as Json;
@@ -15,8 +16,8 @@ use crate::{
     proto::StatusResponse,
 };
 
-/// Builds a report for an algorithm that declares none. It looks for conventional field names in the view, which is the node's observable
-/// state as JSON.
+/// Builds a report for an algorithm that declares none. It looks for conventional field names in the view,
+/// which is the node's observable state as JSON.
 fn report_from_view(view: &Json, node_config: &Json) -> Report {
     // A ballot is a round and a proposer, and only the round is reported.
     let first_number_of = |names: &[&str]| {
@@ -28,7 +29,8 @@ fn report_from_view(view: &Json, node_config: &Json) -> Report {
     let mut report = Report::new();
     if let Some(leader) = view.get("leader").filter(|leader| leader.is_null() || leader.is_u64()) {
         let last_index = first_number_of(&["last_log_index", "last_voted"]).unwrap_or(0);
-        // A view with a leader belongs to a replica of a log, which is ready once it has caught up with that leader.
+        // A view with a leader belongs to a replica of a log, which is ready once it has caught up with that
+        // leader.
         let placeholder_commit_index = 0;
         report = report.follows(id(leader), placeholder_commit_index, last_index);
     }
@@ -41,7 +43,8 @@ fn report_from_view(view: &Json, node_config: &Json) -> Report {
 }
 
 impl EventLoop {
-    /// Returns the algorithm's report. If another cluster answers at the addresses of some peers, the report also lists those.
+    /// Returns the algorithm's report. If another cluster answers at the addresses of some peers, the report
+    /// also lists those.
     pub(super) fn report(&self) -> Report {
         let mut report = self
             .machine

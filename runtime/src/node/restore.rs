@@ -3,9 +3,11 @@
 //! Three rules keep the new cluster apart from everything else:
 //!
 //! 1. It has another name, so its nodes and clients and those of the old cluster refuse each other.
-//! 2. Each folder keeps a digest of the data, and peers compare it. Two different logs would agree in all their terms and indexes.
-//! 3. A folder is marked as unfinished until its last record is durable, and its node does not start before that. All folders are marked
-//!    before any is filled, because nodes without a folder could begin an empty cluster.
+//! 2. Each folder keeps a digest of the data, and peers compare it. Two different logs would agree in all
+//!    their terms and indexes.
+//! 3. A folder is marked as unfinished until its last record is durable, and its node does not start before
+//!    that. All folders are marked before any is filled, because nodes without a folder could begin an empty
+//!    cluster.
 use std::{fs, path::Path, sync::Arc};
 
 use serde_json::Value as Json;
@@ -20,8 +22,8 @@ use super::{
 };
 use crate::{Config, Error, Member, backup::DiscardRecords};
 
-/// Makes the data folders of these nodes of a new cluster, whose settings are `node_config`. `salvage` reads the data of the `old` one,
-/// and is called only if the folders can be made.
+/// Makes the data folders of these nodes of a new cluster, whose settings are `node_config`. `salvage` reads
+/// the data of the `old` one, and is called only if the folders can be made.
 ///
 /// # Errors
 /// The cluster has the old name, a folder is not empty or cannot be written, or `salvage` fails.
@@ -69,7 +71,8 @@ pub fn restore(
         let first_members = first_members.clone();
         let restored = Restored { digest, first_members, is_finished: false };
         meta.restored = Some(restored.clone());
-        // Opening the log counted as a boot, and each boot gets a random stamp by which peers recognize the folder.
+        // Opening the log counted as a boot, and each boot gets a random stamp by which peers recognize the
+        // folder.
         meta.stamp_boot(identity.boots);
         meta.write()?;
         marked.push((id, data, log, meta, restored));

@@ -7,7 +7,8 @@
 //! | `Backup` | in the service | no | no |
 //! | those of peers, health and reflection | no | yes | no |
 //!
-//! A node limits its client connections by a number of slots. `Remote` describes the other end of a connection, and holds its slot.
+//! A node limits its client connections by a number of slots. `Remote` describes the other end of a
+//! connection, and holds its slot.
 use std::{
     convert::Infallible,
     sync::{Arc, atomic::Ordering::Relaxed},
@@ -81,7 +82,8 @@ pub(super) struct Router {
     client_services: Services,
     /// Refuses calls while the node is overloaded.
     shedder: Arc<Shedder>,
-    /// `kv` and `calls` get nearly all requests, so they bypass tonic's `Routes`, which allocates several times for each.
+    /// `kv` and `calls` get nearly all requests, so they bypass tonic's `Routes`, which allocates several
+    /// times for each.
     kv: KvServer<Services>,
     calls: CallsServer<Services>,
     others: Routes,
@@ -141,7 +143,8 @@ impl Router {
             if route == Route::Other {
                 return response;
             }
-            // A long response counts against a limit of unread bytes until it is written to the socket, and fails if that is exceeded.
+            // A long response counts against a limit of unread bytes until it is written to the socket, and
+            // fails if that is exceeded.
             client_limits::count_until_read(response, &remote.slot).await.unwrap_or_else(Status::into_http)
         };
         // `with_standard_code` replaces the status that tonic gives to a request that is too long.
@@ -196,8 +199,8 @@ impl Router {
     }
 }
 
-/// Discards the request before it is refused. h2 counts the short frames that arrive after their call has ended, and closes the
-/// connection after about 2,000 of them, with all its open calls.
+/// Discards the request before it is refused. h2 counts the short frames that arrive after their call has
+/// ended, and closes the connection after about 2,000 of them, with all its open calls.
 async fn drain_then_refuse(request: Incoming, refusal: Response<Body>) -> Result<Response<Body>, Infallible> {
     let mut request = Limited::new(request, MAX_REQUEST_BYTES);
     while let Some(Ok(_)) = request.frame().await {}

@@ -1,10 +1,12 @@
-//! The gRPC services that a node offers its clients (`proto/synod.proto`). They queue each call for the event loop, and await the answer.
+//! The gRPC services that a node offers its clients (`proto/synod.proto`). They queue each call for the event
+//! loop, and await the answer.
 //!
-//! The algorithm takes requests as JSON. `Calls` passes such JSON on, and the services `Kv` and `Admin` translate their requests into it.
-//! Some algorithms expect a command bare, and others wrapped in `{"Command":…}`, so both forms are tried.
+//! The algorithm takes requests as JSON. `Calls` passes such JSON on, and the services `Kv` and `Admin`
+//! translate their requests into it. Some algorithms expect a command bare, and others wrapped in
+//! `{"Command":…}`, so both forms are tried.
 //!
-//! Keys are names, but nodes that run Synod's first release know only numeric keys. During a rolling upgrade from that release, requests
-//! are therefore sent by number, or refused if they have no such form.
+//! Keys are names, but nodes that run Synod's first release know only numeric keys. During a rolling upgrade
+//! from that release, requests are therefore sent by number, or refused if they have no such form.
 use std::sync::{
     Arc,
     atomic::{AtomicBool, Ordering::Relaxed},
@@ -128,13 +130,14 @@ fn trace_parent<T>(request: &Request<T>) -> Option<Context> {
 }
 
 impl Services {
-    /// Returns whether the node runs a user's algorithm or state machine. Only the built-in algorithms encode values without field names.
+    /// Returns whether the node runs a user's algorithm or state machine. Only the built-in algorithms encode
+    /// values without field names.
     fn has_user_types(&self) -> bool {
         self.info.greeting.encodes_field_names
     }
 
-    /// Passes a request in JSON to the event loop, and waits for the answer. `rpc` supplies the session, the deadline and the trace
-    /// context.
+    /// Passes a request in JSON to the event loop, and waits for the answer. `rpc` supplies the session, the
+    /// deadline and the trace context.
     async fn call_with_json(
         &self,
         method: Method,
@@ -187,11 +190,13 @@ impl Services {
         request: fn(&In) -> kv_json::Request<'_>,
         response: fn(kv_json::Response) -> Option<Out>,
     ) -> RpcResult<Out> {
-        // The pair is for the trace: the name of the method, and a function that names the status code of an answer.
+        // The pair is for the trace: the name of the method, and a function that names the status code of an
+        // answer.
         let answer = self
             .call_with_kv_request((&path[1..], codes::code_name_of_answer), &rpc, request(rpc.get_ref()))
             .await;
-        // A response of the wrong kind means that the client has reused a session, and got the answer of that earlier call.
+        // A response of the wrong kind means that the client has reused a session, and got the answer of that
+        // earlier call.
         let read = |json: String| {
             Ok(response(kv_json::Response::read(&json)?).ok_or_else(kv_json::reused_session_error)?)
         };
@@ -236,14 +241,16 @@ impl Services {
         Err(Status::unimplemented(why).into())
     }
 
-    /// Fails while a member runs Synod's first release. That node could not read a named key in the log, and would stay behind.
+    /// Fails while a member runs Synod's first release. That node could not read a named key in the log, and
+    /// would stay behind.
     async fn check_upgraded(&self) -> Result<(), Status> {
         let mut outdated_ids = self.shared.peer_table.of_first_release();
         outdated_ids.retain(|id| self.info.live_config.get().config.member(NodeId(*id)).is_some());
         if outdated_ids.is_empty() {
             return Ok(());
         }
-        // A node that Raft has removed may stay in the config, and may never start again. The report has the current members.
+        // A node that Raft has removed may stay in the config, and may never start again. The report has the
+        // current members.
         let (report, _) = ask_event_loop(&self.control, Control::Report).await.ok_or_else(shut_down_error)?;
         if self.info.algorithm == "raft" && report.voters.iter().ne(&self.info.members.ids) {
             outdated_ids.retain(|id| report.voters.iter().chain(&report.learners).any(|it| it.0 == *id));
@@ -255,7 +262,8 @@ impl Services {
         Err(Reason::NotUpgraded.status(why, [("node_id", outdated_id.to_string())]))
     }
 
-    /// Returns this node's answer. After a redirect, it forwards the call to the leader, or else names the leader in an error.
+    /// Returns this node's answer. After a redirect, it forwards the call to the leader, or else names the
+    /// leader in an error.
     async fn respond_or_forward<In: SessionRequest, Out: Message + Default + 'static>(
         &self,
         answer: Result<Out, Unanswered>,
@@ -279,7 +287,8 @@ impl Services {
             request.get_mut().set_session(session);
             // The box keeps the state of this rare path out of the future of every call.
             match Box::pin(self.shared.forwarder.forward(config, leader.id, path, request)).await {
-                // This node's algorithm has seen the call, so the leader's promise that nothing took effect does not carry over.
+                // This node's algorithm has seen the call, so the leader's promise that nothing took effect
+                // does not carry over.
                 Ok(Err(status)) if Reason::of(&status) == Some(Reason::Overloaded) => {
                     let why = format!(
                         "the leader, {}, is overloaded; try again later, with the call's session",
@@ -446,7 +455,8 @@ impl Admin for Services {
     }
 
     async fn snapshot(&self, _: Request<proto::SnapshotRequest>) -> RpcResult<proto::SnapshotResponse> {
-        // Raft first compacts its replicated log. The event loop then writes a snapshot of the node's durable state.
+        // Raft first compacts its replicated log. The event loop then writes a snapshot of the node's durable
+        // state.
         self.compact_log().await?;
         ask_event_loop(&self.control, Control::Snapshot)
             .await
@@ -483,7 +493,8 @@ impl Calls for Services {
         let path = "/synod.v1.Calls/Call";
         let method: Method = (&path[1..], |_| "OK");
         let response = |json| proto::CallResponse { json };
-        // If the algorithm keeps its members in its log, JSON that asks to change them is handled as a change of members.
+        // If the algorithm keeps its members in its log, JSON that asks to change them is handled as a change
+        // of members.
         if self.info.members.changes_are_in_log()
             && !request.metadata().contains_key(TYPED_CLIENT)
             && let Some(edit) = Edit::of_call(json)?
@@ -497,8 +508,8 @@ impl Calls for Services {
             let answer = Box::pin(self.reconfigure(method, &request, change)).await;
             return self.respond_or_forward(answer.map(response), path, request).await;
         }
-        // A write by number is rewritten as a write by name, to which the store's size limits always apply. A user's command may
-        // look like such a write.
+        // A write by number is rewritten as a write by name, to which the store's size limits always apply. A
+        // user's command may look like such a write.
         let by_name = match self.check_upgraded().await {
             _ if self.has_user_types() => None,
             Ok(()) => kv_json::rewrite_by_name(json),

@@ -1,8 +1,9 @@
-//! The sessions that a node gives out. A session is a client id and a call number, by which the algorithm recognizes a retry.
+//! The sessions that a node gives out. A session is a client id and a call number, by which the algorithm
+//! recognizes a retry.
 //!
-//! The client ids are a fixed set, so that the replicated table of sessions stays small. They are above the ids that nodes use as clients
-//! ([`ClientId::of_node`]), so Raft never forgets them. Each disk has a set of its own, so a replaced disk need not know the numbers of the
-//! lost one.
+//! The client ids are a fixed set, so that the replicated table of sessions stays small. They are above the
+//! ids that nodes use as clients ([`ClientId::of_node`]), so Raft never forgets them. Each disk has a set of
+//! its own, so a replaced disk need not know the numbers of the lost one.
 use std::{collections::VecDeque, ops::Range};
 
 use synod_protocol::{ClientId, NodeId};
@@ -10,8 +11,8 @@ use synod_protocol::{ClientId, NodeId};
 use super::calls::MAX_CALLS;
 use crate::proto::Session;
 
-/// From the top, a client id has one of these markers, 12 bits for the count of disk replacements, 7 for the node, and 10 for its slot.
-/// The first release had the marker `0b110`.
+/// From the top, a client id has one of these markers, 12 bits for the count of disk replacements, 7 for the
+/// node, and 10 for its slot. The first release had the marker `0b110`.
 const GENERAL: u32 = 0b111;
 const READ_ONLY: u32 = 0b101;
 const MARKER_SHIFT: u32 = 29;
@@ -60,7 +61,8 @@ impl Sessions {
         session
     }
 
-    /// Takes back a session whose call has its answer. Its id is given out next, so the next output replaces that call's.
+    /// Takes back a session whose call has its answer. Its id is given out next, so the next output replaces
+    /// that call's.
     pub(super) fn release(&mut self, finished: Session) {
         if let Some(index) = self.general.iter().rposition(|session| *session == finished) {
             self.general.remove(index);

@@ -1,8 +1,9 @@
 //! Load shedding: refuses clients' calls cheaply while the node is full.
 //!
-//! A refusal by the event loop costs as much as an answer: the request is decoded and queued, and the status is encoded. So the server
-//! repeats the loop's last refusal for the calls that would find no room. The loop clears it periodically, and so judges some call
-//! anew. That keeps the expected wait current, and lets a node say that it is paused or shuts down.
+//! A refusal by the event loop costs as much as an answer: the request is decoded and queued, and the status
+//! is encoded. So the server repeats the loop's last refusal for the calls that would find no room. The loop
+//! clears it periodically, and so judges some call anew. That keeps the expected wait current, and lets a
+//! node say that it is paused or shuts down.
 use std::{
     sync::{
         Mutex, MutexGuard,
@@ -33,7 +34,8 @@ struct Refusal {
 }
 
 impl Shedder {
-    /// Returns the refusal for a new call, if the calls that are `queued` for the event loop take all the room that is left.
+    /// Returns the refusal for a new call, if the calls that are `queued` for the event loop take all the
+    /// room that is left.
     pub(super) fn refuse(&self, queued: usize) -> Option<Response<Body>> {
         if self.open.load(Relaxed) + queued < MAX_CALLS {
             return None;

@@ -1,4 +1,5 @@
-//! Stops a node on SIGTERM, SIGINT or the end of its stdin. A thread of its own listens, because the node's thread may hang in an fsync.
+//! Stops a node on SIGTERM, SIGINT or the end of its stdin. A thread of its own listens, because the node's
+//! thread may hang in an fsync.
 use std::{io, process, thread, time::Duration};
 
 use tokio::sync::{mpsc, oneshot};
@@ -6,12 +7,14 @@ use tokio::sync::{mpsc, oneshot};
 use super::event_loop::Control;
 use crate::{Error, flush_log};
 
-/// The process exits this long after the signal. That loses nothing, because the node survives a crash at any moment.
+/// The process exits this long after the signal. That loses nothing, because the node survives a crash at any
+/// moment.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(10);
 
 const EXIT_ENVIRONMENT_ERROR: i32 = 10;
 
-/// Starts the thread, which asks the event loop to stop when a signal comes. Dropping the returned guard ends the thread.
+/// Starts the thread, which asks the event loop to stop when a signal comes. Dropping the returned guard ends
+/// the thread.
 pub(super) fn listen(
     event_loop: mpsc::UnboundedSender<Control>,
     ends_with_stdin: bool,

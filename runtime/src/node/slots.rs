@@ -1,8 +1,8 @@
 //! Limits the connections to a port, and the bytes of answers that their clients have not read.
 //!
-//! Only its first call shows whether a connection is a peer's, so the node accepts every connection. One that finds no free slot is a
-//! *guest* for a few seconds: long enough for a peer to claim a slot that is reserved for peers, and for a client to learn why it is
-//! refused.
+//! Only its first call shows whether a connection is a peer's, so the node accepts every connection. One that
+//! finds no free slot is a *guest* for a few seconds: long enough for a peer to claim a slot that is reserved
+//! for peers, and for a client to learn why it is refused.
 use std::{
     sync::{
         Arc, Mutex, MutexGuard, Weak,
@@ -23,12 +23,14 @@ const GUEST_TIME: Duration = Duration::from_secs(5);
 /// A peer needs one slot. The others are for its broken connections, which the node has not noticed yet.
 const SLOTS_PER_PEER: usize = 8;
 
-/// The node keeps this many descriptors for its files and its exporter, for the guests of both ports, and for the scrapers of its pages.
+/// The node keeps this many descriptors for its files and its exporter, for the guests of both ports, and for
+/// the scrapers of its pages.
 const RESERVED_DESCRIPTORS: usize = 48 + 2 * MAX_GUESTS + 16;
 /// A node does not start with room for fewer clients.
 const MIN_CLIENTS: usize = 16;
 
-/// Returns the limit on descriptors, and how many of them clients must leave to the node. The limit may change while the node runs.
+/// Returns the limit on descriptors, and how many of them clients must leave to the node. The limit may
+/// change while the node runs.
 fn descriptors(peers: usize) -> (usize, usize) {
     #[cfg(unix)]
     let limit = nix::sys::resource::getrlimit(nix::sys::resource::Resource::RLIMIT_NOFILE)
@@ -53,7 +55,8 @@ pub(super) fn check_descriptors(peers: usize) -> Result<(), Error> {
 /// The limits on unread bytes, per connection and in total. Beyond them, long answers are refused.
 const MAX_UNREAD_PER_CONNECTION: usize = 16 << 20;
 const MAX_UNREAD_TOTAL: usize = 128 << 20;
-/// When other clients need the memory, a connection is closed if its client has not finished any answer in this time.
+/// When other clients need the memory, a connection is closed if its client has not finished any answer in
+/// this time.
 const STALL_TIMEOUT: Duration = Duration::from_secs(2);
 
 pub(super) struct Slots {

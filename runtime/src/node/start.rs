@@ -1,10 +1,11 @@
 //! Opens the data folder of a node, after the checks that keep an operator's mistake from losing writes.
 //!
-//! A folder is *bound* to the cluster's first members once its file `meta` stores them. Before it takes part, the node greets its peers
-//! with the folder's identity. A peer answers `Aborted` if their members, settings or initial data differ, and `DataLoss` if it knows a
-//! different or newer folder of this node.
+//! A folder is *bound* to the cluster's first members once its file `meta` stores them. Before it takes part,
+//! the node greets its peers with the folder's identity. A peer answers `Aborted` if their members, settings
+//! or initial data differ, and `DataLoss` if it knows a different or newer folder of this node.
 //!
-//! The disk number in the identity is 0 for a node's original folder, and rises when a lost folder is replaced.
+//! The disk number in the identity is 0 for a node's original folder, and rises when a lost folder is
+//! replaced.
 use std::{ops::Range, path::Path, sync::Arc, time::Duration};
 
 use serde_json::Value as Json;
@@ -32,7 +33,8 @@ use crate::{
 
 mod replacement;
 
-/// An ordinary restart waits only this long for a peer that hangs. If that peer refuses the folder later, the node ends then.
+/// An ordinary restart waits only this long for a peer that hangs. If that peer refuses the folder later, the
+/// node ends then.
 const RESTART_GREETING_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// The inputs of the checks before a boot.
@@ -43,11 +45,13 @@ pub(super) struct Startup<'a> {
     pub(super) segment_bytes: usize,
     pub(super) members: &'a FirstMembers,
     pub(super) greet: Greet<'a>,
-    /// This node's record of its peers' disks and folders, against which it checks their greetings and answers.
+    /// This node's record of its peers' disks and folders, against which it checks their greetings and
+    /// answers.
     pub(super) peer_table: &'a PeerTable,
     /// The operator has passed `--replaced-disk` without a number.
     pub(super) has_lost_disk: bool,
-    /// The config sets `begin_with_all`, so a node with an empty folder waits for all nodes before the cluster begins.
+    /// The config sets `begin_with_all`, so a node with an empty folder waits for all nodes before the
+    /// cluster begins.
     pub(super) begins_with_all: bool,
     /// Whether the node encodes fields and variants by name, and not by position.
     pub(super) encodes_field_names: bool,
@@ -83,7 +87,8 @@ impl OpenedFolder {
             if error.code() == Code::Aborted && is_unbound {
                 return Err(Error::Setup(reason(error)));
             }
-            // The table decides whether a `DataLoss` from this peer must stop the node. `meta` then stores it for later starts.
+            // The table decides whether a `DataLoss` from this peer must stop the node. `meta` then stores it
+            // for later starts.
             if let Some(refusal) = self.greeting.peer_table.refusal_in(*peer, error) {
                 return Err(self.meta.refuse(refusal));
             }
@@ -100,8 +105,8 @@ impl OpenedFolder {
 }
 
 impl Startup<'_> {
-    /// Checks the data folder against the config, replays its log, and greets the peers. With `--replaced-disk`, a damaged or refused log
-    /// is first moved aside.
+    /// Checks the data folder against the config, replays its log, and greets the peers. With
+    /// `--replaced-disk`, a damaged or refused log is first moved aside.
     pub(super) fn open(&self, replay: &mut dyn Replay) -> Result<OpenedFolder, Error> {
         let id = self.options.id;
         let mut existing_folder = self.read_folder(self.data, id.0).transpose()?;
@@ -110,7 +115,8 @@ impl Startup<'_> {
         }
         self.check_first_members(existing_folder.as_ref().map(|(_, meta)| meta))?;
         let Some((identity, mut meta)) = existing_folder else {
-            // The number is `None` for an original disk. A node that has lost its folder, or joins later, may get a higher number.
+            // The number is `None` for an original disk. A node that has lost its folder, or joins later, may
+            // get a higher number.
             let new_disk_number = self.disk_of_empty_folder()?;
             return self.join(new_disk_number, replay);
         };
@@ -126,9 +132,11 @@ impl Startup<'_> {
                 self.data.display()
             )));
         }
-        // `meta` remembers if a peer has refused this folder. That is lifted if the peer's own folder was the wrong one.
+        // `meta` remembers if a peer has refused this folder. That is lifted if the peer's own folder was the
+        // wrong one.
         self.review_refusal(&identity, &mut meta)?;
-        // A damaged or refused log is set aside if the operator has declared it lost. The number is `None` if the log stays in use.
+        // A damaged or refused log is set aside if the operator has declared it lost. The number is `None` if
+        // the log stays in use.
         let new_disk_number = self.replace_if_unsound(&identity, meta)?;
         self.join(new_disk_number, replay)
     }
@@ -144,7 +152,8 @@ impl Startup<'_> {
         Ok(())
     }
 
-    /// Refuses to execute an earlier release's log of Multi-Paxos with other `spares`, which could enact a change that was refused.
+    /// Refuses to execute an earlier release's log of Multi-Paxos with other `spares`, which could enact a
+    /// change that was refused.
     fn check_spares(&self, stored: &Json, meta: &Meta) -> Result<(), Error> {
         let old = &stored["spares"];
         if !self.members.reconfigures() || meta.may_change_spares || *old == self.members.settings["spares"] {
@@ -166,8 +175,9 @@ impl Startup<'_> {
         Some(Meta::read(data, &identity).map(|meta| (identity, meta)))
     }
 
-    /// Checks that the config names the same first members as this node's folder. If that folder is not bound yet, the config is compared
-    /// with the peers' folders on this machine, because their nodes may be down and unable to object.
+    /// Checks that the config names the same first members as this node's folder. If that folder is not bound
+    /// yet, the config is compared with the peers' folders on this machine, because their nodes may be down
+    /// and unable to object.
     fn check_first_members(&self, own_meta: Option<&Meta>) -> Result<(), Error> {
         let check = |data: &Path, stored: &str| {
             let folder = format!("the data folder {}", data.display());
@@ -190,16 +200,16 @@ impl Startup<'_> {
         })
     }
 
-    /// Boots, and shows the folder to the peers before the node takes part. Otherwise new nodes could elect a leader among themselves, and
-    /// an old copy could answer clients, before a refusal arrives.
+    /// Boots, and shows the folder to the peers before the node takes part. Otherwise new nodes could elect a
+    /// leader among themselves, and an old copy could answer clients, before a refusal arrives.
     fn join(&self, replaced_disk: Option<u64>, replay: &mut dyn Replay) -> Result<OpenedFolder, Error> {
         let mut data_folder = self.boot(replaced_disk, replay)?;
         let id = self.options.id;
         let is_unbound = data_folder.meta.first_members.is_none();
         let is_empty = data_folder.opened.log.records() == 0;
         let replicates_membership = || self.members.changes_are_in_log();
-        // A newcomer is not among the first members, so the operator must add it. One that `--replaced-disk` declares lost may be a
-        // member already.
+        // A newcomer is not among the first members, so the operator must add it. One that `--replaced-disk`
+        // declares lost may be a member already.
         if is_empty && self.is_newcomer() && !self.is_declared_lost() {
             tracing::info!("{id}{AWAITS_ADDITION}: `synod admin members add {} ADDRESS`", id.0);
         } else if is_empty
@@ -229,7 +239,8 @@ impl Startup<'_> {
         Ok(data_folder)
     }
 
-    /// Opens and replays the log, and records this boot in `meta`. `replaced_disk` is the number of the new disk, if the old one was lost.
+    /// Opens and replays the log, and records this boot in `meta`. `replaced_disk` is the number of the new
+    /// disk, if the old one was lost.
     fn boot(&self, replaced_disk: Option<u64>, replay: &mut dyn Replay) -> Result<OpenedFolder, Error> {
         let NodeOptions { config, id, algorithm, node_config, .. } = self.options;
         let owner =
@@ -241,10 +252,12 @@ impl Startup<'_> {
         let records = opened.log.records();
         span.record("records", records);
         let mut meta = Meta::read(self.data, &opened.identity)?;
-        // In chain replication, the setting `rejoins` lets a server return with a replaced disk. If the node ever ran without it, a master
-        // of the first release could mistake a replaced disk for the original one. `meta` therefore remembers such a run.
+        // In chain replication, the setting `rejoins` lets a server return with a replaced disk. If the node
+        // ever ran without it, a master of the first release could mistake a replaced disk for the original
+        // one. `meta` therefore remembers such a run.
         for name in ["rejoins", "chain.rejoins"] {
-            // A folder with records but no stamps is from the first release, in which `rejoins` was off unless the config set it.
+            // A folder with records but no stamps is from the first release, in which `rejoins` was off
+            // unless the config set it.
             let was_off_by_default =
                 meta.stamps.is_empty() && records > 0 && config.settings.iter().all(|(set, _)| set != name);
             meta.ran_without_rejoins |=
@@ -258,11 +271,13 @@ impl Startup<'_> {
         Ok(OpenedFolder { opened, meta, greeting, session_numbers })
     }
 
-    /// Returns the greeting for the disk, folder and boot that `hello` names. The node judges its peers' answers by it from now on.
+    /// Returns the greeting for the disk, folder and boot that `hello` names. The node judges its peers'
+    /// answers by it from now on.
     fn greeting(&self, hello: Hello, meta: &Meta, records: u64) -> Greeting {
         let NodeOptions { config, id, algorithm, .. } = self.options;
-        // `began_with` is the digest of the restored backup, or "" for a first member that began empty. It is `None` for a replaced disk
-        // or a new spare: they get all their data from their peers, so they fit whatever those began with.
+        // `began_with` is the digest of the restored backup, or "" for a first member that began empty. It is
+        // `None` for a replaced disk or a new spare: they get all their data from their peers, so they fit
+        // whatever those began with.
         let began_empty = (hello.disk == 0 && self.members.ids.contains(id)).then(String::new);
         let began_with = meta.restored.as_ref().map(|restored| restored.digest.clone()).or(began_empty);
         let greeting = Greeting {

@@ -1,11 +1,13 @@
-//! The config option `begin_with_all`: a node with an empty folder waits at startup until it knows that no cluster of its name exists
-//! without it.
+//! The config option `begin_with_all`: a node with an empty folder waits at startup until it knows that no
+//! cluster of its name exists without it.
 //!
-//! The node knows that when all other nodes say in one round that they wait too, or when a node that has begun admits it. Until then it
-//! answers each call with UNAVAILABLE, and adds the metadata `synod-waits` if the caller is a peer with the same first members.
+//! The node knows that when all other nodes say in one round that they wait too, or when a node that has
+//! begun admits it. Until then it answers each call with UNAVAILABLE, and adds the metadata `synod-waits` if
+//! the caller is a peer with the same first members.
 //!
-//! A node has *begun* once it has stored the cluster's first members in its data folder. Its handshake (`Greeting`) has a `Hello`, which
-//! names the sender, the receiver and the cluster, and an `Origin`, which has the first members.
+//! A node has *begun* once it has stored the cluster's first members in its data folder. Its handshake
+//! (`Greeting`) has a `Hello`, which names the sender, the receiver and the cluster, and an `Origin`, which
+//! has the first members.
 use std::{collections::BTreeSet, io, sync::Arc, time::Duration};
 
 use axum::http::HeaderMap;
@@ -50,7 +52,8 @@ const MIN_PAUSE: Duration = Duration::from_millis(20);
 const MAX_PAUSE: Duration = Duration::from_millis(500);
 
 impl Startup<'_> {
-    /// Waits until the node may join, which is usually at once. Returns `false` if the node was asked to stop.
+    /// Waits until the node may join, which is usually at once. Returns `false` if the node was asked to
+    /// stop.
     pub(super) async fn wait_for_all(
         &self,
         data_folder: &mut OpenedFolder,
@@ -75,7 +78,8 @@ impl Startup<'_> {
         }
     }
 
-    /// Sends the handshake to all peers in rounds until the node may begin, and then stores the first members in its data folder.
+    /// Sends the handshake to all peers in rounds until the node may begin, and then stores the first members
+    /// in its data folder.
     async fn greet_until_admitted(
         &self,
         data_folder: &mut OpenedFolder,
@@ -89,8 +93,8 @@ impl Startup<'_> {
             let answers = outbound::greet(config, tls, &data_folder.greeting, PING_TIMEOUT).await?;
             // The startup fails here if a peer rejects this node's config or its data folder.
             data_folder.check_refusals(&answers)?;
-            // Every node of the config must answer, because one outside the first members may have been added since. Each round starts
-            // afresh, because a node that waited earlier may have begun.
+            // Every node of the config must answer, because one outside the first members may have been added
+            // since. Each round starts afresh, because a node that waited earlier may have begun.
             let mut missing: BTreeSet<NodeId> =
                 config.nodes.iter().map(|it| it.id).filter(|it| *it != id).collect();
             let mut reasons = BTreeSet::new();
@@ -131,7 +135,8 @@ fn refusing_routes(own: Arc<(Greeting, FirstMembers)>) -> Routes {
     axum::Router::new().fallback(answer).into()
 }
 
-/// Returns the error with which a waiting node answers a call. A peer's `Origin` lets it check that their first members are the same.
+/// Returns the error with which a waiting node answers a call. A peer's `Origin` lets it check that their
+/// first members are the same.
 fn refusal(metadata: &MetadataMap, own: &Hello, members: &FirstMembers) -> Status {
     let bytes = |name| metadata.get_bin(name)?.to_bytes().ok();
     let hello = bytes(HELLO).and_then(|bytes| Hello::decode(bytes).ok());
@@ -152,7 +157,8 @@ fn refusal(metadata: &MetadataMap, own: &Hello, members: &FirstMembers) -> Statu
     status
 }
 
-/// Runs a temporary gRPC server. Dropping the future frees the port and closes the connections, so that clients reconnect to the real one.
+/// Runs a temporary gRPC server. Dropping the future frees the port and closes the connections, so that
+/// clients reconnect to the real one.
 async fn serve<S, F>(listener: TcpListener, routes: Routes, handshake: impl Fn(TcpStream) -> F)
 where
     S: AsyncRead + AsyncWrite + Connected + Unpin + Send + 'static,

@@ -1,7 +1,8 @@
-//! A fault for the torture test of real processes: an operator adds `[[node]]` entries to a config by mistake, and starts those nodes.
+//! A fault for the torture test of real processes: an operator adds `[[node]]` entries to a config by
+//! mistake, and starts those nodes.
 //!
-//! The new nodes are a majority of that config, and must not begin a second cluster. The test judges them by phrases in their logs,
-//! which are the constants of `markers`.
+//! The new nodes are a majority of that config, and must not begin a second cluster. The test judges them by
+//! phrases in their logs, which are the constants of `markers`.
 use std::{
     fs::{self, File},
     io,
@@ -37,9 +38,10 @@ impl Drop for ExtraNode {
     }
 }
 
-/// Starts the new nodes as on other machines: they see no old folder, and they reach the old nodes only if `reach_old_nodes`. Returns how
-/// many they were, and a message about each one that takes part. Returns `None` if the cluster cannot grow that much.
-/// The nodes listen on `ports`, or on any free ports without that range.
+/// Starts the new nodes as on other machines: they see no old folder, and they reach the old nodes only if
+/// `reach_old_nodes`. Returns how many they were, and a message about each one that takes part. Returns
+/// `None` if the cluster cannot grow that much. The nodes listen on `ports`, or on any free ports without
+/// that range.
 pub(super) async fn add_nodes(
     old_config: &Config,
     launch: &Launch,
@@ -81,7 +83,8 @@ pub(super) async fn add_nodes(
     }
     let path = folder.join("cluster.toml");
     fs::create_dir_all(&folder).map_err(&io_error)?;
-    // With `begin_with_all`, a node with an empty folder waits for all nodes of the config before it begins a cluster.
+    // With `begin_with_all`, a node with an empty folder waits for all nodes of the config before it begins a
+    // cluster.
     fs::write(&path, format!("begin_with_all = true\n{}", config.to_toml())).map_err(&io_error)?;
     if let Some(authority) = &old_config.certs {
         fs::create_dir_all(folder.join("certs")).map_err(&io_error)?;
@@ -108,7 +111,8 @@ pub(super) async fn add_nodes(
 }
 
 impl ExtraNode {
-    /// Starts a node with the command of the cluster's own nodes (`launch`), but with this config and without `--record`.
+    /// Starts a node with the command of the cluster's own nodes (`launch`), but with this config and without
+    /// `--record`.
     pub(super) fn start(id: NodeId, launch: &Launch, config: &Path) -> io::Result<ExtraNode> {
         let mut arguments = launch.arguments.clone();
         while let Some(at) = arguments.iter().position(|it| it == "--config" || it == "--record") {
@@ -125,8 +129,9 @@ impl ExtraNode {
         Ok(ExtraNode { id, child: command.spawn()?, log })
     }
 
-    /// Returns `None` if the node says that it waits, or exits because its initial members differ from the cluster's.
-    /// The reason for an exit is read from the log, because any other bad config has the same exit code.
+    /// Returns `None` if the node says that it waits, or exits because its initial members differ from the
+    /// cluster's. The reason for an exit is read from the log, because any other bad config has the same exit
+    /// code.
     async fn failure_message(&mut self) -> Option<String> {
         let began = Instant::now();
         let what = loop {

@@ -1,5 +1,6 @@
-//! Plays the operator in the torture test, a Jepsen-style test of real processes. While faults are injected, the operator edits the nodes'
-//! settings, and removes, demotes and adds members. A correct cluster must survive all these changes.
+//! Plays the operator in the torture test, a Jepsen-style test of real processes. While faults are injected,
+//! the operator edits the nodes' settings, and removes, demotes and adds members. A correct cluster must
+//! survive all these changes.
 use std::{collections::BTreeMap, fs, path::Path, time::Duration};
 
 use synod_protocol::NodeId;
@@ -26,7 +27,8 @@ const CHANGE_TIMEOUT: Duration = Duration::from_secs(3);
 /// No client of the workload has this number.
 const OPERATOR_CLIENT_ID: u32 = (u32::MAX >> 1) - 1;
 
-/// Replaces the settings in the nodes' config file. Each node takes them at its next start, so the nodes differ for a while.
+/// Replaces the settings in the nodes' config file. Each node takes them at its next start, so the nodes
+/// differ for a while.
 pub(super) fn write_settings(launch: &Launch, config: &Config, changed: &Settings) -> Result<(), Error> {
     const SETTINGS_HEADER: &str = "\n[settings]\n";
     let path = launch.arguments.iter().skip_while(|it| *it != "--config").nth(1).map(Path::new);
@@ -42,8 +44,8 @@ pub(super) fn write_settings(launch: &Launch, config: &Config, changed: &Setting
         .map_err(Error::file(path))
 }
 
-/// Changes the members of a chain in the only way that it has: a server stops until the master has removed it, and then joins as a new
-/// tail. Returns whether the master did remove it.
+/// Changes the members of a chain in the only way that it has: a server stops until the master has removed
+/// it, and then joins as a new tail. Returns whether the master did remove it.
 pub(super) async fn move_to_the_tail(
     server: NodeId,
     processes: &mut Local,
@@ -99,7 +101,8 @@ pub(super) struct MemberChanges<'a> {
     connections: Connections,
     /// All requests share one client session, so the cluster ignores a delayed copy of an earlier request.
     session: Session,
-    /// The role that each node must have, or `None` if that is unknown because its last change was not acknowledged.
+    /// The role that each node must have, or `None` if that is unknown because its last change was not
+    /// acknowledged.
     expected_roles: BTreeMap<NodeId, Option<Role>>,
     /// The call that is under way. Its task returns whether it was acknowledged.
     open_call: Option<(NodeId, Role, JoinHandle<bool>)>,
@@ -140,8 +143,9 @@ impl<'a> MemberChanges<'a> {
             .collect()
     }
 
-    /// Starts a change, and returns its description for the log, or `None` if the cluster is not ready for one. The change demotes or
-    /// removes `victim`. If that node is no voter, or too few voters would remain, the change makes a node a voter again instead.
+    /// Starts a change, and returns its description for the log, or `None` if the cluster is not ready for
+    /// one. The change demotes or removes `victim`. If that node is no voter, or too few voters would remain,
+    /// the change makes a node a voter again instead.
     pub(super) async fn begin(&mut self, victim: NodeId, demotes: bool) -> Option<String> {
         if self.open_call.is_some() {
             return None;
@@ -187,7 +191,8 @@ impl<'a> MemberChanges<'a> {
         self.open_call = Some((node, role, tokio::spawn(call)));
     }
 
-    /// Waits for the open call in a healed cluster, and says how it ended. The error is a failure of the test.
+    /// Waits for the open call in a healed cluster, and says how it ended. The error is a failure of the
+    /// test.
     pub(super) async fn finish(&mut self) -> Result<Option<String>, String> {
         let Some((node, role, call)) = self.open_call.take() else { return Ok(None) };
         let is_acknowledged = call.await.expect("a client does not panic");
@@ -227,7 +232,8 @@ impl<'a> MemberChanges<'a> {
             .all(|(node, role)| role.is_none_or(|role| role == Role::of(*node, actual_roles)))
     }
 
-    /// Makes all nodes voters again. The test calls this before it destroys a disk, and before it checks that every node catches up.
+    /// Makes all nodes voters again. The test calls this before it destroys a disk, and before it checks that
+    /// every node catches up.
     pub(super) async fn restore(&mut self) -> Result<(), String> {
         for node in self.non_voters() {
             let began = Instant::now();

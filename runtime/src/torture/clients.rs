@@ -1,8 +1,10 @@
-//! The clients of a torture test, which is a Jepsen-style test of real processes under fault injection. There are three kinds:
+//! The clients of a torture test, which is a Jepsen-style test of real processes under fault injection. There
+//! are three kinds:
 //!
 //! - Regular clients make one call at a time, and record when each began and ended, for the history checker.
 //! - Extra clients make one call each while the regular ones hang.
-//! - One client, the *witness*, puts each of its keys once. The keys are read back at the end to find lost writes.
+//! - One client, the *witness*, puts each of its keys once. The keys are read back at the end to find lost
+//!   writes.
 use std::{
     sync::{
         Arc, OnceLock,
@@ -103,7 +105,8 @@ impl Clients {
         self.shared.answered.load(Relaxed)
     }
 
-    /// Stops the clients. Returns their calls, and whether each got a response to a call that it began after now.
+    /// Stops the clients. Returns their calls, and whether each got a response to a call that it began after
+    /// now.
     pub(super) async fn finish(self, deadline: Instant) -> (History, bool) {
         let _ = self.shared.deadline.set(deadline);
         let mut calls = Vec::new();
@@ -179,7 +182,8 @@ async fn one_call(
     let called = shared.now();
     let operation = Operation::Call(request.clone());
     let deadline = Instant::now() + TIMEOUT;
-    // Some calls start at a random node. Clients that all stay with the leader would never catch another node that wrongly answers.
+    // Some calls start at a random node. Clients that all stay with the leader would never catch another node
+    // that wrongly answers.
     if number == 1 || rng.random_ratio(1, 3) {
         connections.start_next_at(rng.random_range(0..1 << 16));
     }
@@ -195,8 +199,8 @@ async fn one_call(
     Call { client, number, request, called, returned }
 }
 
-/// Starts extra clients with one call each. A fault soon blocks every regular client in a write, and none would read while the nodes
-/// differ.
+/// Starts extra clients with one call each. A fault soon blocks every regular client in a write, and none
+/// would read while the nodes differ.
 async fn run_extra_clients(
     shared: Arc<Shared>,
     connections: Connections,
@@ -223,7 +227,8 @@ async fn run_extra_clients(
     calls
 }
 
-/// Puts new keys until the faults end. Returns `None` if puts are refused from the start, because the algorithm has no key-value store.
+/// Puts new keys until the faults end. Returns `None` if puts are refused from the start, because the
+/// algorithm has no key-value store.
 async fn run_witness(
     shared: Arc<Shared>,
     mut connections: Connections,

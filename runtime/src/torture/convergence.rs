@@ -1,4 +1,5 @@
-//! The last check of a torture test for replicas without a leader, such as CRDTs: when the writes have stopped, all come to one state.
+//! The last check of a torture test for replicas without a leader, such as CRDTs: when the writes have
+//! stopped, all come to one state.
 use std::collections::BTreeMap;
 
 use tokio::time::{Instant, sleep};

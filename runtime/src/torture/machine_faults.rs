@@ -1,9 +1,10 @@
-//! Faults of one node's machine in the torture test, which runs real processes: a hung or full disk, a wrong clock, a blocked stderr, and
-//! too few file descriptors.
+//! Faults of one node's machine in the torture test, which runs real processes: a hung or full disk, a wrong
+//! clock, a blocked stderr, and too few file descriptors.
 //!
-//! A node under test simulates a fault of its disk or clock while its data folder has a file named after the fault, such as `full-disk`.
-//! `FaultInjector` injects the fault into its node `id`, one of the child processes in `local`, and checks the reaction. An expected
-//! reaction that does not come is added to `report.missing`, which fails the test.
+//! A node under test simulates a fault of its disk or clock while its data folder has a file named after the
+//! fault, such as `full-disk`. `FaultInjector` injects the fault into its node `id`, one of the child
+//! processes in `local`, and checks the reaction. An expected reaction that does not come is added to
+//! `report.missing`, which fails the test.
 use std::{
     fs,
     io::{self, Write},
@@ -26,8 +27,8 @@ use crate::{Error, markers::DISK_HANGS};
 const DETECTION_TIMEOUT: Duration = Duration::from_secs(9);
 
 impl FaultInjector<'_> {
-    /// Injects the fault into a cluster without other faults, and describes it. Returns `None` if the cluster was not ready. The node may
-    /// be down afterwards.
+    /// Injects the fault into a cluster without other faults, and describes it. Returns `None` if the cluster
+    /// was not ready. The node may be down afterwards.
     pub(super) async fn break_machine(&mut self, fault: Fault) -> Result<Option<String>, Error> {
         let id = self.id;
         let member = &self.config.nodes[self.id.0 as usize - 1];
@@ -99,8 +100,8 @@ impl FaultInjector<'_> {
         Ok(has_happened.then(|| format!("{id} {description}")))
     }
 
-    /// Expects the node to report its hung disk, and then to exit on SIGTERM. A node that writes nothing cannot notice, and is excused.
-    /// Returns whether the node noticed.
+    /// Expects the node to report its hung disk, and then to exit on SIGTERM. A node that writes nothing
+    /// cannot notice, and is excused. Returns whether the node noticed.
     async fn check_hung_disk(&mut self) -> bool {
         let began = Instant::now();
         while began.elapsed() < DETECTION_TIMEOUT {
@@ -111,7 +112,8 @@ impl FaultInjector<'_> {
             }
             sleep(POLL_INTERVAL).await;
         }
-        // A voter of a replicated log writes whenever a client does, so it must have noticed. A node that gives no status fails too.
+        // A voter of a replicated log writes whenever a client does, so it must have noticed. A node that
+        // gives no status fails too.
         if self.status().await.is_none_or(|it| it.voters.contains(&it.id) && it.commit_index.is_some()) {
             self.report.missing.push(format!("{} does not report its hung disk", self.id));
         }

@@ -1,11 +1,11 @@
-//! The operator's mistakes that the torture test makes, such as starting a node with a wrong data folder. The cluster must refuse each of
-//! them, or come to no harm.
+//! The operator's mistakes that the torture test makes, such as starting a node with a wrong data folder. The
+//! cluster must refuse each of them, or come to no harm.
 //!
-//! To the algorithm a mistake is only a crash, because the right folder is back at its end. The exception is a lost disk, whose node
-//! rejoins before the next fault.
+//! To the algorithm a mistake is only a crash, because the right folder is back at its end. The exception is
+//! a lost disk, whose node rejoins before the next fault.
 //!
-//! `--replaced-disk N` tells a node that it has lost its data, and now has its disk number N. `next_disk` returns the next such number,
-//! from the data folders of the node and its peers.
+//! `--replaced-disk N` tells a node that it has lost its data, and now has its disk number N. `next_disk`
+//! returns the next such number, from the data folders of the node and its peers.
 use std::{
     fs, io,
     path::Path,
@@ -90,8 +90,8 @@ impl FaultInjector<'_> {
         Ok(Some(format!("{id} was started with {what}")))
     }
 
-    /// Restarts the node with `--replaced-disk` although its folder is intact. The node may refuse the option. If it starts, it must have
-    /// kept its folder.
+    /// Restarts the node with `--replaced-disk` although its folder is intact. The node may refuse the
+    /// option. If it starts, it must have kept its folder.
     async fn replace_sound_disk(&mut self) -> Result<Option<String>, Error> {
         let id = self.id;
         let disk = next_disk(self.config, self.id);
@@ -130,8 +130,8 @@ impl FaultInjector<'_> {
         Ok(Some(format!("{id} lost its disk, and was started with --replaced-disk {disk}")))
     }
 
-    /// Moves the folder of the stopped node aside, starts the node with `--replaced-disk`, and returns the number of the disk. The node
-    /// gets the folder back if it refuses the option, as a chain's master does.
+    /// Moves the folder of the stopped node aside, starts the node with `--replaced-disk`, and returns the
+    /// number of the disk. The node gets the folder back if it refuses the option, as a chain's master does.
     pub(super) async fn start_replacement(
         &mut self,
         data_folder: &Path,
@@ -158,15 +158,16 @@ impl FaultInjector<'_> {
 
     /// Fails the test unless the node catches up with its replaced disk.
     pub(super) async fn must_rejoin(&mut self) {
-        // The first wait ends only after the node is admitted, because a new disk gets nothing before that. The second wait covers what
-        // was committed in the meantime.
+        // The first wait ends only after the node is admitted, because a new disk gets nothing before that.
+        // The second wait covers what was committed in the meantime.
         if !(self.wait_until_caught_up().await && self.wait_until_caught_up().await) {
             let last_error = self.local.last_error(self.id);
             self.report_failure(format!("{} does not rejoin with a replaced disk: {last_error}", self.id));
         }
     }
 
-    /// Waits until all nodes are up, all servers of a chain are in it, and all members of a log have committed what any had at first.
+    /// Waits until all nodes are up, all servers of a chain are in it, and all members of a log have
+    /// committed what any had at first.
     pub(super) async fn wait_until_caught_up(&self) -> bool {
         let began = Instant::now();
         let mut target_index = None;
@@ -192,8 +193,8 @@ impl FaultInjector<'_> {
         false
     }
 
-    /// Starts nodes that were only added to the config, and checks that they do not begin a second cluster. Every second time, they can
-    /// reach the old nodes.
+    /// Starts nodes that were only added to the config, and checks that they do not begin a second cluster.
+    /// Every second time, they can reach the old nodes.
     pub(super) async fn add_nodes(
         &mut self,
         ports: Option<std::ops::Range<u16>>,
@@ -207,7 +208,8 @@ impl FaultInjector<'_> {
         }))
     }
 
-    /// Calls with another cluster's config. Any request will do, because a node that even parses it has wrongly admitted the client.
+    /// Calls with another cluster's config. Any request will do, because a node that even parses it has
+    /// wrongly admitted the client.
     async fn call_from_other_cluster(&mut self) -> Result<Option<String>, Error> {
         let mut connections = Connections::new(&Config { name: "another".into(), ..self.config.clone() })?;
         if self.config.certs.is_some() {
@@ -242,7 +244,8 @@ impl FaultInjector<'_> {
         self.connections.statuses().await.swap_remove(self.id.0 as usize - 1).ok()
     }
 
-    /// Waits until all peers have noted the node's present boot. One that has not would take the wrong folder, and refuse the right one.
+    /// Waits until all peers have noted the node's present boot. One that has not would take the wrong
+    /// folder, and refuse the right one.
     pub(super) async fn wait_until_peers_know_boot(&self) -> bool {
         let began = Instant::now();
         while began.elapsed() < TIMEOUT {
@@ -260,8 +263,8 @@ impl FaultInjector<'_> {
         self.local.kill(&[self.id]);
     }
 
-    /// Waits for the node to exit with this code, and otherwise kills it and fails the test. `circumstances` completes the message, as in
-    /// "without its data folder".
+    /// Waits for the node to exit with this code, and otherwise kills it and fails the test. `circumstances`
+    /// completes the message, as in "without its data folder".
     pub(super) async fn must_exit(&mut self, code: i32, circumstances: &str) {
         let id = self.id;
         let began = Instant::now();
@@ -280,7 +283,8 @@ impl FaultInjector<'_> {
     }
 }
 
-/// Says whether all servers are in one chain. The only node outside is the master of `chain` or `craq`. Other algorithms pass.
+/// Says whether all servers are in one chain. The only node outside is the master of `chain` or `craq`. Other
+/// algorithms pass.
 fn is_chain_whole(statuses: &[StatusResponse]) -> bool {
     let chain: Vec<_> = statuses.iter().filter_map(chain_view).collect();
     let masters = usize::from(chain.len() == statuses.len());
@@ -296,7 +300,8 @@ pub(super) fn chain_view(status: &StatusResponse) -> Option<Json> {
     view.get("handed_over").map(|_| view.clone())
 }
 
-/// Frees a folder's name for the next fault. A folder that cannot be deleted is moved aside, so that the run still gets its verdict.
+/// Frees a folder's name for the next fault. A folder that cannot be deleted is moved aside, so that the run
+/// still gets its verdict.
 pub(super) fn discard_folder(folder: &Path) -> io::Result<()> {
     if fs::remove_dir_all(folder).is_ok() {
         return Ok(());

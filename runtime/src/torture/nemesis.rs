@@ -1,7 +1,7 @@
 //! The nemesis of the torture test: it chooses, injects and heals faults.
 //!
-//! The nodes are child processes, and each link between two of them runs through a proxy whose `LinkState` can cut, delay or reset it.
-//! `report.missing` collects the failures of the test.
+//! The nodes are child processes, and each link between two of them runs through a proxy whose `LinkState`
+//! can cut, delay or reset it. `report.missing` collects the failures of the test.
 use std::{collections::BTreeSet, sync::atomic::Ordering::Relaxed, time::Duration};
 
 use rand::{
@@ -41,13 +41,15 @@ pub enum Fault {
     Delay,
     /// The connections of some nodes are closed again and again, with the messages in them.
     Loss,
-    /// The data folder is taken from a running node, which must end. Started with an empty one, it must be refused.
+    /// The data folder is taken from a running node, which must end. Started with an empty one, it must be
+    /// refused.
     LostFolder,
     /// A node is started with a copy of its data folder from one boot ago, and must be refused.
     OldCopy,
     /// A node with a sound data folder is started with `--replaced-disk`, and must keep the folder.
     ReplacedDisk,
-    /// A node's data folder is deleted, and the node is started with `--replaced-disk`. It must rejoin, or refuse the option.
+    /// A node's data folder is deleted, and the node is started with `--replaced-disk`. It must rejoin, or
+    /// refuse the option.
     LostDisk,
     /// New nodes are started with a config that has further `[[node]]` entries, and must take no part.
     AddedNodes,
@@ -61,13 +63,15 @@ pub enum Fault {
     FullStderr,
     /// A node may open few files, and gets more connections than that. It must go on.
     FewFiles,
-    /// A node is started with a clock that is a day ahead. An algorithm with a bound on clocks must keep it from serving.
+    /// A node is started with a clock that is a day ahead. An algorithm with a bound on clocks must keep it
+    /// from serving.
     WrongClock,
     /// A voter or the server of a chain is removed and added again. Raft also makes voters learners.
     Members,
     /// Some nodes restart with other values of the settings that may change.
     Settings,
-    /// A node's disk is replaced, and the old one boots again beside the new one. It must count for nothing, and must stop.
+    /// A node's disk is replaced, and the old one boots again beside the new one. It must count for nothing,
+    /// and must stop.
     OldDisk,
 }
 
@@ -134,8 +138,8 @@ pub(super) struct Nemesis<'a> {
     /// A client's connections to the nodes, for status queries and an operator's calls.
     connections: &'a Connections,
     extras: &'a Extras,
-    /// The state of `Fault::Members`. `begin` requests a change of one node's role, `finish` awaits and checks its outcome, and `restore`
-    /// makes all nodes voters again.
+    /// The state of `Fault::Members`. `begin` requests a change of one node's role, `finish` awaits and
+    /// checks its outcome, and `restore` makes all nodes voters again.
     member_changes: MemberChanges<'a>,
     rng: Xoshiro256PlusPlus,
     /// The faults that remain in this round. Each is injected once before any repeats.
@@ -217,7 +221,8 @@ impl<'a> Nemesis<'a> {
                 loss_victims.extend(victims.into_iter().filter(|_| fault == Fault::Loss));
                 has_injected = true;
             }
-            // The faults last for 0.3 to 2.2 s. Meanwhile, the connections of the victims of `Loss` are reset every 100 ms.
+            // The faults last for 0.3 to 2.2 s. Meanwhile, the connections of the victims of `Loss` are reset
+            // every 100 ms.
             for _ in 0..self.rng.random_range(3..23_u32) {
                 self.links.change(
                     |from, to| loss_victims.contains(&from) || loss_victims.contains(&to),
@@ -278,7 +283,8 @@ impl<'a> Nemesis<'a> {
         Ok(())
     }
 
-    /// Describes a change of members that has happened. One that is only requested counts when it is acknowledged.
+    /// Describes a change of members that has happened. One that is only requested counts when it is
+    /// acknowledged.
     async fn change_members(
         &mut self,
         victim: NodeId,
@@ -301,7 +307,8 @@ impl<'a> Nemesis<'a> {
         Ok(is_removed.then(|| format!("{server} was removed from the chain, and joins again")))
     }
 
-    /// Injects an operator's mistake or a machine fault, at the leader two times out of three, and starts the node again.
+    /// Injects an operator's mistake or a machine fault, at the leader two times out of three, and starts the
+    /// node again.
     async fn inject_alone(
         &mut self,
         fault: Fault,
@@ -327,8 +334,8 @@ impl<'a> Nemesis<'a> {
         let description = match fault {
             Fault::AddedNodes => injector.add_nodes(self.extras.spare_ports.clone()).await?,
             Fault::OldDisk => {
-                // With `plan.record`, the nodes write their steps to a trace. A trace has one process for each node, so no message of the
-                // old process may arrive then.
+                // With `plan.record`, the nodes write their steps to a trace. A trace has one process for
+                // each node, so no message of the old process may arrive then.
                 let may_partition = self.plan.record.is_none();
                 injector.boot_old_disk(&self.links, self.extras.spare_ports.clone(), may_partition).await?
             }
@@ -376,7 +383,8 @@ impl<'a> Nemesis<'a> {
         Some(self.remaining_faults.swap_remove(index))
     }
 
-    /// Usually picks a minority, and the leader with it two times out of three. Some crashes take any number of nodes.
+    /// Usually picks a minority, and the leader with it two times out of three. Some crashes take any number
+    /// of nodes.
     fn victims(&mut self, fault: Fault, leader: Option<NodeId>) -> Vec<NodeId> {
         let mut nodes = self.all_nodes();
         nodes.shuffle(&mut self.rng);
@@ -393,7 +401,8 @@ impl<'a> Nemesis<'a> {
         nodes
     }
 
-    /// Returns whether the fault would change anything: a victim must run, and for a fault of the network, another node too.
+    /// Returns whether the fault would change anything: a victim must run, and for a fault of the network,
+    /// another node too.
     fn can_hit(&self, fault: Fault, victims: &[NodeId]) -> bool {
         let runs = |node: &NodeId| self.processes.pid(*node).is_some();
         let has_other_side = self.all_nodes().iter().any(|node| runs(node) && !victims.contains(node));

@@ -1,14 +1,16 @@
 //! A fault of the torture test: a machine that was replaced boots again, beside its replacement.
 //!
-//! The torture test injects faults into real processes, whose links run through proxies (`Links`). `FaultInjector` does this to its node
-//! `id`:
+//! The torture test injects faults into real processes, whose links run through proxies (`Links`).
+//! `FaultInjector` does this to its node `id`:
 //!
 //! 1. Kill the node, move its data folder aside, and start a replacement with an empty disk.
 //! 2. Start a second process on the old folder.
-//! 3. Expect that process to exit and say that it was replaced. Otherwise an entry in `report.missing` fails the test.
+//! 3. Expect that process to exit and say that it was replaced. Otherwise an entry in `report.missing` fails
+//!    the test.
 //!
-//! With Raft, some followers (`old_side`) are kept from meeting the replacement, and are then partitioned off with the old process. Each
-//! side now has a majority of the ids, and only the replicated log can tell those followers that the old process must not count.
+//! With Raft, some followers (`old_side`) are kept from meeting the replacement, and are then partitioned off
+//! with the old process. Each side now has a majority of the ids, and only the replicated log can tell those
+//! followers that the old process must not count.
 use std::{
     fs,
     ops::Range,
@@ -27,12 +29,13 @@ use super::{
 };
 use crate::{Config, Error, free_ports, markers::WAS_REPLACED};
 
-/// The partition lasts long enough for the side of the old process to elect a leader and to answer clients, if it could.
+/// The partition lasts long enough for the side of the old process to elect a leader and to answer clients,
+/// if it could.
 const PARTITION_DURATION: Duration = Duration::from_secs(3);
 
 impl FaultInjector<'_> {
-    /// Injects the fault and describes it, or returns `None` if it did not happen. The old process listens on the first of
-    /// `ports`, or else on any free port.
+    /// Injects the fault and describes it, or returns `None` if it did not happen. The old process listens on
+    /// the first of `ports`, or else on any free port.
     pub(super) async fn boot_old_disk(
         &mut self,
         links: &Links,
@@ -43,7 +46,8 @@ impl FaultInjector<'_> {
         let Some(port) = ports.map_or_else(|| free_ports(1), |mut ports| ports.next()) else {
             return Ok(None);
         };
-        // The old folder must have records, and all peers must have noted this boot, so that they can tell the two folders apart.
+        // The old folder must have records, and all peers must have noted this boot, so that they can tell
+        // the two folders apart.
         let is_ready = self.wait_until_peers_know_boot().await && self.wait_until_caught_up().await;
         if !is_ready || self.status().await.is_none_or(|it| it.records == 0) {
             return Ok(None);
@@ -53,7 +57,8 @@ impl FaultInjector<'_> {
         fs::create_dir_all(&old_machine_dir).map_err(Error::file(&old_machine_dir))?;
         self.kill();
         let old_side = if may_partition { self.followers_for_a_majority().await } else { Vec::new() };
-        // Close the links between this node and the old side, so that those followers do not meet the replacement.
+        // Close the links between this node and the old side, so that those followers do not meet the
+        // replacement.
         let crosses_sides = |from, to| old_side.contains(&from) != old_side.contains(&to);
         links.change(
             |from, to| crosses_sides(from, to) && [from, to].contains(&id),
@@ -64,8 +69,8 @@ impl FaultInjector<'_> {
             // The node cannot run with a replaced disk, like a chain's master, and has its folder back.
             return Ok(None);
         }
-        // `must_rejoin` waits until the replacement has caught up, and otherwise fails the test. One of those followers may have become
-        // the leader, and then it has to meet the replacement.
+        // `must_rejoin` waits until the replacement has caught up, and otherwise fails the test. One of those
+        // followers may have become the leader, and then it has to meet the replacement.
         if timeout(TIMEOUT / 6, self.must_rejoin()).await.is_err() {
             links.heal();
             self.must_rejoin().await;
@@ -93,7 +98,8 @@ impl FaultInjector<'_> {
         Ok(Some(format!("{id} was replaced, and its old disk booted again{with}{names}")))
     }
 
-    /// Returns as many followers as are a majority with this node. Returns none unless the cluster is of Raft, and elects a leader.
+    /// Returns as many followers as are a majority with this node. Returns none unless the cluster is of
+    /// Raft, and elects a leader.
     async fn followers_for_a_majority(&self) -> Vec<NodeId> {
         let began = Instant::now();
         loop {
@@ -113,7 +119,8 @@ impl FaultInjector<'_> {
         }
     }
 
-    /// Partitions `old_side` from the rest, and redirects its connections for this node to the old process at `port`.
+    /// Partitions `old_side` from the rest, and redirects its connections for this node to the old process at
+    /// `port`.
     fn partition_with_old_process(
         &mut self,
         links: &Links,
@@ -134,8 +141,9 @@ impl FaultInjector<'_> {
             },
         );
         let processes = &mut *self.local;
-        // A restart makes those followers forget that the log entry which admits the new disk is committed. They then talk to the old
-        // process, and Raft has to fence it. Every third such fault leaves them running.
+        // A restart makes those followers forget that the log entry which admits the new disk is committed.
+        // They then talk to the old process, and Raft has to fence it. Every third such fault leaves them
+        // running.
         if self.report.faults.get(&Fault::OldDisk).is_none_or(|count| count % 3 != 2) {
             self.report.kills += old_side.len() as u64;
             processes.kill(old_side);
@@ -157,8 +165,8 @@ impl FaultInjector<'_> {
         own.listen = format!("127.0.0.1:{port}");
         own.data = "data".into();
         own.metrics = None;
-        // A route overrides a peer's address. Routes remain only for the peers across the partition, and point back at this process, which
-        // refuses streams that are meant for other nodes.
+        // A route overrides a peer's address. Routes remain only for the peers across the partition, and
+        // point back at this process, which refuses streams that are meant for other nodes.
         own.routes.retain(|peer, _| !old_side.is_empty() && !old_side.contains(peer));
         own.routes.values_mut().for_each(|route| route.clone_from(&own.listen));
         let path = old_machine_dir.join("cluster.toml");
@@ -167,7 +175,8 @@ impl FaultInjector<'_> {
     }
 }
 
-/// Waits for the old process to exit and log that it was replaced. Returns what it did instead, or `None` if all is well.
+/// Waits for the old process to exit and log that it was replaced. Returns what it did instead, or `None` if
+/// all is well.
 async fn check_exits_as_replaced(old: &mut ExtraNode) -> Option<String> {
     let began = Instant::now();
     while began.elapsed() < TIMEOUT {

@@ -1,5 +1,5 @@
-//! A TCP proxy on each link from one node to another, by which a test cuts, closes, delays and resets links. Clients reach every node
-//! directly, also one that is cut off.
+//! A TCP proxy on each link from one node to another, by which a test cuts, closes, delays and resets links.
+//! Clients reach every node directly, also one that is cut off.
 use std::{
     collections::{BTreeMap, BTreeSet},
     io,
@@ -20,7 +20,8 @@ use crate::{Config, Error};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct LinkState {
-    /// Bytes are held back, as by a cable that is pulled. They arrive late if the connection outlives the cut.
+    /// Bytes are held back, as by a cable that is pulled. They arrive late if the connection outlives the
+    /// cut.
     pub(super) is_cut: bool,
     pub(super) delay: Duration,
     /// The connections are closed whenever this changes, and lose the data in flight.
@@ -47,7 +48,8 @@ impl Links {
     }
 }
 
-/// The proxies before anything is forwarded. Each has its link (sender and receiver), its listening socket, and the receiver's address.
+/// The proxies before anything is forwarded. Each has its link (sender and receiver), its listening socket,
+/// and the receiver's address.
 #[derive(Debug)]
 pub struct Proxies(Vec<((NodeId, NodeId), std::net::TcpListener, String)>);
 
@@ -91,8 +93,8 @@ impl Proxies {
         }
     }
 
-    /// Forwards on a thread of its own, until the result is dropped. The result takes the set of all links that are to be closed, each as
-    /// its sender and its receiver. Messages on a closed link are lost.
+    /// Forwards on a thread of its own, until the result is dropped. The result takes the set of all links
+    /// that are to be closed, each as its sender and its receiver. Messages on a closed link are lost.
     ///
     /// # Errors
     /// The thread cannot start.
@@ -140,7 +142,8 @@ async fn accept(
     }
 }
 
-/// Copies the bytes of one connection in both directions, until either side ends it or the link is reset or closed.
+/// Copies the bytes of one connection in both directions, until either side ends it or the link is reset or
+/// closed.
 async fn relay_connection(
     sender: TcpStream,
     target: Arc<str>,

@@ -1,4 +1,5 @@
-//! The toy algorithm of these tests: a node that sums the numbers in its requests, and produces one effect of each kind per request.
+//! The toy algorithm of these tests: a node that sums the numbers in its requests, and produces one effect of
+//! each kind per request.
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -34,7 +35,8 @@ pub(crate) struct Adder {
     timers_fired: u64,
 }
 
-/// Returns an adder without its type, ready for the runtime to boot. The node never reports that it leads, and makes no spans.
+/// Returns an adder without its type, ready for the runtime to boot. The node never reports that it leads,
+/// and makes no spans.
 pub(crate) fn unbooted_adder() -> Booting {
     Setup::<Adder> { config: (), leads: |_| false, tracer: None }.unbooted()
 }

@@ -1,7 +1,8 @@
 //! Tests how a real node forwards a call to the leader, and refuses a call with an outdated session.
 //!
-//! `start_node` runs n1 of a cluster of two in a thread of this process. Its toy algorithm adds each request's number to a sum, but
-//! redirects the request `0` to n2, whose port a mock leader takes. Sessions are written as `(client, call number)`.
+//! `start_node` runs n1 of a cluster of two in a thread of this process. Its toy algorithm adds each
+//! request's number to a sum, but redirects the request `0` to n2, whose port a mock leader takes. Sessions
+//! are written as `(client, call number)`.
 use synod_runtime::proto::{
     CallRequest, CallResponse, OpenRequest, Session,
     calls_client::CallsClient,
@@ -94,8 +95,8 @@ fn a_follower_forwards_a_call_once() {
             TcpIncoming::bind(config.nodes[1].address.parse().expect("an address")).expect("it is free");
         tokio::spawn(Server::builder().add_service(CallsServer::new(MockLeader)).serve_with_incoming(port));
         let answer = call(Some((7, 1)), &[("tracestate", "a=b"), ("grpc-timeout", "1H")]).await;
-        // The leader sees the same session and trace state, and `never`, which forbids a second forward. The follower caps the timeout at
-        // 10 s, adds 100 ms, and sends it in microseconds.
+        // The leader sees the same session and trace state, and `never`, which forbids a second forward. The
+        // follower caps the timeout at 10 s, adds 100 ms, and sends it in microseconds.
         assert_eq!(answer.as_deref(), Ok("7 1 never a=b 10100000u"));
         assert_eq!(call(Some((7, ABORTED_CALL)), &[]).await, Err((Code::Aborted, String::new())));
         let overloaded = call(Some((7, OVERLOADED_CALL)), &[]).await;

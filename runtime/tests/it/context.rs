@@ -1,7 +1,7 @@
 //! Tests how `Context` parses the W3C trace context of a client's request, and carries it to other nodes.
 //!
-//! A `Context` holds only the fields of `traceparent`. Its `tracestate` and `baggage` are in a process-wide cache, which is keyed by the
-//! span and keeps at least the latest 4,096 small entries.
+//! A `Context` holds only the fields of `traceparent`. Its `tracestate` and `baggage` are in a process-wide
+//! cache, which is keyed by the span and keeps at least the latest 4,096 small entries.
 //! `to_envelope` writes all three as the one string that a node sends to a peer.
 use synod_runtime::driver::{Context, Headers};
 

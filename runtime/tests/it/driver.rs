@@ -1,11 +1,14 @@
-//! The driver holds outputs back until earlier records are durable, fires timers, recovers a node, and routes answers.
+//! The driver holds outputs back until earlier records are durable, fires timers, recovers a node, and routes
+//! answers.
 //!
-//! `unbooted_adder()` is a toy node. For each request it adds the number to a durable sum, sends `Late` and `Early` to n2 and a message to
-//! itself, replies with the sum, and sets a timer of 5 to 10 ms. Only `Early` does not wait for the disk. The receiver of `Late` answers
-//! the call with 99. The view is `[sum, messages received, timers fired]`.
+//! `unbooted_adder()` is a toy node. For each request it adds the number to a durable sum, sends `Late` and
+//! `Early` to n2 and a message to itself, replies with the sum, and sets a timer of 5 to 10 ms. Only `Early`
+//! does not wait for the disk. The receiver of `Late` answers the call with 99. The view is
+//! `[sum, messages received, timers fired]`.
 //!
-//! The tests stand in for the event loop, with times in nanoseconds. `flush` returns the new records as frames of the log, with a count
-//! of records. `synced` reports how many records are durable. `tick` fires due timers and delivers the node's messages to itself.
+//! The tests stand in for the event loop, with times in nanoseconds. `flush` returns the new records as
+//! frames of the log, with a count of records. `synced` reports how many records are durable. `tick` fires
+//! due timers and delivers the node's messages to itself.
 use proptest::prelude::*;
 use serde_json::json;
 use synod_protocol::{Answer, Caller, ClientId, Loss, NodeId, Time};
@@ -24,7 +27,8 @@ const TIMERS_FIRED: usize = 2;
 /// The index of `Late` in the outbox after one request, where it follows `Early`.
 const LATE_PARCEL: usize = 1;
 
-/// Stands in for the network (`Wire`) of a driven node (`Machine`), and collects its encoded messages and its answers to clients.
+/// Stands in for the network (`Wire`) of a driven node (`Machine`), and collects its encoded messages and its
+/// answers to clients.
 #[derive(Default)]
 pub(crate) struct Outbox {
     pub(crate) parcels: Vec<Parcel>,

@@ -1,4 +1,5 @@
-//! A real node's health service follows the protocol of gRPC. The node runs a toy algorithm without leaders, the adder.
+//! A real node's health service follows the protocol of gRPC. The node runs a toy algorithm without leaders,
+//! the adder.
 use tonic::Code;
 use tonic_health::pb::{
     HealthCheckRequest, health_check_response::ServingStatus, health_client::HealthClient,
@@ -10,7 +11,8 @@ use crate::served::{channel, plaintext_config, start_node};
 #[ignore = "slow"]
 async fn the_health_service_knows_the_services_of_a_node() {
     let config = plaintext_config("health");
-    // `start_node` returns a blocking client, which must stay outside this async runtime. The node outlives that client.
+    // `start_node` returns a blocking client, which must stay outside this async runtime. The node outlives
+    // that client.
     std::thread::scope(|scope| scope.spawn(|| drop(start_node(&config))).join()).expect("it starts");
     let certificate = None;
     let mut health = HealthClient::new(channel(&config, certificate));

@@ -1,9 +1,10 @@
 //! Tests that a node refuses peers and clients that misbehave, and keeps serving.
 //!
-//! `start_node` runs n1 of a cluster of two in a thread. The node adds each request's number to a sum, and redirects the request 0 to n2.
-//! `channel` connects to n1, optionally with a client certificate.
+//! `start_node` runs n1 of a cluster of two in a thread. The node adds each request's number to a sum, and
+//! redirects the request 0 to n2. `channel` connects to n1, optionally with a client certificate.
 //!
-//! The tests act as n2. Each stream ends with garbage, so `InvalidArgument` shows that the stream itself was admitted.
+//! The tests act as n2. Each stream ends with garbage, so `InvalidArgument` shows that the stream itself was
+//! admitted.
 use std::{
     fs,
     io::{Read, Write},
@@ -32,7 +33,8 @@ use crate::{
     served::{assert_still_serves, channel, plaintext_config, serve, start_node, tls_config},
 };
 
-/// Returns the handshake of n2: its disk was never replaced, its data folder has the id 5, and this is its second boot.
+/// Returns the handshake of n2: its disk was never replaced, its data folder has the id 5, and this is its
+/// second boot.
 pub(crate) fn hello() -> Hello {
     Hello { cluster: "test".into(), algorithm: "adder".into(), from: 2, to: 1, disk: 0, folder: 5, boots: 2 }
 }
@@ -76,7 +78,8 @@ fn garbage_and_old_envelopes_of_a_peer_do_not_reach_the_node() {
             (hello(), vec![Envelope { kind: "Own".into(), ..envelope(9) }], Code::InvalidArgument),
             (Hello { cluster: "other".into(), ..hello() }, vec![envelope(9)], Code::FailedPrecondition),
             (Hello { from: 0, ..hello() }, vec![], Code::FailedPrecondition),
-            // Fewer boots than before reveal an old copy of the data folder, and another id reveals a lost folder.
+            // Fewer boots than before reveal an old copy of the data folder, and another id reveals a lost
+            // folder.
             (Hello { boots: 1, ..hello() }, vec![envelope(9)], Code::DataLoss),
             (Hello { folder: 6, boots: 9, ..hello() }, vec![envelope(9)], Code::DataLoss),
             // A new folder is admitted if the peer declares that its disk was replaced.

@@ -1,6 +1,8 @@
-//! The driver of real nodes splits a long message into fragments, each a `Parcel` that the transport takes, and reassembles it.
+//! The driver of real nodes splits a long message into fragments, each a `Parcel` that the transport takes,
+//! and reassembles it.
 //!
-//! The tests carry the parcels between two drivers without a network: fragments one way, and acknowledgements the other.
+//! The tests carry the parcels between two drivers without a network: fragments one way, and acknowledgements
+//! the other.
 use std::{
     thread,
     time::{Duration, Instant},
@@ -84,7 +86,8 @@ impl TestNode {
             .expect("it is a request");
     }
 
-    /// Advances the driver to this time. The node sets no timers, so the driver asks for a wake-up only during a transfer.
+    /// Advances the driver to this time. The node sets no timers, so the driver asks for a wake-up only
+    /// during a transfer.
     fn is_transferring(&mut self, now: Time) -> bool {
         self.machine.tick(now, &mut self.outbox).is_some()
     }

@@ -1,4 +1,5 @@
-//! Tests of the runtime, with the toy algorithm in `adder.rs`. The tests of the `synod` program run Raft in real processes.
+//! Tests of the runtime, with the toy algorithm in `adder.rs`. The tests of the `synod` program run Raft in
+//! real processes.
 mod adder;
 mod driver;
 mod context;

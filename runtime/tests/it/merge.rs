@@ -1,7 +1,8 @@
-//! Tests of `merge`, which combines the recordings of real nodes, one file per boot, into one trace in causal order.
+//! Tests of `merge`, which combines the recordings of real nodes, one file per boot, into one trace in causal
+//! order.
 //!
-//! The nodes run `Adder`, a toy that sums the numbers in its requests. For each request it sends n2 a message without waiting for its
-//! disk. The tests pass messages from a node's `Outbox` to the receiver themselves.
+//! The nodes run `Adder`, a toy that sums the numbers in its requests. For each request it sends n2 a message
+//! without waiting for its disk. The tests pass messages from a node's `Outbox` to the receiver themselves.
 use std::{
     fs,
     path::Path,
@@ -52,8 +53,8 @@ fn boot_with_recorder(
     unbooted_adder().boot(boot(id, incarnation, Some(recorder)), &mut Outbox::default())
 }
 
-/// n1 gets two requests to add 7, and restarts before it has synced. Only its first message reaches n2, whose clock is ten seconds
-/// behind.
+/// n1 gets two requests to add 7, and restarts before it has synced. Only its first message reaches n2, whose
+/// clock is ten seconds behind.
 fn record_run(folder: &Path) {
     let mut n1 = boot_with_recorder(folder, NodeBoot { id: 1, incarnation: 1, unix_seconds: 100 });
     let mut n2 = boot_with_recorder(folder, NodeBoot { id: 2, incarnation: 1, unix_seconds: 90 });

@@ -1,10 +1,11 @@
 //! A node refuses calls that it has no room for, and the client knows whether its call may have taken effect.
 //!
-//! The first test runs a real node, which sums its requests and has room for 1,024 open calls. The others run the real client against two
-//! mock nodes, which fail its tries as a script says. They check which node gets each try, and in which session.
+//! The first test runs a real node, which sums its requests and has room for 1,024 open calls. The others run
+//! the real client against two mock nodes, which fail its tries as a script says. They check which node gets
+//! each try, and in which session.
 //!
-//! The helpers are `request(json, session, metadata)` and `channel(config, client_certificate)`. `start_node` has the real node add 1,
-//! and `assert_still_serves` adds 2 and expects the sum 3.
+//! The helpers are `request(json, session, metadata)` and `channel(config, client_certificate)`. `start_node`
+//! has the real node add 1, and `assert_still_serves` adds 2 and expects the sum 3.
 use std::{
     collections::HashMap,
     sync::{Arc, Mutex, mpsc},
@@ -87,14 +88,16 @@ fn a_full_node_refuses_a_call_which_then_has_no_effect() {
     assert_still_serves(&mut client);
 }
 
-/// Sends a full node ten requests that it cannot decode, each a round trip after its headers, and counts the refusals for overload.
+/// Sends a full node ten requests that it cannot decode, each a round trip after its headers, and counts the
+/// refusals for overload.
 async fn count_refusals_before_decoding(channel: Channel) -> usize {
     let mut refusals = 0;
     for _ in 0..10 {
         let (sent, was_sent) = mpsc::channel();
         let calls = CallsClient::new(channel.clone());
         let body = tokio_stream::once((calls, sent)).then(|(mut calls, sent)| async move {
-            // This call also renews the refusal, which the server repeats only until the next periodic check of the event loop.
+            // This call also renews the refusal, which the server repeats only until the next periodic check
+            // of the event loop.
             let _ = calls.call(request("100", None, &[])).await;
             let _ = sent.send(());
             // Field 1 is then a number, which it is not in a `CallRequest`.
@@ -141,8 +144,8 @@ impl Calls for MockNode {
             tries.push((self.id, request.get_ref().session.unwrap_or_default().number));
             (self.script)(tries.len())
         };
-        // CANCELLED in a script stands for a slow answer. The mock hangs if the try has the client's first timeout (1 s and 20 ms of
-        // grace), and answers any other try.
+        // CANCELLED in a script stands for a slow answer. The mock hangs if the try has the client's first
+        // timeout (1 s and 20 ms of grace), and answers any other try.
         let is_slow = |status: &Status| status.code() == Code::Cancelled;
         if scripted.as_ref().is_some_and(is_slow)
             && request.metadata().get("grpc-timeout").is_some_and(|it| it == "1020000u")
@@ -193,12 +196,13 @@ fn a_client_starts_over_after_a_refusal_unless_a_try_may_have_written() {
         _ => None,
     });
     assert_eq!(result, Ok(Outcome::Json("1".into())));
-    // Each pair is a node and a session. The client stays with a node that reports an expected wait, and keeps its session from the
-    // redirect on.
+    // Each pair is a node and a session. The client stays with a node that reports an expected wait, and
+    // keeps its session from the redirect on.
     assert_eq!(tries, [(2, 1), (2, 2), (2, 3), (1, 3), (1, 3), (2, 3)]);
 }
 
-/// The first refusal is n1's own, so the client takes a new session. The second is relayed from n2, and n1 may have logged the call.
+/// The first refusal is n1's own, so the client takes a new session. The second is relayed from n2, and n1
+/// may have logged the call.
 #[test]
 #[ignore = "slow"]
 fn a_refusal_that_an_older_follower_passes_on_keeps_the_session() {

@@ -1,7 +1,8 @@
 //! Tests the data folders that an interrupted restore leaves behind.
 //!
-//! The test restores a made-up backup of the cluster "old" into a new cluster of three nodes, and panics when the first node's data is to
-//! be written. Each folder's file `meta` must then say that its restore is unfinished.
+//! The test restores a made-up backup of the cluster "old" into a new cluster of three nodes, and panics when
+//! the first node's data is to be written. Each folder's file `meta` must then say that its restore is
+//! unfinished.
 use std::{
     fs,
     panic::{AssertUnwindSafe, catch_unwind},
@@ -23,7 +24,8 @@ fn panic_instead_of_writing(_: &Json, _: NodeId, _: &mut FirstRecords<'_>) {
     panic!("the restore ends here");
 }
 
-/// Nodes without folders could form an empty cluster. So a restore must mark all folders as unfinished before it fills the first.
+/// Nodes without folders could form an empty cluster. So a restore must mark all folders as unfinished before
+/// it fills the first.
 #[test]
 fn an_interrupted_restore_leaves_all_folders_marked_as_unfinished() {
     let node_toml = |id: u32| format!("[[node]]\nid = {id}\naddress = \"127.0.0.1:700{id}\"\n");
@@ -35,7 +37,8 @@ fn an_interrupted_restore_leaves_all_folders_marked_as_unfinished() {
     let algorithm = "adder".to_owned();
     // The numbers here are placeholders. A restore requires that the two clusters have different names.
     let backup_origin = Identity { format: 1, cluster, algorithm, node: 1, disk: 0, folder: 1, boots: 1 };
-    // The restore calls `seed` to write the backup's data to each new node. The other fields only describe that data.
+    // The restore calls `seed` to write the backup's data to each new node. The other fields only describe
+    // that data.
     let read_backup = || {
         Ok(SalvagedData {
             keys: 0,

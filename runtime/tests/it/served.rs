@@ -1,5 +1,5 @@
-//! Helpers that run node 1 of a cluster of two in a thread. Its algorithm adds each request's number to a sum, and replies with the sum.
-//! The tests play node 2, and the clients.
+//! Helpers that run node 1 of a cluster of two in a thread. Its algorithm adds each request's number to a
+//! sum, and replies with the sum. The tests play node 2, and the clients.
 use std::{
     fs,
     path::Path,
@@ -34,8 +34,9 @@ fn config(test: &str, has_certs: bool) -> Config {
     config
 }
 
-/// Runs node 1 on this thread, with the algorithm that adds numbers. The node writes no recording of its steps (`record`), has no
-/// callback for metrics (`meter`), and does not simulate the loss of unsynced writes (`is_forgetful`).
+/// Runs node 1 on this thread, with the algorithm that adds numbers. The node writes no recording of its
+/// steps (`record`), has no callback for metrics (`meter`), and does not simulate the loss of unsynced writes
+/// (`is_forgetful`).
 pub(crate) fn serve(config: Config) -> Result<(), Error> {
     let options = NodeOptions {
         config,

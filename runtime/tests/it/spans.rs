@@ -1,4 +1,5 @@
-//! Tests that a real node opens a `tracing` span at the level `debug` for each kind of work on its disk and its connections.
+//! Tests that a real node opens a `tracing` span at the level `debug` for each kind of work on its disk and
+//! its connections.
 //!
 //! The test runs n1 of a cluster of two in this process, and collects the names and levels of its spans.
 use std::{collections::BTreeSet, sync::Mutex};
@@ -38,7 +39,8 @@ fn the_disk_and_the_connections_have_spans_at_the_level_debug() {
     tracing_subscriber::registry().with(Collector).with(runtime_only).init();
     tracing::callsite::rebuild_interest_cache();
     let config = plaintext_config("spans");
-    // The node reads its log (`recovery`), dials n2 (`outbound`, `connect`), and takes a first write from the client (`accept`, `sync`).
+    // The node reads its log (`recovery`), dials n2 (`outbound`, `connect`), and takes a first write from the
+    // client (`accept`, `sync`).
     let client = start_node(&config);
     client.snapshot(NodeId(1)).expect("a snapshot is written");
     // The test opens a stream as the peer n2 (`inbound`).

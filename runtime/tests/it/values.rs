@@ -1,7 +1,7 @@
 //! A real node refuses to store, send or return a value that would decode as a different value.
 //!
-//! The fixture `Emitter` outputs values of an ambiguous serde enum on request. The tests run it without a network, and collect its outputs
-//! in an `Outbox`. Their client, `CALLER`, is connected to n1.
+//! The fixture `Emitter` outputs values of an ambiguous serde enum on request. The tests run it without a
+//! network, and collect its outputs in an `Outbox`. Their client, `CALLER`, is connected to n1.
 use serde::{Deserialize, Serialize};
 use synod_protocol::{Answer, Caller, Durable, Effects, Loss, Never, Node, NodeId, Time, macros::Message};
 use synod_runtime::driver::{Machine, Parcel, Setup, Wire};
@@ -9,7 +9,8 @@ use synod_runtime_log::codec;
 
 use crate::driver::{CALLER, boot};
 
-/// The enum is untagged, so `Small` always decodes as `Large`. Without names, `Debit` also decodes as `Credit`.
+/// The enum is untagged, so `Small` always decodes as `Large`. Without names, `Debit` also decodes as
+/// `Credit`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Message)]
 #[serde(untagged)]
 enum Value {
@@ -77,7 +78,8 @@ impl Node for Emitter {
 struct Outbox {
     /// The peer runs an earlier release, which reads only the compact encoding, without field names.
     has_old_peer: bool,
-    /// The client decodes answers to the algorithm's type. Such a client gets an empty text in place of an answer that it would misread.
+    /// The client decodes answers to the algorithm's type. Such a client gets an empty text in place of an
+    /// answer that it would misread.
     has_typed_client: bool,
     /// The encoded messages to peers.
     parcels: Vec<Parcel>,
@@ -104,7 +106,8 @@ impl Wire for Outbox {
     }
 }
 
-/// Boots an `Emitter` inside the runtime's driver, a `Machine`, which encodes the node's outputs and passes them to `outbox`.
+/// Boots an `Emitter` inside the runtime's driver, a `Machine`, which encodes the node's outputs and passes
+/// them to `outbox`.
 fn boot_emitter(id: u32, outbox: &mut Outbox) -> Box<dyn Machine> {
     let setup = Setup::<Emitter> { config: (), leads: |_| false, tracer: None };
     let incarnation = 1;

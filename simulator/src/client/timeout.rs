@@ -1,7 +1,8 @@
-//! A client whose call times out gives it up, or starts over if the liveness phase requires an answer to that call.
+//! A client whose call times out gives it up, or starts over if the liveness phase requires an answer to that
+//! call.
 //!
-//! The liveness phase follows the faults, and heals enough nodes to serve. Overtime is the extra time that a cluster gets after it has
-//! missed that phase's deadline. A `slot` is an index into the list of clients.
+//! The liveness phase follows the faults, and heals enough nodes to serve. Overtime is the extra time that a
+//! cluster gets after it has missed that phase's deadline. A `slot` is an index into the list of clients.
 use synod_protocol::{Caller, NodeId, Place, Time};
 
 use crate::engine::Engine;
@@ -14,7 +15,8 @@ impl Engine<'_> {
         self.now.after(self.overtime_timeout().unwrap_or(self.config.client.give_up_after))
     }
 
-    /// Returns the healed nodes if this client retries for ever. The extra clients of a scenario or an open loop never do.
+    /// Returns the healed nodes if this client retries for ever. The extra clients of a scenario or an open
+    /// loop never do.
     pub(super) fn retries_for_ever_at(&self, slot: u32) -> Option<&[NodeId]> {
         let Phase::Liveness(progress) = &self.phase else { return None };
         (progress.awaits_every_call && slot < self.config.clients).then_some(&progress.healed)
@@ -28,7 +30,8 @@ impl Engine<'_> {
     pub(super) fn time_out(&mut self, slot: u32) {
         let Some(pending_call) = &self.clients.slots[slot as usize].open else { return };
         let Some(healed) = self.retries_for_ever_at(slot) else { return self.give_up(slot) };
-        // Stale redirects may lead a client in circles among the nodes that are cut off, so it starts at each healed node in turn.
+        // Stale redirects may lead a client in circles among the nodes that are cut off, so it starts at each
+        // healed node in turn.
         let next_node = healed[(slot as usize + pending_call.restarts) % healed.len()];
         let deadline = self.call_deadline();
         if let Some(pending_call) = &mut self.clients.slots[slot as usize].open {
@@ -46,8 +49,9 @@ impl Engine<'_> {
         if !self.extra.clients_keep_ids {
             self.replace_client(slot);
         } else if client.via == pending_call.first_via {
-            // The client still talks to the node (`via`) at which the call began, because the deadline may be shorter than one attempt's
-            // timeout. That node may be dead, so the client moves on to the next one.
+            // The client still talks to the node (`via`) at which the call began, because the deadline may be
+            // shorter than one attempt's timeout. That node may be dead, so the client moves on to the next
+            // one.
             client.via = NodeId(client.via.0 % self.config.nodes + 1);
         }
         self.emit(Place::Client(caller.client), UntypedStep::GaveUp { caller });

@@ -1,7 +1,8 @@
-//! Parses the simulator's settings that are stored as text in [`Config::load`], such as `client.rate`, into the typed [`ExtraSettings`].
+//! Parses the simulator's settings that are stored as text in [`Config::load`], such as `client.rate`, into
+//! the typed [`ExtraSettings`].
 //!
-//! A new field in `Config` would break its users, so newer settings share `load`, a map from names to texts, with the workload's
-//! parameters. `extra` parses them all, and the other public methods parse one each.
+//! A new field in `Config` would break its users, so newer settings share `load`, a map from names to texts,
+//! with the workload's parameters. `extra` parses them all, and the other public methods parse one each.
 use std::collections::BTreeMap;
 
 use synod_protocol::{ClientId, NodeId, Time, fault::FaultKind};
@@ -17,7 +18,8 @@ use crate::scenario::Target;
 use crate::{Config, ExtraSettings, LivenessPromise, Moment, ScriptedCall, Strikes};
 
 impl Config {
-    /// Decodes the settings that have no field. A malformed one counts as not set, and [`Config::check`] reports it.
+    /// Decodes the settings that have no field. A malformed one counts as not set, and [`Config::check`]
+    /// reports it.
     #[doc(hidden)]
     pub fn extra(&self) -> ExtraSettings {
         let text = |name: &str| self.load.get(name).map(String::as_str);
@@ -44,13 +46,15 @@ impl Config {
         }
     }
 
-    /// Returns whether a client that gives a call up goes on under its id, with the next number (`client.keeps_id`).
+    /// Returns whether a client that gives a call up goes on under its id, with the next number
+    /// (`client.keeps_id`).
     pub fn clients_keep_ids(&self) -> bool {
         self.load.get(KEEPS_ID).is_some_and(|value| value == "true")
     }
 
-    /// Returns whether calls arrive at the rate of the setting `client.rate`, independently of earlier calls. The safety phase then lasts
-    /// for its whole time, and `clients`, `operations` and `client.think` apply only after it.
+    /// Returns whether calls arrive at the rate of the setting `client.rate`, independently of earlier calls.
+    /// The safety phase then lasts for its whole time, and `clients`, `operations` and `client.think` apply
+    /// only after it.
     pub fn is_open_loop(&self) -> bool {
         self.rate().is_some()
     }
@@ -60,13 +64,14 @@ impl Config {
         self.load.get(RATE).map(String::as_str)
     }
 
-    /// Returns the calls of the settings `client.call.N`. Each is made by a client of its own, at a given time and via a given node.
+    /// Returns the calls of the settings `client.call.N`. Each is made by a client of its own, at a given
+    /// time and via a given node.
     pub fn scripted_calls(&self) -> Vec<ScriptedCall> {
         let calls = self.settings_with_prefix(CALL).filter_map(|(_, text)| parse_call(text));
         let to_call = |((at, via, request), nth): ((Moment, NodeId, &str), u32)| ScriptedCall {
             client: ClientId(self.clients.saturating_add(nth)),
-            // A `Moment` is a time, or a share of `safety`, the length of the phase with faults. A phase of more than a year is invalid,
-            // and a share of it could overflow before the check says so.
+            // A `Moment` is a time, or a share of `safety`, the length of the phase with faults. A phase of
+            // more than a year is invalid, and a share of it could overflow before the check says so.
             at: Time::ZERO.after(at.of(self.safety.min(A_YEAR))),
             via,
             request: request.to_owned(),
@@ -74,16 +79,16 @@ impl Config {
         calls.zip(1..).map(to_call).collect()
     }
 
-    /// Returns how often and for how long each kind of fault is injected. The schedule is in `nemesis.strikes` if the enum `Fault` has a
-    /// variant for the kind, and otherwise in `load`.
+    /// Returns how often and for how long each kind of fault is injected. The schedule is in
+    /// `nemesis.strikes` if the enum `Fault` has a variant for the kind, and otherwise in `load`.
     fn schedules(&self) -> BTreeMap<FaultKind, Strikes> {
         let in_field = self.nemesis.strikes.iter().map(|(fault, schedule)| (fault.kind(), schedule.clone()));
         let in_text = |kind| Some((kind, Strikes::parse(self.load.get(&names::schedule(kind))?)?));
         in_field.chain(kinds_without_variant().filter_map(in_text)).collect()
     }
 
-    /// Returns the victims, such as `follower`, that settings give to the scenario's faults, by the numbers of the rule and of its
-    /// action.
+    /// Returns the victims, such as `follower`, that settings give to the scenario's faults, by the numbers
+    /// of the rule and of its action.
     fn action_targets(&self) -> BTreeMap<(usize, usize), Target> {
         let mut targets = BTreeMap::new();
         for (rule, number) in self.scenario.iter().flat_map(|scenario| &scenario.rules).zip(1..) {
@@ -97,13 +102,15 @@ impl Config {
         targets
     }
 
-    /// Returns the text of the target that replaces an action's own victims (`who`). Rules and their actions count from 1.
+    /// Returns the text of the target that replaces an action's own victims (`who`). Rules and their actions
+    /// count from 1.
     #[doc(hidden)]
     pub fn target_text(&self, rule: usize, action: usize) -> Option<&str> {
         self.load.get(&names::target(rule, action)).map(String::as_str)
     }
 
-    /// Returns the values of the settings `threshold.NAME`, which override an algorithm's size thresholds so that short runs reach them.
+    /// Returns the values of the settings `threshold.NAME`, which override an algorithm's size thresholds so
+    /// that short runs reach them.
     pub fn thresholds(&self) -> Vec<(String, usize)> {
         self.settings_with_prefix(THRESHOLD)
             .filter_map(|(name, size)| Some((name.to_owned(), size.parse().ok()?)))

@@ -1,6 +1,7 @@
 //! Encodes which random decision of a run a [`Draw`] in a replay file stands for.
 //!
-//! The file format identifies a decision by its kind (`Site`), such as a packet's delay, and by three numbers:
+//! The file format identifies a decision by its kind (`Site`), such as a packet's delay, and by three
+//! numbers:
 //!
 //! | decision about | `a` | `b` | `k` |
 //! |---|---|---|---|
@@ -83,7 +84,8 @@ impl Draw {
         }
     }
 
-    /// Returns the draw after one call was given to another client, or another number. Draws of other calls stay as they are.
+    /// Returns the draw after one call was given to another client, or another number. Draws of other calls
+    /// stay as they are.
     pub(crate) fn with_call_renamed(
         self,
         (client, call): (ClientId, u64),

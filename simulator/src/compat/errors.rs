@@ -1,13 +1,15 @@
-//! Helpers for two released types that cannot gain variants or fields, and so keep newer facts in their messages.
+//! Helpers for two released types that cannot gain variants or fields, and so keep newer facts in their
+//! messages.
 //!
-//! `ConfigError::other` creates a free-form error. `panic_place` and `panic_step` parse a `Violation` that reports a node's panic.
+//! `ConfigError::other` creates a free-form error. `panic_place` and `panic_step` parse a `Violation` that
+//! reports a node's panic.
 use synod_protocol::{NodeId, compat};
 
 use crate::ConfigError;
 
 impl ConfigError {
-    /// Creates an error that has no variant of its own. The error uses `Liars`, the variant for the settings of Byzantine nodes,
-    /// because only that variant prints its text unchanged.
+    /// Creates an error that has no variant of its own. The error uses `Liars`, the variant for the settings
+    /// of Byzantine nodes, because only that variant prints its text unchanged.
     #[doc(hidden)]
     pub fn other(message: String) -> ConfigError {
         ConfigError::Liars(message)

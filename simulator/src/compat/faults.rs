@@ -1,7 +1,8 @@
 //! Conversions that keep the published enum [`Fault`] and stored replay files working.
 //!
-//! `Fault` is exhaustive, so newer faults exist only as a [`FaultKind`]. Both list their common faults in the same order, so they convert
-//! by index. A `Cut` is a network partition with the directed links that it cuts, and replay files store that partition as text.
+//! `Fault` is exhaustive, so newer faults exist only as a [`FaultKind`]. Both list their common faults in the
+//! same order, so they convert by index. A `Cut` is a network partition with the directed links that it cuts,
+//! and replay files store that partition as text.
 use serde::{Deserialize, Serialize};
 use synod_protocol::fault::{FaultKind, Partition};
 use synod_protocol::{NodeId, compat};
@@ -52,9 +53,11 @@ impl From<StoredCut> for Cut {
     }
 }
 
-/// Guesses the sides of a cut whose text was edited by hand. Only reports show them; the links decide what is cut.
+/// Guesses the sides of a cut whose text was edited by hand. Only reports show them; the links decide what is
+/// cut.
 fn guess_partition(links: &[(NodeId, NodeId)], is_one_way: bool) -> Partition {
-    // The sides are the nodes that cannot reach the first link's receiver, and those that its sender cannot reach.
+    // The sides are the nodes that cannot reach the first link's receiver, and those that its sender cannot
+    // reach.
     let from =
         links.iter().filter(|(_, receiver)| *receiver == links[0].1).map(|(sender, _)| *sender).collect();
     let to =

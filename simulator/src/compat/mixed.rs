@@ -1,7 +1,8 @@
-//! Reads and writes the settings of a mixed run, in which each node boots with old or new values of some settings, as in a rolling
-//! upgrade.
+//! Reads and writes the settings of a mixed run, in which each node boots with old or new values of some
+//! settings, as in a rolling upgrade.
 //!
-//! The released `Config` cannot get a field for [`MixedSettings`], so they are entries of its map of strings, [`Config::load`]:
+//! The released `Config` cannot get a field for [`MixedSettings`], so they are entries of its map of
+//! strings, [`Config::load`]:
 //!
 //! ```text
 //! mixed.node.lease = 2s    the new value of the node setting `lease`
@@ -59,13 +60,14 @@ impl Config {
         self.set_or_remove_entry(format!("{MIXED_VALUE}{setting}"), value);
     }
 
-    /// Says for each boot of a node whether it has the new values. The list is empty if the node never has them.
+    /// Says for each boot of a node whether it has the new values. The list is empty if the node never has
+    /// them.
     pub fn mixed_boots(&self, node: NodeId) -> Vec<bool> {
         self.load.get(&format!("{BOOTS}{}", node.0)).and_then(|text| parse_boots(text)).unwrap_or_default()
     }
 
-    /// Sets for each boot of a node whether it has the new values. The last item also applies to all later boots, so repetitions of it
-    /// are not stored.
+    /// Sets for each boot of a node whether it has the new values. The last item also applies to all later
+    /// boots, so repetitions of it are not stored.
     pub fn set_mixed_boots(&mut self, node: NodeId, mut boots: &[bool]) {
         while matches!(boots, [.., before, last] if before == last) {
             boots = &boots[..boots.len() - 1];

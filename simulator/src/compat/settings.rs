@@ -1,7 +1,9 @@
-//! Stores the [`ExtraSettings`](crate::ExtraSettings) as texts in [`Config::load`], which otherwise holds the workload's parameters.
+//! Stores the [`ExtraSettings`](crate::ExtraSettings) as texts in [`Config::load`], which otherwise holds the
+//! workload's parameters.
 //!
-//! The released `Config` cannot gain fields, so a newer setting is an entry in that map, such as `"liveness.overtime" => "200s"`. `FORMATS`
-//! lists these settings with their syntax. The constants from `names` are their keys.
+//! The released `Config` cannot gain fields, so a newer setting is an entry in that map, such as
+//! `"liveness.overtime" => "200s"`. `FORMATS` lists these settings with their syntax. The constants from
+//! `names` are their keys.
 use std::collections::BTreeMap;
 
 use synod_protocol::NodeId;
@@ -17,7 +19,8 @@ use crate::scenario::Target;
 use crate::{Config, KnobError, LivenessPromise, Moment, Strikes};
 
 impl Config {
-    /// Returns the workload parameters in [`load`](Config::load). Its other entries are settings of the simulator.
+    /// Returns the workload parameters in [`load`](Config::load). Its other entries are settings of the
+    /// simulator.
     pub fn workload(&self) -> BTreeMap<String, String> {
         let mut parameters = self.load.clone();
         parameters.retain(|name, _| format_of(name).is_none());
@@ -46,7 +49,8 @@ impl Config {
         Some(ExtraSlot { format: format_of(name)?, name: name.to_owned(), load: &mut self.load })
     }
 
-    /// Removes the schedule of every kind of fault. Those of the released enum `Fault` are in `nemesis.strikes`, and the others in `load`.
+    /// Removes the schedule of every kind of fault. Those of the released enum `Fault` are in
+    /// `nemesis.strikes`, and the others in `load`.
     pub(crate) fn clear_schedules(&mut self) {
         self.nemesis.strikes.clear();
         for newer_fault_kind in kinds_without_variant() {
@@ -188,7 +192,8 @@ const FORMATS: [SettingFormat; 16] = [
         syntax: "a whole number above 0, or default",
         validate: |it| validate_number(it).filter(|it| it != "0"),
     },
-    // In a mixed run, nodes restart with other settings (`MIXED_VALUE`). In a run with an old disk, a replaced disk boots again.
+    // In a mixed run, nodes restart with other settings (`MIXED_VALUE`). In a run with an old disk, a
+    // replaced disk boots again.
     share_of_seeds(MIXED_SHARE),
     share_of_seeds(OLD_DISK_SHARE),
     SettingFormat {

@@ -1,7 +1,8 @@
 //! Attaches a run's verdicts to its [`Tally`] of coverage goals, for backward compatibility.
 //!
-//! The lab's public function for running one seed, `Subject::seed`, has a return type that cannot change. `Tally` is the only part of that
-//! type that can take a new field, so the verdicts travel in its private field `compat`.
+//! The lab's public function for running one seed, `Subject::seed`, has a return type that cannot change.
+//! `Tally` is the only part of that type that can take a new field, so the verdicts travel in its private
+//! field `compat`.
 use synod_protocol::verdicts::Verdicts;
 
 use crate::Tally;

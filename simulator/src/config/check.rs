@@ -1,7 +1,8 @@
-//! Validates the `Config` of a simulated run before the run begins: its sizes, times, probabilities and faults.
+//! Validates the `Config` of a simulated run before the run begins: its sizes, times, probabilities and
+//! faults.
 //!
-//! Some errors name the invalid setting in a field `knob`. The newer settings are stored in `Config` as text, so the checks take their
-//! decoded form, `ExtraSettings`, beside it.
+//! Some errors name the invalid setting in a field `knob`. The newer settings are stored in `Config` as text,
+//! so the checks take their decoded form, `ExtraSettings`, beside it.
 use std::ops::Range;
 use std::time::Duration;
 
@@ -58,10 +59,12 @@ impl Config {
         }
         check_range("clock.drift_ppm", self.clock.drift_ppm.max(1), 500_000)?;
         if let Some(priorities) = &self.network.priorities {
-            // Delivery by priority (PCT) draws all its changes of priority when the run begins, so their number is limited.
+            // Delivery by priority (PCT) draws all its changes of priority when the run begins, so their
+            // number is limited.
             check_range("network.priorities (changes)", priorities.change_points.max(1), 1_000_000)?;
         }
-        // A scenario's rules are numbered in 16 bits, and so are the faults that a shrunk run lists among its `deviations`.
+        // A scenario's rules are numbered in 16 bits, and so are the faults that a shrunk run lists among its
+        // `deviations`.
         let rules = self.scenario.as_ref().map_or(0, |scenario| scenario.rules.len());
         let deviations = self.deviations.iter().flatten();
         let listed_faults = deviations.filter(|deviation| matches!(deviation, Deviation::Strike(_))).count();
@@ -131,7 +134,8 @@ impl Config {
         Ok(())
     }
 
-    /// Checks the faults, and what the algorithm tolerates: how many nodes are `needed` to serve, and which are `spared` from failing.
+    /// Checks the faults, and what the algorithm tolerates: how many nodes are `needed` to serve, and which
+    /// are `spared` from failing.
     fn check_faults(&self, extra: &ExtraSettings) -> Result<(), ConfigError> {
         if let Some(needed) = self.tolerance.needed.filter(|needed| !(1..=self.nodes).contains(needed)) {
             return Err(ConfigError::Needed { needed, nodes: self.nodes });
@@ -141,7 +145,8 @@ impl Config {
             return Err(ConfigError::NoSpared { node, nodes: self.nodes });
         }
         self.scenario.as_ref().map_or(Ok(()), |scenario| scenario.check(self, extra))?;
-        // Deviations may name nodes that a smaller cluster does not have, and then do nothing. But there is never a node 0.
+        // Deviations may name nodes that a smaller cluster does not have, and then do nothing. But there is
+        // never a node 0.
         if self.deviations.iter().flatten().any(|deviation| deviation.mentions_node(NodeId(0))) {
             return Err(ConfigError::NodeZero);
         }
@@ -192,7 +197,8 @@ impl Config {
         );
         let fault_times = extra.schedules.values().flat_map(|schedule| [&schedule.pause, &schedule.lasts]);
         longest.extend(fault_times.map(|range| ("nemesis.strikes", upper_bound(range))));
-        // A rule injects one of the faults in `pick`. If it repeats, periodically or whenever a predicate holds, it pauses in between.
+        // A rule injects one of the faults in `pick`. If it repeats, periodically or whenever a predicate
+        // holds, it pauses in between.
         for rule in self.scenario.iter().flat_map(|scenario| &scenario.rules) {
             longest.extend(
                 rule.pick.iter().map(|action| ("the length of a rule's fault", upper_bound(&action.lasts))),
@@ -217,8 +223,8 @@ impl ExtraSettings {
     }
 }
 
-/// Times are 64-bit nanoseconds. A limit of one year prevents overflow even if several settings add up and a clock runs eight times too
-/// fast.
+/// Times are 64-bit nanoseconds. A limit of one year prevents overflow even if several settings add up and a
+/// clock runs eight times too fast.
 pub(crate) const A_YEAR: Duration = Duration::from_secs(366 * 24 * 60 * 60);
 
 impl Delay {

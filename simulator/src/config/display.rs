@@ -1,7 +1,7 @@
 //! Implements `Display` for the simulator's `Config`, as one `name = value` line for each setting.
 //!
-//! Newer ("extra") settings have no field of their own. They share the string map `Config::load` with the workload's settings, and are
-//! printed as the user wrote them.
+//! Newer ("extra") settings have no field of their own. They share the string map `Config::load` with the
+//! workload's settings, and are printed as the user wrote them.
 use std::fmt;
 
 use crate::scenario::{Moment, Rule, Scenario};
@@ -96,7 +96,8 @@ impl fmt::Display for Config {
         writeln!(f, "process.loop_down = {:?}", process.loop_down)?;
         writeln!(f, "process.may_wipe = {}", process.may_wipe)?;
         writeln!(f, "nemesis.at_favourite = {}", nemesis.at_favourite)?;
-        // The nemesis injects each kind of fault on a schedule: the pause between two injections, and the duration of one.
+        // The nemesis injects each kind of fault on a schedule: the pause between two injections, and the
+        // duration of one.
         for (fault, Strikes { pause, lasts }) in &nemesis.strikes {
             writeln!(f, "nemesis.{fault} = pause {pause:?}, lasts {lasts:?}")?;
         }

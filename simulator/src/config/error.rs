@@ -74,7 +74,8 @@ pub enum ConfigError {
         "heal_at of the scenario is {at:?}, and the faults end by themselves after {end:?}; write a share of the time (heal_at = \"80%\"), leave it out, or make the run longer (safety)"
     )]
     HealsTooLate { at: Duration, end: Duration },
-    /// A `rule` targets [`Who::It`](crate::Who::It), the node that satisfies its predicate, but waits for no predicate.
+    /// A `rule` targets [`Who::It`](crate::Who::It), the node that satisfies its predicate, but waits for no
+    /// predicate.
     #[error(
         "rule {rule} of the scenario targets \"it\", but has no predicate that selects a node; write when = \"…\", or name a node"
     )]

@@ -9,7 +9,8 @@ use crate::liveness::LivenessPromise;
 use crate::rate::Rate;
 use crate::scenario::Target;
 
-/// The settings that [`Config::extra`](super::Config::extra) returns. A field is `None` or empty if its setting is not set.
+/// The settings that [`Config::extra`](super::Config::extra) returns. A field is `None` or empty if its
+/// setting is not set.
 #[doc(hidden)]
 #[derive(Clone, Debug)]
 #[non_exhaustive]
@@ -18,7 +19,8 @@ pub struct ExtraSettings {
     pub max_steps: Option<u64>,
     /// `liveness.promise` overrides the progress that the algorithm declares.
     pub liveness_promise: Option<LivenessPromise>,
-    /// `liveness.overtime` says for how long a cluster that has missed the liveness deadline may make no progress.
+    /// `liveness.overtime` says for how long a cluster that has missed the liveness deadline may make no
+    /// progress.
     pub overtime: Option<Duration>,
     /// `require.max_outage` limits the time in which no call succeeds.
     pub max_outage: Option<Duration>,
@@ -30,7 +32,8 @@ pub struct ExtraSettings {
     pub(crate) rate: Option<Rate>,
     /// Each `client.call.N` is a call that a scenario makes.
     pub scripted_calls: Vec<ScriptedCall>,
-    /// `nemesis.KIND` schedules a kind of fault. The map has all enabled kinds, including those of `Config::nemesis`.
+    /// `nemesis.KIND` schedules a kind of fault. The map has all enabled kinds, including those of
+    /// `Config::nemesis`.
     pub(crate) schedules: BTreeMap<FaultKind, Strikes>,
     /// `target.RULE.ACTION` replaces the `who` of a scenario's action. Both numbers count from 1.
     pub(crate) targets: BTreeMap<(usize, usize), Target>,
@@ -46,7 +49,8 @@ pub struct ExtraSettings {
     pub old_disk_share: Option<f64>,
 }
 
-/// The settings of a mixed run, in which each node boots with the old or the new values of some of its settings.
+/// The settings of a mixed run, in which each node boots with the old or the new values of some of its
+/// settings.
 #[doc(hidden)]
 #[derive(Clone, Debug)]
 #[non_exhaustive]
@@ -55,7 +59,8 @@ pub struct MixedSettings {
     pub share: Option<f64>,
     /// `mixed.node.lease = 2s` gives a node setting its new value, which only the caller can interpret.
     pub new_values: BTreeMap<String, String>,
-    /// `mixed.n2 = old new` says for each boot of n2 whether it has the new values. The last entry also holds for all later boots.
+    /// `mixed.n2 = old new` says for each boot of n2 whether it has the new values. The last entry also holds
+    /// for all later boots.
     pub boots: BTreeMap<NodeId, Vec<bool>>,
 }
 
@@ -71,7 +76,8 @@ impl MixedSettings {
     }
 }
 
-/// A call that a scenario makes. Its client makes no other call, and asks another node only if it is redirected.
+/// A call that a scenario makes. Its client makes no other call, and asks another node only if it is
+/// redirected.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ScriptedCall {

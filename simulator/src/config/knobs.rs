@@ -71,8 +71,9 @@ enum Slot<'a> {
 
 type Field = fn(&mut Config) -> Slot<'_>;
 
-/// Maps the name of each setting to its field, except for the schedules of faults ([`Fault::striking`]). The constants are the names of
-/// newer settings: `PROMISE` is `liveness.promise`, for example, and `RATE` is `client.rate`.
+/// Maps the name of each setting to its field, except for the schedules of faults ([`Fault::striking`]). The
+/// constants are the names of newer settings: `PROMISE` is `liveness.promise`, for example, and `RATE` is
+/// `client.rate`.
 const KNOBS: [(&str, Field); 37] = [
     ("nodes", |it| Slot::U32(&mut it.nodes)),
     ("clients", |it| Slot::U32(&mut it.clients)),
@@ -114,16 +115,19 @@ const KNOBS: [(&str, Field); 37] = [
 ];
 
 impl Config {
-    /// Returns the names of all settings that can be set one by one. A configuration prints with the same names.
+    /// Returns the names of all settings that can be set one by one. A configuration prints with the same
+    /// names.
     pub fn knobs() -> Vec<String> {
         let schedules = FaultKind::scheduled().map(names::schedule);
         KNOBS.iter().map(|(name, _)| (*name).to_owned()).chain(schedules).collect()
     }
 
-    /// Sets a setting: `("network.loss", "0.1")`, `("client.think", "0ms..50ms")`, `("disk.checksums", "false")`.
+    /// Sets a setting: `("network.loss", "0.1")`, `("client.think", "0ms..50ms")`,
+    /// `("disk.checksums", "false")`.
     ///
     /// # Errors
-    /// Fails if the setting is unknown or the value is malformed. [`Config::check`] validates the settings together.
+    /// Fails if the setting is unknown or the value is malformed. [`Config::check`] validates the settings
+    /// together.
     pub fn set_knob(&mut self, name: &str, value: &str) -> Result<(), KnobError> {
         let slot = self.slot(name).ok_or_else(|| KnobError::Unknown { name: name.to_owned() })?;
         let expected = slot.syntax();
@@ -155,7 +159,8 @@ impl Config {
     }
 }
 
-/// Returns the class that a name such as `nemesis.crash` schedules, among those that are injected at intervals (`striking`).
+/// Returns the class that a name such as `nemesis.crash` schedules, among those that are injected at
+/// intervals (`striking`).
 fn scheduled_class(name: &str) -> Option<Fault> {
     let class = name.strip_prefix(NEMESIS)?;
     Fault::striking().find(|fault| fault.name() == class)
@@ -245,8 +250,9 @@ fn parse_delay(text: &str) -> Option<Delay> {
     })
 }
 
-/// Parses the settings of PCT, which delivers messages by their links' priorities. With `3 changes in 1000 every 50us..500us`, a link drops
-/// to the lowest priority at 3 of the first 1,000 deliveries, and deliveries are 50 to 500 µs apart.
+/// Parses the settings of PCT, which delivers messages by their links' priorities. With
+/// `3 changes in 1000 every 50us..500us`, a link drops to the lowest priority at 3 of the first 1,000
+/// deliveries, and deliveries are 50 to 500 µs apart.
 fn parse_priorities(text: &str) -> Option<Priorities> {
     let (changes, rest) = text.split_once(" changes in ")?;
     let (among, slot) = rest.split_once(" every ")?;

@@ -1,4 +1,5 @@
-//! The names by which scenarios and the command line set the [`ExtraSettings`](super::ExtraSettings). One that ends with a dot is a prefix.
+//! The names by which scenarios and the command line set the [`ExtraSettings`](super::ExtraSettings). One
+//! that ends with a dot is a prefix.
 use synod_protocol::fault::FaultKind;
 
 pub(crate) const MAX_STEPS: &str = "max_steps";

@@ -1,7 +1,7 @@
 //! Prints the deviations of a shrunk timed run, such as `the 3rd message n1 → n2 takes 412ms`.
 //!
-//! Such a run is stored as its differences from an idle run without faults: random decisions with an unusual result (`Draw`), the clients'
-//! calls (`Call`), and injected faults (`Strike`).
+//! Such a run is stored as its differences from an idle run without faults: random decisions with an unusual
+//! result (`Draw`), the clients' calls (`Call`), and injected faults (`Strike`).
 use std::fmt;
 use std::time::Duration;
 
@@ -25,8 +25,8 @@ impl fmt::Display for Deviation {
 
 impl fmt::Display for Draw {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        // `site` is the kind of decision. `id` is a node or a client, and `index` tells its draws of that kind apart. `Packet` reads the
-        // same fields as a route instead.
+        // `site` is the kind of decision. `id` is a node or a client, and `index` tells its draws of that
+        // kind apart. `Packet` reads the same fields as a route instead.
         let Draw { site, a: id, b: boot_or_call, k: index, value } = *self;
         let time = Duration::from_nanos(value.unsigned_abs());
         let write_incarnation = |f: &mut fmt::Formatter<'_>| match boot_or_call {

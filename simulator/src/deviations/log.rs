@@ -1,10 +1,12 @@
 //! Records or replays the random decisions of a run, so that a failing run can be shrunk.
 //!
-//! Each decision has a nominal value, such as no loss or the middle delay. Recording lists the deviations: the decisions with another
-//! value, the clients' calls, and the injected faults. A replay uses the nominal value wherever no deviation is listed. So if the
-//! shrinker removes "the third packet from n1 to n2 is lost", that packet arrives, and all other decisions stay.
+//! Each decision has a nominal value, such as no loss or the middle delay. Recording lists the deviations:
+//! the decisions with another value, the clients' calls, and the injected faults. A replay uses the nominal
+//! value wherever no deviation is listed. So if the shrinker removes "the third packet from n1 to n2 is
+//! lost", that packet arrives, and all other decisions stay.
 //!
-//! Methods take the value that the seed gave as `drawn`, and return the value to use. Plain numbers for times are nanoseconds.
+//! Methods take the value that the seed gave as `drawn`, and return the value to use. Plain numbers for times
+//! are nanoseconds.
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::Duration;
@@ -26,7 +28,8 @@ use crate::network::Delivery;
 const NOT_LOST: i64 = 0;
 const NO_DUPLICATE: u64 = 0;
 
-/// The engine passes each random decision through this log. A `DrawId` says which decision it is, and a `Strike` is an injected fault.
+/// The engine passes each random decision through this log. A `DrawId` says which decision it is, and a
+/// `Strike` is an injected fault.
 #[derive(Clone, Debug)]
 pub(crate) struct DeviationLog {
     /// The number of nodes, including the second copies of Byzantine ones.
@@ -42,8 +45,8 @@ pub(crate) struct DeviationLog {
 enum Mode {
     Record {
         deviations: Vec<Deviation>,
-        /// The packets whose delay is not known yet, because a priority scheduler or a clogged (blocked) link holds them. Each has the id
-        /// of its delay's decision, and the time at which it began to wait.
+        /// The packets whose delay is not known yet, because a priority scheduler or a clogged (blocked) link
+        /// holds them. Each has the id of its delay's decision, and the time at which it began to wait.
         waiting: Vec<(PacketId, DrawId, Time)>,
     },
     Replay {
@@ -105,8 +108,8 @@ impl DeviationLog {
         }
     }
 
-    /// Records a draw that is not nominal, or returns the value that replaces it. `site` is the kind of decision, and `draw_id` says which
-    /// one of that kind it is.
+    /// Records a draw that is not nominal, or returns the value that replaces it. `site` is the kind of
+    /// decision, and `draw_id` says which one of that kind it is.
     fn decide(&mut self, site: Site, draw_id: DrawId, drawn: i64, nominal: i64) -> i64 {
         match &mut self.mode {
             Mode::Replay { draws, .. } => draws.get(&(site as u64, draw_id)).copied().unwrap_or(nominal),
@@ -123,7 +126,8 @@ impl DeviationLog {
         self.decide(site, draw_id, drawn as i64, nominal as i64).max(0) as u64
     }
 
-    /// Decides on the loss, the delay and the duplication of a packet. A `Carried` packet arrives with the delay `after`.
+    /// Decides on the loss, the delay and the duplication of a packet. A `Carried` packet arrives with the
+    /// delay `after`.
     pub(crate) fn packet(&mut self, draw_id: DrawId, drawn: Delivery) -> Delivery {
         let (is_lost, after, duplicate) = match drawn {
             Delivery::Lost => (true, self.nominal_delay, None),
@@ -185,8 +189,8 @@ impl DeviationLog {
         Some((draw_id, since))
     }
 
-    /// Decides a timer's delay. Nominally, node i of n takes the middle of the i-th of n equal parts of the range, so that nodes do not
-    /// time out together.
+    /// Decides a timer's delay. Nominally, node i of n takes the middle of the i-th of n equal parts of the
+    /// range, so that nodes do not time out together.
     pub(crate) fn timer(
         &mut self,
         node: NodeId,
@@ -212,7 +216,8 @@ impl DeviationLog {
         self.decide_unsigned(Site::Crash, draw_id, drawn, nominal_survivors).min(max)
     }
 
-    /// Returns the drift and the offset of the clock in this incarnation of a node. A node has one drift for all its incarnations.
+    /// Returns the drift and the offset of the clock in this incarnation of a node. A node has one drift for
+    /// all its incarnations.
     fn clock(&mut self, node: NodeId, incarnation: u64, (drift, offset): (i64, u64)) -> (i64, u64) {
         let draw_index = 0;
         let offset_id = DrawId::of_node(node, incarnation, draw_index);
@@ -321,7 +326,8 @@ impl DeviationLog {
         victims: &[NodeId],
         draws: &Draws,
     ) {
-        // Clogs and filters need no entry, because their effects are recorded as the delays and losses of single messages.
+        // Clogs and filters need no entry, because their effects are recorded as the delays and losses of
+        // single messages.
         if !matches!(action, FaultAction::Clog | FaultAction::Filter(_)) {
             let lasts = Duration::from_nanos(until.0 - at.0);
             let kind = StrikeKind::Fault { action: action.clone(), draws: draws.clone() };

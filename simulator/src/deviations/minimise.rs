@@ -1,7 +1,9 @@
-//! Shrinks a failing run whose violation depends on timing: to fewer deviations, a smaller cluster, and rounder values.
+//! Shrinks a failing run whose violation depends on timing: to fewer deviations, a smaller cluster, and
+//! rounder values.
 //!
-//! A deviation is one difference from a fault-free run without calls: an injected fault (`Strike`), a client's call, or a random value
-//! (`Draw`), such as the delay of one packet. A draw's `site` says what the value is for.
+//! A deviation is one difference from a fault-free run without calls: an injected fault (`Strike`), a
+//! client's call, or a random value (`Draw`), such as the delay of one packet. A draw's `site` says what the
+//! value is for.
 use std::time::Duration;
 
 use synod_protocol::{ClientId, Time};
@@ -37,8 +39,8 @@ pub struct Minimised {
 /// Removing pairs is also tried for up to this many deviations.
 const PAIRS_UP_TO: usize = 24;
 
-/// Minimises the deviations of a configuration that [`record_deviations`](super::record_deviations) made. The same run gives the same
-/// result, to the byte.
+/// Minimises the deviations of a configuration that [`record_deviations`](super::record_deviations) made. The
+/// same run gives the same result, to the byte.
 ///
 /// `smaller` removes a node from a cluster, if the cluster may be smaller.
 /// `step_budget` is how many steps may be made in all runs; some millions take a second.
@@ -143,7 +145,8 @@ impl Shrinker<'_> {
         self.keep_if_failing(self.config_with(left))
     }
 
-    /// Removes all deviations of a kind at once. In most runs the delay of no packet matters, nor when clients called.
+    /// Removes all deviations of a kind at once. In most runs the delay of no packet matters, nor when
+    /// clients called.
     fn remove_whole_kinds(&mut self) {
         let mut groups: Vec<u64> = self.deviations().iter().map(removal_rank).collect();
         groups.sort_unstable();
@@ -153,7 +156,8 @@ impl Shrinker<'_> {
         }
     }
 
-    /// Removes deviations by a pass of delta debugging, which takes their indices and returns those that the failure needs.
+    /// Removes deviations by a pass of delta debugging, which takes their indices and returns those that the
+    /// failure needs.
     fn remove(&mut self, algorithm: fn(Vec<u32>, &mut dyn Trial) -> Vec<u32>) {
         let base = self.config.clone();
         let all = self.deviations().to_vec();
@@ -164,8 +168,8 @@ impl Shrinker<'_> {
         self.config = config;
     }
 
-    /// Tries fewer nodes, clients and calls, and a shorter phase of fault injection (`safety`). The first two reductions cut the calls
-    /// that must succeed after that phase.
+    /// Tries fewer nodes, clients and calls, and a shorter phase of fault injection (`safety`). The first two
+    /// reductions cut the calls that must succeed after that phase.
     fn shrink_config(&mut self, smaller: RemoveNode<'_>) {
         let reductions: [fn(&mut Config); 8] = [
             |config| config.liveness.operations = 0,
@@ -293,7 +297,8 @@ fn removal_rank(deviation: &Deviation) -> u64 {
     }
 }
 
-/// Returns simpler variants, the most promising first. Each is rounder, shorter or smaller, so that shrinking terminates.
+/// Returns simpler variants, the most promising first. Each is rounder, shorter or smaller, so that shrinking
+/// terminates.
 fn simpler_deviations(deviation: &Deviation) -> Vec<Deviation> {
     match deviation {
         Deviation::Draw(draw) => {
@@ -306,7 +311,8 @@ fn simpler_deviations(deviation: &Deviation) -> Vec<Deviation> {
                 _ => rounded_candidates(draw.value, &UNITS),
             };
             let values = values.into_iter().map(|value| Draw { value, ..*draw });
-            // Moving the deviation to an earlier packet or timer may allow a shorter run. `k` is that packet's or timer's sequence number.
+            // Moving the deviation to an earlier packet or timer may allow a shorter run. `k` is that
+            // packet's or timer's sequence number.
             let earlier = match draw.site {
                 Site::Crash | Site::Clock => Vec::new(),
                 _ => vec![0, draw.k / 4, draw.k / 2, draw.k.saturating_sub(1)],
@@ -347,7 +353,8 @@ fn simpler_strikes(strike: &Strike) -> Vec<Strike> {
 /// The units that values are rounded to, in nanoseconds.
 const UNITS: [i64; 4] = [1_000_000_000, 100_000_000, 10_000_000, 1_000_000];
 
-/// Returns the multiples of each unit next to the value, up to the unit of which the value is a multiple. Never 0.
+/// Returns the multiples of each unit next to the value, up to the unit of which the value is a multiple.
+/// Never 0.
 fn rounded_candidates(value: i64, units: &[i64]) -> Vec<i64> {
     let mut rounder = Vec::new();
     for &unit in units {

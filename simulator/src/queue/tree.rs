@@ -1,4 +1,5 @@
-//! The reference implementation of the event queue, over a `BTreeMap`. Tests compare the faster timing wheel with it.
+//! The reference implementation of the event queue, over a `BTreeMap`. Tests compare the faster timing wheel
+//! with it.
 use std::collections::BTreeMap;
 
 use synod_protocol::Time;

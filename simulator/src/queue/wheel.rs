@@ -1,31 +1,35 @@
 //! The simulator's event queue: a two-level timing wheel (Varghese, Lauck 1987).
 //!
-//! Time is divided into ticks, and one rotation of the wheel has `SLOTS` ticks. An event is stored according to how soon it is due:
+//! Time is divided into ticks, and one rotation of the wheel has `SLOTS` ticks. An event is stored according
+//! to how soon it is due:
 //!
 //! 1. Within one rotation, it is in the list of its tick, which is sorted only when that tick is reached.
-//! 2. Within `SLOTS` rotations, it is in the list of its rotation, and moves to the first level when that rotation begins.
+//! 2. Within `SLOTS` rotations, it is in the list of its rotation, and moves to the first level when that
+//!    rotation begins.
 //! 3. Any later event is in an overflow heap.
 //!
-//! These structures hold small keys, and a slab holds the events. The comparisons of a heap cause branch mispredictions, and here most
-//! events are never compared.
+//! These structures hold small keys, and a slab holds the events. The comparisons of a heap cause branch
+//! mispredictions, and here most events are never compared.
 use std::{cmp::Reverse, collections::BinaryHeap, mem, num::NonZeroU128};
 
 use synod_protocol::Time;
 
 /// The keys of the events, with these invariants:
 ///
-/// 1. Keys of ticks up to the current one are in `due`, in descending order, so that the next one is the last. No key is 0.
+/// 1. Keys of ticks up to the current one are in `due`, in descending order, so that the next one is the
+///    last. No key is 0.
 /// 2. Keys of the next `SLOTS` ticks are in `tick_lists`, and their bits in `occupied_ticks` are set.
-/// 3. Keys of later rotations, up to `SLOTS` rotations ahead, are in `rotation_lists`, unless they are in `tick_lists`.
+/// 3. Keys of later rotations, up to `SLOTS` rotations ahead, are in `rotation_lists`, unless they are in
+///    `tick_lists`.
 /// 4. All other keys are in `overflow`. Cancelled ones stay there, but the first one is never cancelled.
 #[derive(Clone)]
 struct Keys {
-    /// A key is the time, then a sequence number, then the index of the event in the slab, so that one comparison of 16 bytes
-    /// orders events.
+    /// A key is the time, then a sequence number, then the index of the event in the slab, so that one
+    /// comparison of 16 bytes orders events.
     due: Vec<u128>,
     current_tick: u64,
-    /// For each slot the first of a doubly linked list of keys, so that a run needs no allocation for each slot, and any key
-    /// can be removed.
+    /// For each slot the first of a doubly linked list of keys, so that a run needs no allocation for each
+    /// slot, and any key can be removed.
     tick_lists: Box<[u32; SLOTS as usize]>,
     occupied_ticks: [u64; BITMAP_WORDS],
     /// The list heads of the second level, one for each rotation.
@@ -36,7 +40,8 @@ struct Keys {
     overflow: BinaryHeap<Reverse<u128>>,
     /// The tick of the first key in `overflow`, or [`NEVER`].
     overflow_tick: u64,
-    /// For each entry of the slab, the key of its event. 0 if the event was cancelled and its key is still in `overflow`.
+    /// For each entry of the slab, the key of its event. 0 if the event was cancelled and its key is still in
+    /// `overflow`.
     links: Vec<Link>,
     /// The first free entry of the slab. Each free entry names the next one.
     first_free: u32,
@@ -59,7 +64,8 @@ const NEVER: u64 = u64::MAX;
 const INDEX_BITS: u32 = 26;
 const INDEX_MASK: u128 = (1 << INDEX_BITS) - 1;
 
-/// A tick is 262 µs and a rotation 67 ms. So most messages and heartbeats are in the first level, which stays in the L1 cache.
+/// A tick is 262 µs and a rotation 67 ms. So most messages and heartbeats are in the first level, which stays
+/// in the L1 cache.
 const TICK_BITS: u32 = 18;
 const SLOTS: u64 = 256;
 const BITMAP_WORDS: usize = SLOTS as usize / 64;
@@ -68,7 +74,8 @@ fn tick(key: u128) -> u64 {
     (key >> (64 + TICK_BITS)) as u64
 }
 
-/// The events are apart from the keys, so that the code for these is compiled once and not for each type of event.
+/// The events are apart from the keys, so that the code for these is compiled once and not for each type of
+/// event.
 #[derive(Clone)]
 pub(crate) struct Wheel<E> {
     keys: Keys,
@@ -89,7 +96,8 @@ impl<E> Wheel<E> {
             self.slab.push(None);
         }
         self.keys.first_free = self.keys.links[index as usize].next;
-        // The entry is empty, so there is no event to drop. Checking that at run time would take time for each event.
+        // The entry is empty, so there is no event to drop. Checking that at run time would take time for
+        // each event.
         mem::forget(self.slab[index as usize].replace(event()));
         let order = self.keys.next_sequence << INDEX_BITS | u64::from(index);
         self.keys.next_sequence += 1;
@@ -177,7 +185,8 @@ impl Keys {
             debug_assert_eq!(self.due.get(at), Some(&key), "a cancelled event is queued");
             self.due.remove(at);
         } else if !self.unlink(index, tick) {
-            // The key is in the heap, which cannot remove it. Mark it as cancelled, and free its entry when it reaches the front.
+            // The key is in the heap, which cannot remove it. Mark it as cancelled, and free its entry when
+            // it reaches the front.
             self.links[index as usize].key = 0;
             self.refresh_overflow();
             return index;
@@ -204,7 +213,8 @@ impl Keys {
         self.overflow_tick = self.overflow.peek().map_or(NEVER, |Reverse(key)| tick(*key));
     }
 
-    /// Removes a key from its list, or returns `false` if it is in none. An emptied rotation still counts as occupied, which does no harm.
+    /// Removes a key from its list, or returns `false` if it is in none. An emptied rotation still counts as
+    /// occupied, which does no harm.
     fn unlink(&mut self, index: u32, tick: u64) -> bool {
         let Link { next, previous, .. } = self.links[index as usize];
         let slot = (tick % SLOTS) as usize;
@@ -270,7 +280,8 @@ impl Keys {
     /// Begins the next rotation, whose keys move to the first level.
     #[inline(never)]
     fn cascade_rotation(&mut self) {
-        // There is no key between the current tick and that rotation, and now all ticks of the rotation have their slots.
+        // There is no key between the current tick and that rotation, and now all ticks of the rotation have
+        // their slots.
         self.current_tick = self.next_rotation_start - 1;
         let slot = (self.next_rotation_start / SLOTS % SLOTS) as usize;
         let mut next = mem::replace(&mut self.rotation_lists[slot], NONE);

@@ -1,4 +1,5 @@
-//! Reads a `Scenario`, a script for fault injection, from TOML. Errors name the line and say what would be right.
+//! Reads a `Scenario`, a script for fault injection, from TOML. Errors name the line and say what would be
+//! right.
 //!
 //! ```text
 //! [[rule]]                                                  a `Rule`
@@ -93,7 +94,8 @@ impl Reader<'_> {
             .extend(calls.into_iter().flatten().zip(1..).map(|(call, nth)| (format!("{CALL}{nth}"), call)));
         let faults = faults.unwrap_or_default();
         let (rules, targets): (Vec<_>, Vec<_>) = rules.into_iter().flatten().unzip();
-        // `Who` cannot express a follower, a list of nodes or a link. Such a `Target` is stored among the settings, as the calls are.
+        // `Who` cannot express a follower, a list of nodes or a link. Such a `Target` is stored among the
+        // settings, as the calls are.
         for (targets, rule) in targets.iter().zip(1..) {
             for (target, action) in targets.iter().zip(1..) {
                 settings.extend(target.as_ref().map(|it| (names::target(rule, action), it.to_string())));
@@ -122,11 +124,13 @@ impl Reader<'_> {
                 DeValue::Boolean(flag) => flag.to_string(),
                 _ => return Err(self.expected("a setting", value)),
             };
-            // Applying a setting to a scratch `Config` validates it. The simulator does not know the nodes' own settings.
+            // Applying a setting to a scratch `Config` validates it. The simulator does not know the nodes'
+            // own settings.
             let is_node_setting = full_name.starts_with(super::NODE_PREFIX);
             let validation =
                 if is_node_setting { Ok(()) } else { Config::new(0).set_knob(&full_name, &text) };
-            // An error about an unknown setting or a workload parameter (`Load`) points to the name, and any other to the value.
+            // An error about an unknown setting or a workload parameter (`Load`) points to the name, and any
+            // other to the value.
             validation.map_err(|error| match error {
                 KnobError::Unknown { .. } | KnobError::Load { .. } => {
                     self.error(name.span(), error.to_string())
@@ -236,13 +240,15 @@ impl Reader<'_> {
         self.one_of(value, "fault class", Fault::named().map(|fault| (fault.name(), fault)))
     }
 
-    /// Parses a fault that strikes at a moment, such as a crash. The other classes change links, disks or clocks all the time.
+    /// Parses a fault that strikes at a moment, such as a crash. The other classes change links, disks or
+    /// clocks all the time.
     fn injectable_fault(&self, value: Value<'_>) -> Parsed<Fault> {
         self.reject_setting_only_fault(value)?;
         self.one_of(value, "injectable fault", Fault::striking().map(|fault| (fault.name(), fault)))
     }
 
-    /// Rejects a kind of fault that has no variant in [`Fault`], and names the setting that enables it instead.
+    /// Rejects a kind of fault that has no variant in [`Fault`], and names the setting that enables it
+    /// instead.
     fn reject_setting_only_fault(&self, value: Value<'_>) -> Parsed<()> {
         let name = self.text_of(value)?;
         let Some((setting, schedule)) =
@@ -281,7 +287,8 @@ impl Reader<'_> {
         link.ok_or_else(|| self.error(value.span(), what.into()))
     }
 
-    /// Parses the field `who`. A list of nodes or `"follower"` gives a `Target`, and the `Who` is then only a placeholder.
+    /// Parses the field `who`. A list of nodes or `"follower"` gives a `Target`, and the `Who` is then only a
+    /// placeholder.
     fn who_or_target(&self, value: Value<'_>) -> Parsed<(Who, Option<Target>)> {
         let names = match value.get_ref() {
             DeValue::Array(_) => self.list_of(value, Reader::string)?,

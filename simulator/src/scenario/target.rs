@@ -1,7 +1,9 @@
-//! The targets of a scenario's actions for which [`Who`](super::Who) has no variant: a follower, a set of nodes, or one link.
+//! The targets of a scenario's actions for which [`Who`](super::Who) has no variant: a follower, a set of
+//! nodes, or one link.
 //!
-//! Programs match on `Who` and build `Action`s, so neither can grow. Such a target is therefore the setting `target.RULE.ACTION`, with a
-//! value such as `follower`, `n1 n3` or `leader -> n2`. It replaces the `who` of that action. Both numbers count from 1.
+//! Programs match on `Who` and build `Action`s, so neither can grow. Such a target is therefore the setting
+//! `target.RULE.ACTION`, with a value such as `follower`, `n1 n3` or `leader -> n2`. It replaces the `who` of
+//! that action. Both numbers count from 1.
 use std::fmt;
 
 use synod_protocol::NodeId;
@@ -80,7 +82,8 @@ impl Target {
         self.members.iter().filter_map(|member| if let Member::Node(id) = member { Some(*id) } else { None })
     }
 
-    /// Returns a different node for each member, or `None` if the cluster now has no leader or too few followers for that.
+    /// Returns a different node for each member, or `None` if the cluster now has no leader or too few
+    /// followers for that.
     pub(crate) fn resolve(
         &self,
         leaders: &[NodeId],
@@ -108,7 +111,8 @@ impl Target {
         (!self.is_link || nodes.len() == 2).then_some(nodes)
     }
 
-    /// Returns the cut of the link, or else the cut between the `resolved` nodes and all others. A one-way cut loses what they send.
+    /// Returns the cut of the link, or else the cut between the `resolved` nodes and all others. A one-way
+    /// cut loses what they send.
     pub(crate) fn cut(&self, fault: Fault, resolved: &[NodeId], nodes: u32) -> Option<Cut> {
         let others: Vec<NodeId> = (1..=nodes).map(NodeId).filter(|id| !resolved.contains(id)).collect();
         let (from, to) = if self.is_link { resolved.split_at(1) } else { (resolved, &others[..]) };

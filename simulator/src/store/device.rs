@@ -5,7 +5,8 @@ use synod_runtime_log::{File, segment::SECTOR};
 
 use crate::sorted_map::SortedMap;
 
-/// The bytes of a disk. There are as many as were written so far, and those between that were never written are zeros.
+/// The bytes of a disk. There are as many as were written so far, and those between that were never written
+/// are zeros.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Device {
     bytes: Vec<u8>,
@@ -59,8 +60,8 @@ impl Device {
         self.bytes[at..at + bytes.len()].copy_from_slice(bytes);
     }
 
-    /// Writes as [`write`](Device::write) does, except for one sector: `intended_sector` is written over `victim`, and keeps its old
-    /// content.
+    /// Writes as [`write`](Device::write) does, except for one sector: `intended_sector` is written over
+    /// `victim`, and keeps its old content.
     pub(crate) fn write_misdirected(
         &mut self,
         at: usize,

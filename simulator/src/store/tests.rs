@@ -1,10 +1,13 @@
-//! Tests of `ByteStore`, the log on a simulated disk: under any disk fault, a durable record is either read back or reported as missing.
+//! Tests of `ByteStore`, the log on a simulated disk: under any disk fault, a durable record is either read
+//! back or reported as missing.
 //!
-//! `write` only caches a record. `sync(n)` makes the first n records durable, and `crash(n)` lets the first n survive. The disk's header
-//! has two copies (marks) of the number of durable records. `recover` reads the disk at a boot. It may skip records that the caller has
-//! from the last boot, and `Recovered::already_decoded` says how many it skipped.
+//! `write` only caches a record. `sync(n)` makes the first n records durable, and `crash(n)` lets the first n
+//! survive. The disk's header has two copies (marks) of the number of durable records. `recover` reads the
+//! disk at a boot. It may skip records that the caller has from the last boot, and
+//! `Recovered::already_decoded` says how many it skipped.
 //!
-//! A store's `records` counts the records on its disk, whose bytes are in `device`. `cached_frame_ends` has an entry for each cached one.
+//! A store's `records` counts the records on its disk, whose bytes are in `device`. `cached_frame_ends` has
+//! an entry for each cached one.
 use proptest::prelude::*;
 
 use super::*;
@@ -40,8 +43,8 @@ fn store_with(texts: &[String], synced: usize, seed: u64) -> ByteStore {
 }
 
 proptest! {
-    /// A crash keeps all synced records, and as many others as it reports. A torn write is truncated, and later writes follow the intact
-    /// records.
+    /// A crash keeps all synced records, and as many others as it reports. A torn write is truncated, and
+    /// later writes follow the intact records.
     #[test]
     fn a_crash_tears_no_synced_record(
         lengths in prop::collection::vec(0usize..1500, 1..20), synced in 0usize..20, kept in 0usize..20, seed in 0u64..1000,
@@ -60,7 +63,8 @@ proptest! {
         prop_assert_eq!(again, Recovered { already_decoded: kept as u64, records: vec!["after".into()], was_torn: false });
     }
 
-    /// However many sectors are corrupted, lost or misdirected, the store reads back all durable records or reports an error.
+    /// However many sectors are corrupted, lost or misdirected, the store reads back all durable records or
+    /// reports an error.
     #[test]
     fn damage_is_found_or_does_no_harm(
         lengths in prop::collection::vec(0usize..700, 1..12), faults in prop::collection::vec(0u64..3, 1..4), seed in 0u64..1000,
@@ -122,7 +126,8 @@ fn a_sector_that_cannot_be_read_is_never_overlooked() {
     }
 }
 
-/// Unsynced records that survived a crash are not damaged before the next boot, because the crash has reported their number.
+/// Unsynced records that survived a crash are not damaged before the next boot, because the crash has
+/// reported their number.
 #[test]
 fn unsynced_records_are_not_damaged_before_the_next_boot() {
     let texts = records_of_lengths(&[900, 900, 900]);
@@ -168,8 +173,8 @@ fn operations() -> impl Strategy<Value = Vec<Operation>> {
 }
 
 proptest! {
-    /// A boot that skips what an earlier one has decoded gets the same records, finds the same damage and leaves the
-    /// same bytes as one that reads all: whatever happened in between, with checksums and without.
+    /// A boot that skips what an earlier one has decoded gets the same records, finds the same damage and
+    /// leaves the same bytes as one that reads all: whatever happened in between, with checksums and without.
     #[test]
     fn skipping_what_was_read_before_changes_nothing(operations in operations(), verify_checksums in any::<bool>(), seed in 0u64..1000) {
         let torn_write_probability = 0.7;

@@ -1,5 +1,5 @@
-//! A slab of the messages, requests and answers that are in flight or wait for a disk. The non-generic engine holds only a [`Payload`],
-//! which is an index into it.
+//! A slab of the messages, requests and answers that are in flight or wait for a disk. The non-generic engine
+//! holds only a [`Payload`], which is an index into it.
 use synod_protocol::{Answer, Input, Node};
 
 use crate::cluster::Payload;
@@ -27,7 +27,8 @@ impl<N: Node> Payloads<N> {
     #[inline]
     pub(super) fn insert(&mut self, content: Content<N>) -> Payload {
         let payload = self.free.pop().unwrap_or_else(|| self.grow());
-        // The slot is free, so there is nothing to drop. Checking that at run time would take time for each message.
+        // The slot is free, so there is nothing to drop. Checking that at run time would take time for each
+        // message.
         std::mem::forget(std::mem::replace(&mut self.slots[payload.0 as usize], content));
         payload
     }

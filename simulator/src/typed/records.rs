@@ -1,10 +1,12 @@
-//! The write-ahead log of one simulated node, as typed records. The simulator's engine tracks how many of them are synced.
+//! The write-ahead log of one simulated node, as typed records. The simulator's engine tracks how many of
+//! them are synced.
 //!
-//! Records collect in a list, and are applied to the durable state only when the node boots. If faults can damage bytes, the records are
-//! also encoded into a `ByteStore`, and a boot compares what it decodes from there with what was written.
+//! Records collect in a list, and are applied to the durable state only when the node boots. If faults can
+//! damage bytes, the records are also encoded into a `ByteStore`, and a boot compares what it decodes from
+//! there with what was written.
 //!
-//! A record that can be recomputed from earlier ones, such as a snapshot, may have a [short form](Node::shortened). As on a real node, the
-//! disk holds that form, and a boot expands it.
+//! A record that can be recomputed from earlier ones, such as a snapshot, may have a [short
+//! form](Node::shortened). As on a real node, the disk holds that form, and a boot expands it.
 use synod_protocol::{Durable, Node, NodeId, Violation};
 
 use crate::cluster::ReadBack;
@@ -21,7 +23,8 @@ pub(super) struct Records<N: Node> {
     unapplied: Vec<N::Record>,
     /// A short record has been expanded to another record than the one that was written.
     has_wrong_expansion: bool,
-    /// The node that crashed last and the records that were lost with it, until it boots again ([`Node::boot_again`]).
+    /// The node that crashed last and the records that were lost with it, until it boots again
+    /// ([`Node::boot_again`]).
     pub(super) crashed: Option<(N, Vec<N::Record>)>,
 }
 
@@ -47,7 +50,8 @@ impl<N: Node> Records<N> {
         self.applied_count + self.unapplied.len() as u64
     }
 
-    /// Encodes the newest record into the store. A user's record is checked at once, and that of a built-in algorithm at the next boot.
+    /// Encodes the newest record into the store. A user's record is checked at once, and that of a built-in
+    /// algorithm at the next boot.
     pub(super) fn write_newest(
         &self,
         id: NodeId,
@@ -75,15 +79,16 @@ impl<N: Node> Records<N> {
         self.crashed = node.map(|node| (node, lost));
     }
 
-    /// Applies all remaining records, and returns the state to boot from. All records of a node that is down are durable.
+    /// Applies all remaining records, and returns the state to boot from. All records of a node that is down
+    /// are durable.
     pub(super) fn apply_remaining(&mut self) -> &N::Durable {
         self.applied_count = self.written();
         self.has_wrong_expansion |= !apply_all::<N>(&mut self.durable, std::mem::take(&mut self.unapplied));
         &self.durable
     }
 
-    /// Works like `apply_remaining`, but panics if a short record expanded wrongly. This runs within the node's boot, so the panic is
-    /// reported as a violation of that node.
+    /// Works like `apply_remaining`, but panics if a short record expanded wrongly. This runs within the
+    /// node's boot, so the panic is reported as a violation of that node.
     pub(super) fn recover(&mut self) -> &N::Durable {
         self.apply_remaining();
         assert!(
@@ -93,9 +98,9 @@ impl<N: Node> Records<N> {
         &self.durable
     }
 
-    /// Takes over the records that the disk decodes to. With `verify_checksums`, they must be those that were written.
-    /// The result has the number of records or else a violation, and says whether a half-written last record was cut off. `Damage` means
-    /// that a fault has destroyed a durable record.
+    /// Takes over the records that the disk decodes to. With `verify_checksums`, they must be those that were
+    /// written. The result has the number of records or else a violation, and says whether a half-written
+    /// last record was cut off. `Damage` means that a fault has destroyed a durable record.
     pub(super) fn read_back(
         &mut self,
         id: NodeId,
@@ -136,8 +141,8 @@ impl<N: Node> Records<N> {
         Ok(ReadBack { records: Ok(self.written()), was_torn })
     }
 
-    /// Returns whether the decoded records are those that were written. Applied records are no longer kept, so if the whole disk was
-    /// decoded again, this compares the resulting states.
+    /// Returns whether the decoded records are those that were written. Applied records are no longer kept,
+    /// so if the whole disk was decoded again, this compares the resulting states.
     fn matches_written(&mut self, read: &Recovered<N::Record>) -> bool {
         if read.already_decoded + read.records.len() as u64 != self.written() {
             return false;

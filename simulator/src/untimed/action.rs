@@ -1,4 +1,5 @@
-//! The actions of an untimed run, in which only their order matters, so that a failing run can be shrunk and replayed.
+//! The actions of an untimed run, in which only their order matters, so that a failing run can be shrunk and
+//! replayed.
 use std::{borrow::Cow, fmt};
 
 use serde::{Deserialize, Serialize};
@@ -12,7 +13,8 @@ use super::flights::{Content, digest};
 pub enum Action<N: Node> {
     /// A message, a request or a response arrives.
     Deliver(Address),
-    /// A message, a request or a response is lost. One that is never delivered is lost as well, but only this one appears in diagrams.
+    /// A message, a request or a response is lost. One that is never delivered is lost as well, but only this
+    /// one appears in diagrams.
     Drop(Address),
     /// A timer that is armed fires.
     Fire {
@@ -29,14 +31,16 @@ pub enum Action<N: Node> {
         #[serde(default, skip_serializing_if = "is_default")]
         lose: u64,
     },
-    /// A crashed node restarts. With the id after the last node's, the most recently replaced disk boots beside its replacement.
+    /// A crashed node restarts. With the id after the last node's, the most recently replaced disk boots
+    /// beside its replacement.
     Boot {
         /// The node, which must be down.
         node: NodeId,
     },
     /// A client calls. If its last call is still open, it gives that up, and a new client takes its place.
     Request {
-        /// The client's name in the list. Nodes see [another id](super::UntimedCluster::caller) once it has given a call up.
+        /// The client's name in the list. Nodes see [another id](super::UntimedCluster::caller) once it has
+        /// given a call up.
         client: ClientId,
         /// The node that the client asks.
         via: NodeId,
@@ -76,14 +80,16 @@ pub enum Action<N: Node> {
     },
 }
 
-/// Identifies a packet in flight by its link, its kind and its age, which is the number of newer such packets.
+/// Identifies a packet in flight by its link, its kind and its age, which is the number of newer such
+/// packets.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Address {
     /// The node or client that sent the packet.
     pub from: Place,
     /// The node or client that the packet is for.
     pub to: Place,
-    /// The kind of a message ([`synod_protocol::Message::kind`]), or [`Address::REQUEST`] or [`Address::ANSWER`].
+    /// The kind of a message ([`synod_protocol::Message::kind`]), or [`Address::REQUEST`] or
+    /// [`Address::ANSWER`].
     pub kind: Cow<'static, str>,
     /// The number of newer packets of this kind on the link. 0 selects the newest.
     #[serde(default, skip_serializing_if = "is_default")]

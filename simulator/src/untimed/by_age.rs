@@ -1,8 +1,10 @@
-//! Rewrites actions so that they name each packet by its age: the number of newer packets of its kind on its link.
+//! Rewrites actions so that they name each packet by its age: the number of newer packets of its kind on its
+//! link.
 //!
-//! A `Deliver` or `Drop` action selects its packet with an `Address`: either by a hash of the contents (`digest`), or by age (`older`).
-//! Replay files store only ages. If three `Vote`s are in flight from n1 to n2, the newest has the age 0 and the oldest the age 2.
-//! An age depends on the packets in flight at that moment, so the actions are replayed to find it.
+//! A `Deliver` or `Drop` action selects its packet with an `Address`: either by a hash of the contents
+//! (`digest`), or by age (`older`). Replay files store only ages. If three `Vote`s are in flight from n1 to
+//! n2, the newest has the age 0 and the oldest the age 2. An age depends on the packets in flight at that
+//! moment, so the actions are replayed to find it.
 use std::cell::RefCell;
 
 use synod_protocol::Node;

@@ -1,7 +1,8 @@
 //! A cluster that executes a list of actions.
 //!
-//! Each action delivers a packet, fires a timer, crashes a node or makes a call, and is skipped if it is not enabled.
-//! An `Address` identifies a packet in flight by its link, its kind and the number of newer such packets.
+//! Each action delivers a packet, fires a timer, crashes a node or makes a call, and is skipped if it is not
+//! enabled. An `Address` identifies a packet in flight by its link, its kind and the number of newer such
+//! packets.
 use std::{collections::VecDeque, time::Duration};
 
 use synod_protocol::{
@@ -23,8 +24,8 @@ mod clients;
 mod connections;
 mod old_disk;
 
-/// A cluster that is driven by explicit [`Action`]s instead of a clock. It keeps the contract of `Node`, and emits the same steps as the
-/// simulator, so that the same observers can watch it.
+/// A cluster that is driven by explicit [`Action`]s instead of a clock. It keeps the contract of `Node`, and
+/// emits the same steps as the simulator, so that the same observers can watch it.
 ///
 /// All nodes are up at first. After a violation nothing happens any more.
 #[derive(Clone)]
@@ -43,11 +44,13 @@ pub struct UntimedCluster<N: Node, O> {
     hosts: Vec<NodeHost<N>>,
     /// The disk that was replaced last, and its node.
     replaced: Option<(NodeId, NodeHost<N>)>,
-    /// The node whose old disk has booted again beside its replacement. That process is the last entry of `nodes`.
+    /// The node whose old disk has booted again beside its replacement. That process is the last entry of
+    /// `nodes`.
     old_disk_of: Option<NodeId>,
     /// The messages, requests and responses in flight.
     flights: Flights<N>,
-    /// The clients, by their names in the list of actions. A name stays when its client abandons a call and gets a new id.
+    /// The clients, by their names in the list of actions. A name stays when its client abandons a call and
+    /// gets a new id.
     clients: SortedMap<ClientId, Client>,
     /// Maps the id of each client to its name in the list of actions.
     names: SortedMap<ClientId, ClientId>,
@@ -57,14 +60,16 @@ pub struct UntimedCluster<N: Node, O> {
     pub(super) random_choices: RandomChoices,
     /// One bit for each Byzantine node.
     liars: u32,
-    /// The two timers of a node that is driven like raft-rs: the first advances its logical clock, and the second makes it emit the writes
-    /// and messages that it has queued. Only the random schedulers read this.
+    /// The two timers of a node that is driven like raft-rs: the first advances its logical clock, and the
+    /// second makes it emit the writes and messages that it has queued. Only the random schedulers read this.
     #[doc(hidden)]
     pub tick_and_flush: Option<[N::Timer; 2]>,
-    /// Makes clients follow redirects in the final, fault-free phase. It is off by default, so that stored failures replay unchanged.
+    /// Makes clients follow redirects in the final, fault-free phase. It is off by default, so that stored
+    /// failures replay unchanged.
     #[doc(hidden)]
     pub follows_redirects: bool,
-    /// Leaves crashed nodes down in the final, fault-free phase, so that the others must make progress without them.
+    /// Leaves crashed nodes down in the final, fault-free phase, so that the others must make progress
+    /// without them.
     #[doc(hidden)]
     pub leaves_nodes_down: bool,
     /// The progress that the final, fault-free phase requires.
@@ -99,8 +104,8 @@ struct NodeHost<N: Node> {
     clock_origin: Time,
 }
 
-/// An output that leaves when `after_records` records are durable. `ticket` identifies it in `flights`, and it is effect number `effect`
-/// of the step `cause`.
+/// An output that leaves when `after_records` records are durable. `ticket` identifies it in `flights`, and
+/// it is effect number `effect` of the step `cause`.
 #[derive(Clone, Copy)]
 struct PendingOutput {
     link: (Place, Place),
@@ -132,7 +137,8 @@ impl<N: Node> NodeHost<N> {
         }
     }
 
-    /// Reads the node's clock. If the algorithm states an error `bound`, the clock is off by exactly that much.
+    /// Reads the node's clock. If the algorithm states an error `bound`, the clock is off by exactly that
+    /// much.
     fn clock(&self, id: NodeId, now: Time, bound: Option<Duration>) -> Time {
         bound.map_or(Time::ZERO.after(now - self.clock_origin), |bound| now.skewed(id, bound))
     }
@@ -148,8 +154,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         UntimedCluster::with_random_choices(nodes, config, observer, RandomChoices::default())
     }
 
-    /// Creates an untimed cluster whose nodes get their random choices from `random_choices`. An untimed cluster for a list of actions
-    /// needs [`RandomChoices::of`].
+    /// Creates an untimed cluster whose nodes get their random choices from `random_choices`. An untimed
+    /// cluster for a list of actions needs [`RandomChoices::of`].
     #[inline(never)]
     pub fn with_random_choices(
         nodes: u32,
@@ -160,7 +166,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         UntimedCluster::with_liars(nodes, config, &Liars::default(), observer, random_choices)
     }
 
-    /// Creates a cluster of this many nodes, plus the second copies (twins) of Byzantine nodes that the plan asks for.
+    /// Creates a cluster of this many nodes, plus the second copies (twins) of Byzantine nodes that the plan
+    /// asks for.
     #[inline(never)]
     pub fn with_liars(
         nodes: u32,
@@ -213,7 +220,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             cluster.emit_with(Place::Network, what, Some(&event));
         }
         for id in (1..=nodes_and_twins).map(NodeId) {
-            // A first boot takes the choices that `Action::ChooseAtStart` has pinned, and the choices that it makes are recorded.
+            // A first boot takes the choices that `Action::ChooseAtStart` has pinned, and the choices that it
+            // makes are recorded.
             cluster.random_choices.before_first_boot(id);
             cluster.boot(id);
             cluster.random_choices.after_first_boot();
@@ -224,7 +232,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     /// Executes an action, if it can happen. Returns whether it could.
     #[inline(never)]
     pub fn act(&mut self, action: &Action<N>) -> bool {
-        // Choices belong to one action: `before_action` forgets the recorded ones, and `after_action` drops the pin.
+        // Choices belong to one action: `before_action` forgets the recorded ones, and `after_action` drops
+        // the pin.
         self.random_choices.before_action();
         if self.failure.is_some() || !self.is_enabled(action) {
             self.random_choices.after_action();
@@ -278,9 +287,11 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         true
     }
 
-    /// Executes an action at this time, or as soon after it as possible: a timer still waits for the start of its range.
+    /// Executes an action at this time, or as soon after it as possible: a timer still waits for the start of
+    /// its range.
     ///
-    /// Actions with the same time are a nanosecond apart, because checkers read the order of calls and responses from their times.
+    /// Actions with the same time are a nanosecond apart, because checkers read the order of calls and
+    /// responses from their times.
     #[doc(hidden)]
     pub fn act_at(&mut self, action: &Action<N>, at: Time) -> bool {
         let (now, action_duration) = (self.now, self.action_duration);
@@ -303,7 +314,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         match action {
             Action::Deliver(address) => match (address.to, self.flights.index.find(address)) {
                 (Place::Node(to), Some(_)) => is_up(to),
-                // The notice of a new connection needs no packet in flight, because delivering it breaks the old connection.
+                // The notice of a new connection needs no packet in flight, because delivering it breaks the
+                // old connection.
                 (Place::Node(to), None) => self.is_notice(address) && is_up(to),
                 (Place::Client(_), Some(flight)) => self.is_awaited(address, flight),
                 _ => false,
@@ -313,7 +325,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             Action::Crash { node, .. } => is_up(*node) && self.may_go_down(*node),
             // The process of a replaced disk does not exist until this boot adds it.
             Action::Boot { node } | Action::Choose { node, .. } if self.is_free_for_old_disk(*node) => true,
-            // An old disk may hold the only copy that its node has of some writes, so no further disk can be spared.
+            // An old disk may hold the only copy that its node has of some writes, so no further disk can be
+            // spared.
             Action::Wipe { .. } if self.old_disk_of.is_some() => false,
             Action::Boot { node } | Action::Wipe { node } => exists(*node) && !is_up(*node),
             Action::Choose { node, .. } | Action::ChooseAtStart { node, .. } => exists(*node),
@@ -324,7 +337,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         }
     }
 
-    /// Returns whether a crash of this node respects `max_down`. The process of an old disk counts neither as healthy nor in `size`.
+    /// Returns whether a crash of this node respects `max_down`. The process of an old disk counts neither as
+    /// healthy nor in `size`.
     fn may_go_down(&self, victim: NodeId) -> bool {
         self.max_down.is_none_or(|max| {
             let healthy = self
@@ -336,7 +350,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         })
     }
 
-    /// Returns whether a client awaits this result for its open call. Redirects are ignored, because the list says which node it asks next.
+    /// Returns whether a client awaits this result for its open call. Redirects are ignored, because the list
+    /// says which node it asks next.
     fn is_awaited(&self, address: &Address, flight: &Flight) -> bool {
         let (Place::Client(name), Some(Content::Answer(caller, Answer::Done(_)))) =
             (address.to, self.flights.content(flight))
@@ -353,7 +368,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         self.flights.index.age(address)
     }
 
-    /// Returns every action that is enabled at this node, with the text that a panic's violation would have for it.
+    /// Returns every action that is enabled at this node, with the text that a panic's violation would have
+    /// for it.
     ///
     /// A step that panics is never emitted, so its input is known only from the text of the violation.
     pub(super) fn enabled_at(&self, node: NodeId) -> Vec<(Action<N>, String)> {
@@ -432,7 +448,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         self.next_step
     }
 
-    /// Returns the virtual time. An action takes a millisecond, and a timer first waits for the start of its range.
+    /// Returns the virtual time. An action takes a millisecond, and a timer first waits for the start of its
+    /// range.
     pub fn now(&self) -> Time {
         self.now
     }

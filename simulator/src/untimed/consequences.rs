@@ -1,7 +1,8 @@
 //! A pass of the shrinker that removes an action together with all deliveries that it causes.
 //!
-//! For example, an election timeout is removed with its vote requests, the votes, and the messages of the winner. If the timeout alone
-//! were removed, those deliveries could match the packets of an earlier election, and the list would no longer fail.
+//! For example, an election timeout is removed with its vote requests, the votes, and the messages of the
+//! winner. If the timeout alone were removed, those deliveries could match the packets of an earlier
+//! election, and the list would no longer fail.
 use std::collections::BTreeSet;
 
 use super::interning::InternedAction;
@@ -60,14 +61,16 @@ fn try_without(
     shrinker.keep_if_failing(cluster_size, actions, candidate)
 }
 
-/// Returns, for each action, its own index and those of all deliveries that it causes, directly or indirectly.
+/// Returns, for each action, its own index and those of all deliveries that it causes, directly or
+/// indirectly.
 fn consequences(
     shrinker: &Shrinker<'_>,
     cluster_size: u32,
     actions: &[InternedAction],
 ) -> Vec<BTreeSet<u32>> {
     let mut causal_sets: Vec<BTreeSet<u32>> = Vec::new();
-    // `senders` replays the actions, and gives for each delivery the index of the action that sent its packet.
+    // `senders` replays the actions, and gives for each delivery the index of the action that sent its
+    // packet.
     for (index, sending_action) in (0..).zip(shrinker.runner.senders(cluster_size, actions)) {
         if let Some(sending_action) = sending_action {
             for set in causal_sets.iter_mut().filter(|set| set.contains(&sending_action)) {

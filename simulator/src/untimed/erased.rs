@@ -1,9 +1,11 @@
-//! [`ErasedCluster`] is an untimed cluster without the types of its algorithm, so that the generators of random runs are compiled only
-//! once. [`ActionRecorder`] implements it, and records the actions that happened. A ticket is a packet's number in the order of sending.
-//! The cluster's `flights` are the packets that have not arrived, and an `Address` selects one by its link and kind.
+//! [`ErasedCluster`] is an untimed cluster without the types of its algorithm, so that the generators of
+//! random runs are compiled only once. [`ActionRecorder`] implements it, and records the actions that
+//! happened. A ticket is a packet's number in the order of sending. The cluster's `flights` are the packets
+//! that have not arrived, and an `Address` selects one by its link and kind.
 //!
-//! Some nodes count ticks: they derive their timeouts from a periodic tick timer, and process their inputs when a flush timer fires.
-//! The cluster's `tick_and_flush` has these two timers, and is `None` for other nodes.
+//! Some nodes count ticks: they derive their timeouts from a periodic tick timer, and process their inputs
+//! when a flush timer fires. The cluster's `tick_and_flush` has these two timers, and is `None` for other
+//! nodes.
 use std::mem;
 
 use synod_protocol::{Answer, ClientId, Node, NodeId, Nodes, Observer, Place};
@@ -47,7 +49,8 @@ pub(super) trait ErasedCluster {
     /// Returns whether a delivery can leave a copy in flight.
     fn can_duplicate(&self) -> bool;
     fn timers(&self, node: NodeId) -> Vec<Timer>;
-    /// Returns what was sent since the last call of this method, without the copies that deliveries left behind.
+    /// Returns what was sent since the last call of this method, without the copies that deliveries left
+    /// behind.
     fn newly_sent(&mut self) -> Vec<Address>;
     /// Returns whether the message has not left its sender, because the records before it are not synced.
     fn waits_for_disk(&self, address: &Address) -> bool;
@@ -59,8 +62,8 @@ pub(super) trait ErasedCluster {
     fn steps(&self) -> u64;
 
     fn deliver(&mut self, address: Address);
-    /// Fires the chosen ones of the timers that are armed now, in the order in which they may fire. A tick fires until its node sends
-    /// something.
+    /// Fires the chosen ones of the timers that are armed now, in the order in which they may fire. A tick
+    /// fires until its node sends something.
     fn fire(&mut self, node: NodeId, chosen: &dyn Fn(Timer) -> bool);
     /// Fires the timer that is due first in the group, and returns its node.
     fn fire_next(&mut self, group: &[NodeId]) -> Option<NodeId>;
@@ -76,7 +79,8 @@ pub(super) trait ErasedCluster {
     fn boot(&mut self, node: NodeId);
     /// Occasionally breaks a connection of this node. Draws nothing unless links are like TCP.
     fn perhaps_disconnect(&mut self, node: NodeId, draws: &mut Draws);
-    /// Breaks the connection between two nodes, and tells the first one. Does nothing unless links are like TCP.
+    /// Breaks the connection between two nodes, and tells the first one. Does nothing unless links are like
+    /// TCP.
     fn disconnect(&mut self, node: NodeId, peer: NodeId);
 }
 
@@ -109,27 +113,30 @@ impl<'a, N: Node, O: Observer<N>> ActionRecorder<'a, N, O> {
         self.executed
     }
 
-    /// Returns no node after a violation, because one that has panicked may be in a state that it cannot describe.
+    /// Returns no node after a violation, because one that has panicked may be in a state that it cannot
+    /// describe.
     fn nodes(&self) -> Nodes<'_, N> {
         if self.cluster.violation().is_some() { Nodes::new(&[]) } else { self.cluster.nodes() }
     }
 
-    /// Executes and records an action, and returns whether it was enabled. For nodes that count ticks, a flush usually follows.
+    /// Executes and records an action, and returns whether it was enabled. For nodes that count ticks, a
+    /// flush usually follows.
     fn act(&mut self, action: Action<N>) -> bool {
         let Some([_, flush]) = self.cluster.tick_and_flush else {
             return self.cluster.act_and_record(action, &mut self.executed);
         };
         let node = action.nodes().last();
         let was_enabled = self.cluster.act_and_record(action, &mut self.executed);
-        // Seven in eight inputs are flushed at once, so that the run makes progress. The others are batched with a later input. The hash
-        // of the step count serves as a repeatable random number.
+        // Seven in eight inputs are flushed at once, so that the run makes progress. The others are batched
+        // with a later input. The hash of the step count serves as a repeatable random number.
         if let Some(node) = node.filter(|_| !digest(&self.cluster.steps()).is_multiple_of(8)) {
             self.cluster.act_and_record(Action::Fire { node, timer: flush }, &mut self.executed);
         }
         was_enabled
     }
 
-    /// Fires a timer. Returns whether it was a tick that made the node send nothing, so that the node's own timeout is still ahead.
+    /// Fires a timer. Returns whether it was a tick that made the node send nothing, so that the node's own
+    /// timeout is still ahead.
     fn fire_and_check_idle(&mut self, node: NodeId, timer: N::Timer) -> bool {
         let ticket_before = self.cluster.flights().next_ticket;
         let timers = self.cluster.tick_and_flush;
@@ -176,7 +183,8 @@ impl<N: Node, O: Observer<N>> ErasedCluster for ActionRecorder<'_, N, O> {
     }
 
     fn may_wipe(&self, node: NodeId) -> bool {
-        // Once a replaced disk has booted again as an extra process (`old_disk`), no further disk may be lost.
+        // Once a replaced disk has booted again as an extra process (`old_disk`), no further disk may be
+        // lost.
         self.nodes().old_disk().is_none()
             && self.lost_disks.is_some_and(|it| (it.may_wipe)(self.nodes(), node))
     }
@@ -224,7 +232,8 @@ impl<N: Node, O: Observer<N>> ErasedCluster for ActionRecorder<'_, N, O> {
 
     fn deliver(&mut self, mut address: Address) {
         address.again &= self.can_duplicate();
-        // With `again`, a duplicate stays in flight and gets the next ticket. It must not count as newly sent.
+        // With `again`, a duplicate stays in flight and gets the next ticket. It must not count as newly
+        // sent.
         let hides_duplicate = address.again && self.first_unseen_ticket == self.cluster.flights().next_ticket;
         if self.act(Action::Deliver(address)) && hides_duplicate {
             self.first_unseen_ticket += 1;
@@ -234,14 +243,16 @@ impl<N: Node, O: Observer<N>> ErasedCluster for ActionRecorder<'_, N, O> {
     fn fire(&mut self, node: NodeId, chosen: &dyn Fn(Timer) -> bool) {
         for (index, timer) in self.cluster.armed_timers(node).into_iter().enumerate() {
             if chosen(erase_timer(index, &timer)) {
-                // No timeout takes more than `MAX_TICKS` ticks. An ordinary timer fires only once, because it is never idle.
+                // No timeout takes more than `MAX_TICKS` ticks. An ordinary timer fires only once, because it
+                // is never idle.
                 (0..MAX_TICKS).all(|_| self.fire_and_check_idle(node, timer));
             }
         }
     }
 
     fn fire_next(&mut self, group: &[NodeId]) -> Option<NodeId> {
-        // Fire timers until one is more than a silent tick. With jitter, a timer is due at a random point of its range.
+        // Fire timers until one is more than a silent tick. With jitter, a timer is due at a random point of
+        // its range.
         for _ in 0..MAX_TICKS * group.len() {
             let (_, node, timer) = self.cluster.next_due_timer(&|id| group.contains(&id), Due::WithJitter)?;
             if !self.fire_and_check_idle(node, timer) {

@@ -1,7 +1,9 @@
-//! Converts the steps of a run to a list of actions without times (deliver, fire, crash, …), which can be replayed and shrunk.
+//! Converts the steps of a run to a list of actions without times (deliver, fire, crash, …), which can be
+//! replayed and shrunk.
 //!
-//! A delivery selects its packet by an `Address`: link, kind and a digest of the content. If a node makes random choices in a step, an
-//! `Action::Choose` with their values precedes that step's action, so that the replay makes the same ones.
+//! A delivery selects its packet by an `Address`: link, kind and a digest of the content. If a node makes
+//! random choices in a step, an `Action::Choose` with their values precedes that step's action, so that the
+//! replay makes the same ones.
 use synod_protocol::{
     Answer, Caller, Choice, ClientId, Effect, Input, Message, Node, NodeId, Nodes, Observer, PacketId, Place,
     Step, StepKind, Violation,
@@ -27,7 +29,8 @@ pub struct ActionExtractor<N: Node> {
     delivered: SortedMap<PacketId, usize>,
     /// The number of each client's latest call, by which a retry is recognised.
     latest_call: SortedMap<ClientId, u64>,
-    /// A trace reports random choices before the step that made them, so they wait here. Steps of other real nodes may come in between.
+    /// A trace reports random choices before the step that made them, so they wait here. Steps of other real
+    /// nodes may come in between.
     pending_choices: Vec<(NodeId, Vec<u32>)>,
 }
 
@@ -108,7 +111,8 @@ impl<N: Node> ActionExtractor<N> {
     fn called(&mut self, caller: Caller, request: &N::Request) {
         let Caller { client, number, via } = caller;
         let is_retry = self.latest_call.insert(client, number) == Some(number);
-        // The request does not arrive at once (`arrives: false`), because its delivery is an action of its own.
+        // The request does not arrive at once (`arrives: false`), because its delivery is an action of its
+        // own.
         self.actions.push(match is_retry {
             true => Action::Retry { client, via, arrives: false },
             false => Action::Request { client, via, request: request.clone(), arrives: false },

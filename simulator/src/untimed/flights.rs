@@ -1,8 +1,9 @@
 //! The packets in flight in an untimed cluster, by link.
 //!
-//! A flight is a message, request or answer that has not arrived. It gets its packet id only when it leaves its node, after the disk
-//! records before it are durable. An early send leaves at once. An `Address` names a packet in flight by its link, its kind, and either
-//! its content's digest or its age: how many such packets are newer.
+//! A flight is a message, request or answer that has not arrived. It gets its packet id only when it leaves
+//! its node, after the disk records before it are durable. An early send leaves at once. An `Address` names a
+//! packet in flight by its link, its kind, and either its content's digest or its age: how many such packets
+//! are newer.
 use std::hash::Hash;
 
 use synod_protocol::{Answer, Caller, Input, Node, NodeId, PacketId, Place};
@@ -12,8 +13,8 @@ use super::links::Links;
 use crate::hash::TraceHash;
 use crate::sorted_map::SortedMap;
 
-/// The messages, requests and answers that have not arrived. Their contents are stored apart from `index`, so that the code
-/// which searches the index is not generic, and is compiled once.
+/// The messages, requests and answers that have not arrived. Their contents are stored apart from `index`, so
+/// that the code which searches the index is not generic, and is compiled once.
 #[derive(Clone)]
 pub(super) struct Flights<N: Node> {
     pub(super) index: FlightIndex,
@@ -153,10 +154,11 @@ impl FlightIndex {
         ticket
     }
 
-    /// Finds the flight with the digest of the address. If there is none, `address.older` selects by age, with 0 for the newest.
+    /// Finds the flight with the digest of the address. If there is none, `address.older` selects by age,
+    /// with 0 for the newest.
     ///
-    /// Among flights with equal digests, this prefers the one that needs the fewest records to be durable. That is the oldest, unless it
-    /// still waits for its records and another was sent early.
+    /// Among flights with equal digests, this prefers the one that needs the fewest records to be durable.
+    /// That is the oldest, unless it still waits for its records and another was sent early.
     pub(super) fn find(&self, address: &Address) -> Option<&Flight> {
         if let Some(digest) = address.digest
             && let Some(flight) = self

@@ -1,13 +1,17 @@
-//! A search that continues from rare states, as Go-Explore (Ecoffet et al. 2021) and ModelFuzz (Gulcan et al. 2025) do.
+//! A search that continues from rare states, as Go-Explore (Ecoffet et al. 2021) and ModelFuzz (Gulcan et
+//! al. 2025) do.
 //!
-//! A plain random walk must get every part of a deep bug right at once. This search instead keeps one state for each feature that it has
-//! seen, and starts further walks there. A feature is a coarse hash of a state or step, such as the nodes' roles and who lags behind whom.
+//! A plain random walk must get every part of a deep bug right at once. This search instead keeps one state
+//! for each feature that it has seen, and starts further walks there. A feature is a coarse hash of a state
+//! or step, such as the nodes' roles and who lags behind whom.
 //!
-//! A state is stored as the walk that leads to it: a list of segments, each with a seed, a number of moves (a timeout, call or fault with
-//! the deliveries that follow), and a style (the probabilities of those moves). That takes a few hundred bytes whatever the nodes hold,
-//! works for libraries that cannot be cloned, and lets a failure shrink like that of any other walk.
+//! A state is stored as the walk that leads to it: a list of segments, each with a seed, a number of moves (a
+//! timeout, call or fault with the deliveries that follow), and a style (the probabilities of those moves).
+//! That takes a few hundred bytes whatever the nodes hold, works for libraries that cannot be cloned, and
+//! lets a failure shrink like that of any other walk.
 //!
-//! The caller owns the cluster. In a loop, it asks for a [`Plan`], walks it, and passes each branch to `Guide::learn`.
+//! The caller owns the cluster. In a loop, it asks for a [`Plan`], walks it, and passes each branch to
+//! `Guide::learn`.
 use std::collections::BTreeMap;
 
 use super::seeds::Purpose;
@@ -30,7 +34,8 @@ const SAME_STYLE_CHANCE: f64 = 0.4;
 /// States that take more segments to reach are not kept.
 const MAX_SEGMENTS: usize = 16;
 
-/// An upper bound on the bytes of a state: its segments, its other fields with the spare room of their list, and its entry in the index.
+/// An upper bound on the bytes of a state: its segments, its other fields with the spare room of their list,
+/// and its entry in the index.
 const STATE_BYTES: u64 = (MAX_SEGMENTS * 24 + 128) as u64;
 
 /// A walk to a kept state, and the branches that continue from there.
@@ -50,7 +55,8 @@ pub struct Searched {
     pub steps: u64,
     /// The states that are kept.
     pub states: u64,
-    /// The new states that walks passed in the last quarter of the budget. Many suggest that a longer search would find more.
+    /// The new states that walks passed in the last quarter of the budget. Many suggest that a longer search
+    /// would find more.
     pub late_states: u64,
     /// Whether the memory limit has excluded a new state.
     pub is_full: bool,
@@ -68,7 +74,8 @@ fn total_moves(walk: &[WalkSegment]) -> u32 {
     walk.iter().map(|segment| segment.moves).sum()
 }
 
-/// The state of a search, which chooses the next walks. Its choices depend only on the seed, the two limits, and the reported walks.
+/// The state of a search, which chooses the next walks. Its choices depend only on the seed, the two limits,
+/// and the reported walks.
 pub struct Guide {
     draws: Draws,
     budget: u64,
@@ -138,7 +145,8 @@ impl Guide {
                 Some(&index) => {
                     let state = &mut self.states[index];
                     state.visits += 1;
-                    // A short walk is cheap to repeat. One of equal length sometimes replaces it, to vary what the feature omits.
+                    // A short walk is cheap to repeat. One of equal length sometimes replaces it, to vary
+                    // what the feature omits.
                     let slack = u32::from(self.draws.chance(0.1));
                     if may_keep && total_moves(start) + moves < total_moves(&state.walk) + slack {
                         state.walk = walk();

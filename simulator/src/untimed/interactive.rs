@@ -1,8 +1,8 @@
-//! The methods of `UntimedCluster` for the debugger: they list the enabled actions, inspect the packets in flight, and run the cluster
-//! unattended for a while.
+//! The methods of `UntimedCluster` for the debugger: they list the enabled actions, inspect the packets in
+//! flight, and run the cluster unattended for a while.
 //!
-//! An `Address` selects a packet in flight by its link and its kind, and then by a hash of its content (`digest`) or by its age
-//! (`older`), which counts the newer packets of that link and kind.
+//! An `Address` selects a packet in flight by its link and its kind, and then by a hash of its content
+//! (`digest`) or by its age (`older`), which counts the newer packets of that link and kind.
 use std::collections::BTreeSet;
 
 use synod_protocol::{Answer, Caller, Input, Node, NodeId, Observer, Place};
@@ -12,8 +12,8 @@ use super::flights::Content;
 use super::{Action, Address, UntimedCluster};
 
 impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
-    /// Returns all enabled actions, except new client calls and crashes that lose disk writes. Packets are addressed by age, so
-    /// the actions can be saved.
+    /// Returns all enabled actions, except new client calls and crashes that lose disk writes. Packets are
+    /// addressed by age, so the actions can be saved.
     pub fn enabled_actions(&self) -> Vec<Action<N>> {
         let mut deliverable = Vec::new();
         // The closure selects the links, here all of them.
@@ -30,13 +30,15 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             enabled.extend(self.armed_timers(node).into_iter().map(|timer| Action::Fire { node, timer }));
             enabled.extend([Action::Crash { node, lose: 0 }, Action::Boot { node }]);
         }
-        // On links like TCP, only the oldest message of a connection is offered. `delivered_before` finds one that must arrive first.
+        // On links like TCP, only the oldest message of a connection is offered. `delivered_before` finds one
+        // that must arrive first.
         let overtakes = |action: &Action<N>| self.delivered_before(action).is_some();
         enabled.retain(|action| self.is_enabled(action) && !overtakes(action));
         enabled
     }
 
-    /// Returns the message or request that the address names now. Returns `None` if there is none, or it is a response to a client.
+    /// Returns the message or request that the address names now. Returns `None` if there is none, or it is a
+    /// response to a client.
     pub fn input_in_flight(&self, address: &Address) -> Option<&Input<N>> {
         match self.content(address)? {
             Content::Input(input) => Some(input),
@@ -50,7 +52,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         self.flights().find(address)?.packet
     }
 
-    /// Returns all packets in flight, in the order of their sending. Each has a number that it keeps until it arrives.
+    /// Returns all packets in flight, in the order of their sending. Each has a number that it keeps until it
+    /// arrives.
     #[doc(hidden)]
     pub fn in_flight(&self) -> Vec<(u64, Address)> {
         self.flights().by_age()
@@ -65,9 +68,9 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         }
     }
 
-    /// Runs the cluster on its own: delivers packets oldest first, and fires the earliest timer when none is left. Nodes that are cut off
-    /// neither send nor receive, and their timers wait. It stops after `max_actions`, or when the network is quiet after a timer, and
-    /// returns the actions.
+    /// Runs the cluster on its own: delivers packets oldest first, and fires the earliest timer when none is
+    /// left. Nodes that are cut off neither send nor receive, and their timers wait. It stops after
+    /// `max_actions`, or when the network is quiet after a timer, and returns the actions.
     pub fn auto_step(&mut self, cut_off: &BTreeSet<NodeId>, max_actions: usize) -> Vec<Action<N>> {
         let is_connected = |place| !matches!(place, Place::Node(id) if cut_off.contains(&id));
         let mut executed = Vec::new();

@@ -1,7 +1,9 @@
-//! Replaces the timers and requests of actions by numbers, so that the code that shrinks them is compiled only once.
+//! Replaces the timers and requests of actions by numbers, so that the code that shrinks them is compiled
+//! only once.
 //!
-//! A request may reuse an earlier response, such as a lock's token. Shrinking changes the responses, so such a request is rebuilt each time.
-//! For example, `unlock(7)` is stored as "unlock with the latest token", and becomes `unlock(1)` once the earlier locks are removed.
+//! A request may reuse an earlier response, such as a lock's token. Shrinking changes the responses, so such
+//! a request is rebuilt each time. For example, `unlock(7)` is stored as "unlock with the latest token", and
+//! becomes `unlock(1)` once the earlier locks are removed.
 use synod_protocol::{Caller, ClientCall, Effects, Never, Node, NodeId};
 
 use super::Action;
@@ -56,7 +58,8 @@ struct InternedRequest<N: Node> {
 }
 
 impl<N: Node> Interner<N> {
-    /// Replaces timers and requests by numbers. `reused_response` gives the response that each action's request reuses.
+    /// Replaces timers and requests by numbers. `reused_response` gives the response that each action's
+    /// request reuses.
     pub(super) fn intern(
         actions: &[Action<N>],
         insert_response: Option<ReuseResponse<N>>,
@@ -94,7 +97,8 @@ impl<N: Node> Interner<N> {
         (Interner { timers, requests, insert_response }, numbered)
     }
 
-    /// Returns the real action, with a reused response taken from `calls`. Returns `None` if it needs such a response, and none fits.
+    /// Returns the real action, with a reused response taken from `calls`. Returns `None` if it needs such a
+    /// response, and none fits.
     pub(super) fn action_after_calls(
         &self,
         action: &InternedAction,
@@ -104,7 +108,8 @@ impl<N: Node> Interner<N> {
             && let InternedRequest { request, reused_response: Some(index) } =
                 &self.requests[*request as usize]
         {
-            // Each variant is the request with another earlier response in it. If too few are left, the oldest is used.
+            // Each variant is the request with another earlier response in it. If too few are left, the
+            // oldest is used.
             let mut variants = with_each_response(self.insert_response?, request, calls);
             let request = variants.swap_remove((*index).min(variants.len().checked_sub(1)?));
             return Some(self.action_with_request(action, |_| request.clone()));
@@ -125,8 +130,8 @@ impl<N: Node> Interner<N> {
         map_action(action, |timer| self.timers[*timer as usize], request)
     }
 
-    /// Returns the number of this timer, or else of one with the same enum variant. Its fields may contain a call number, which shrinking
-    /// changes.
+    /// Returns the number of this timer, or else of one with the same enum variant. Its fields may contain a
+    /// call number, which shrinking changes.
     pub(super) fn timer_number(&self, timer: &N::Timer) -> Option<u32> {
         let exact = self.timers.binary_search(timer).ok();
         exact

@@ -1,7 +1,9 @@
-//! The `Judge` tells the shrinker whether a shortened list of actions (deliveries, timeouts, crashes) still violates a property.
+//! The `Judge` tells the shrinker whether a shortened list of actions (deliveries, timeouts, crashes) still
+//! violates a property.
 //!
-//! `play` replays one list. It builds a cluster without real times (`Judge::world`), and checks the invariants after each step (`watch`).
-//! If they hold, `end` checks the clients' history (`verdict`), and then how the cluster behaves from there on (`afterwards`).
+//! `play` replays one list. It builds a cluster without real times (`Judge::world`), and checks the
+//! invariants after each step (`watch`). If they hold, `end` checks the clients' history (`verdict`), and
+//! then how the cluster behaves from there on (`afterwards`).
 use std::cell::RefCell;
 
 use synod_protocol::{
@@ -21,23 +23,27 @@ pub trait Judge<N: Node> {
         1
     }
 
-    /// Returns whether a client's requests rely on its earlier ones. Then a shorter list keeps the first calls of each client as they are.
+    /// Returns whether a client's requests rely on its earlier ones. Then a shorter list keeps the first
+    /// calls of each client as they are.
     fn asks_in_order(&self) -> bool {
         false
     }
 
-    /// Returns the timers `[tick, flush]`, if the nodes count periodic ticks and hand over their queued outputs at a later flush.
+    /// Returns the timers `[tick, flush]`, if the nodes count periodic ticks and hand over their queued
+    /// outputs at a later flush.
     #[doc(hidden)]
     fn tick_and_flush(&self) -> Option<[N::Timer; 2]> {
         None
     }
 
-    /// Returns how requests reuse earlier responses, if they do. Shrinking changes the responses, and the requests must follow.
+    /// Returns how requests reuse earlier responses, if they do. Shrinking changes the responses, and the
+    /// requests must follow.
     fn repeats(&self) -> Option<ReuseResponse<N>> {
         None
     }
 
-    /// Returns whether the algorithm has to survive that this node loses its disk now. The shrinker leaves out every other
+    /// Returns whether the algorithm has to survive that this node loses its disk now. The shrinker leaves
+    /// out every other
     /// [`Action::Wipe`]: it would otherwise "find" that a cluster loses data when all its disks go at once.
     fn may_wipe(&self, nodes: Nodes<'_, N>, size: u32, node: NodeId) -> bool {
         let _ = (nodes, size, node);
@@ -47,8 +53,8 @@ pub trait Judge<N: Node> {
     /// Returns the configuration of a cluster of this size. Smaller ones than the original are tried too.
     fn config(&self, nodes: u32) -> N::Config;
 
-    /// Creates the untimed cluster of this size in which a list is executed. An algorithm that is checked with Byzantine nodes overrides
-    /// this.
+    /// Creates the untimed cluster of this size in which a list is executed. An algorithm that is checked
+    /// with Byzantine nodes overrides this.
     fn world<'a>(
         &self,
         nodes: u32,
@@ -64,7 +70,8 @@ pub trait Judge<N: Node> {
     /// Checks the clients' history, if nothing else was violated.
     fn verdict(&self, calls: &[ClientCall<N>]) -> Option<Violation>;
 
-    /// Checks the cluster's behaviour after the last action, if nothing else was violated. The default checks nothing.
+    /// Checks the cluster's behaviour after the last action, if nothing else was violated. The default checks
+    /// nothing.
     fn afterwards(&self, cluster: &mut UntimedCluster<N, DynObserver<'_, N>>) -> Option<Violation> {
         let _ = cluster;
         None
@@ -88,7 +95,8 @@ pub struct Counterexample<N: Node> {
     pub violation: Violation,
 }
 
-/// Replays the actions in a cluster of `nodes` nodes, and also shows each step to `observer`. Returns any violation, and the observer.
+/// Replays the actions in a cluster of `nodes` nodes, and also shows each step to `observer`. Returns any
+/// violation, and the observer.
 pub fn play<N: Node, J: Judge<N>, O: Observer<N>>(
     judge: &J,
     nodes: u32,
@@ -109,8 +117,9 @@ pub fn play<N: Node, J: Judge<N>, O: Observer<N>>(
     (violation, observers.into_inner().0)
 }
 
-/// Finds and appends the action in which a node panicked. A step that panics is not recorded, so `actions` ends just before it.
-/// Returns `None` if the failure is not a panic, or if none of the tried actions reproduces it.
+/// Finds and appends the action in which a node panicked. A step that panics is not recorded, so `actions`
+/// ends just before it. Returns `None` if the failure is not a panic, or if none of the tried actions
+/// reproduces it.
 pub(super) fn with_last_action<N: Node, J: Judge<N>>(
     judge: &J,
     nodes: u32,
@@ -126,8 +135,9 @@ pub(super) fn with_last_action<N: Node, J: Judge<N>>(
     actions.iter().for_each(|action| {
         cluster.act(action);
     });
-    // `enabled_at` lists each enabled action with a description of its input. Try first those that the node's `activity` at the panic
-    // names. The others may still fit, because a request's description has a client id, which can differ in this replay.
+    // `enabled_at` lists each enabled action with a description of its input. Try first those that the node's
+    // `activity` at the panic names. The others may still fit, because a request's description has a client
+    // id, which can differ in this replay.
     let (named_in_panic, others): (Vec<_>, Vec<_>) =
         cluster.enabled_at(node).into_iter().partition(|(_, input)| activity.contains(input));
     named_in_panic.into_iter().chain(others).take(MAX_PANIC_CANDIDATES).find_map(|(action, _)| {

@@ -1,21 +1,27 @@
-//! Runs in which the reply to an old request arrives just when its receiver waits for a reply of that kind again.
+//! Runs in which the reply to an old request arrives just when its receiver waits for a reply of that kind
+//! again.
 //!
-//! A node that counts such a reply for its new request is wrong, and random delays hardly ever show it: the reply has to outlast
-//! restarts, lost disks or elections, and then arrive within one round trip. So a run has one to three *episodes*, each about one node, the
-//! asker:
+//! A node that counts such a reply for its new request is wrong, and random delays hardly ever show it: the
+//! reply has to outlast restarts, lost disks or elections, and then arrive within one round trip. So a run
+//! has one to three *episodes*, each about one node, the asker:
 //!
-//! 1. **Ask.** A timer, a client or a restart makes the asker send something. One round of its messages reaches only some nodes. Copies of these
-//!    requests, and the replies to them, are *held*. Everything else of that round is lost.
-//! 2. **Forget.** The asker and the nodes that replied restart, or lose their disks one after the other. The others go on, perhaps without
-//!    the asker: they elect, serve clients, and get the held requests once more, which makes more held replies.
-//! 3. **Ask again.** The asker gets the same kind of call, and the same timers fire. It then hears so few nodes that it has a quorum only with the held replies,
-//!    and the rest of the cluster carries on without it. Clients call both sides.
+//! 1. **Ask.** A timer, a client or a restart makes the asker send something. One round of its messages
+//!    reaches only some nodes. Copies of these requests, and the replies to them, are *held*. Everything else
+//!    of that round is lost.
+//! 2. **Forget.** The asker and the nodes that replied restart, or lose their disks one after the other. The
+//!    others go on, perhaps without the asker: they elect, serve clients, and get the held requests once
+//!    more, which makes more held replies.
+//! 3. **Ask again.** The asker gets the same kind of call, and the same timers fire. It then hears so few
+//!    nodes that it has a quorum only with the held replies, and the rest of the cluster carries on without
+//!    it. Clients call both sides.
 //!
-//! Nothing here knows what a message means. A reply is whatever reaches the asker because of a request. A copy of it is delivered
-//! whenever the asker sends a request of the same [kind](synod_protocol::Message::kind) again, in this episode or a later one.
+//! Nothing here knows what a message means. A reply is whatever reaches the asker because of a request. A
+//! copy of it is delivered whenever the asker sends a request of the same
+//! [kind](synod_protocol::Message::kind) again, in this episode or a later one.
 //!
-//! Preferred targets are the nodes that the algorithm marks as important, such as leaders. An `Address` names a packet in flight, and
-//! with `again` its delivery leaves a copy. The probabilities only shape the search: every run that they produce is a legal one.
+//! Preferred targets are the nodes that the algorithm marks as important, such as leaders. An `Address` names
+//! a packet in flight, and with `again` its delivery leaves a copy. The probabilities only shape the search:
+//! every run that they produce is a legal one.
 use std::{borrow::Cow, mem};
 
 use synod_protocol::{ClientId, Node, NodeId, Nodes, Observer, Place, majority};
@@ -45,7 +51,8 @@ pub fn with_late_replies<N: Node, O: Observer<N>>(
     reuse_response: Option<ReuseResponse<N>>,
     lost_disks: Option<&LostDisks<'_, N>>,
 ) -> Vec<Action<N>> {
-    // The recorder hides the types of the algorithm behind `ErasedCluster`, and lists each action that the generator executes.
+    // The recorder hides the types of the algorithm behind `ErasedCluster`, and lists each action that the
+    // generator executes.
     let mut recorder = ActionRecorder::new(cluster, options, reuse_response, lost_disks);
     run(&mut recorder, seed);
     recorder.into_actions()
@@ -67,8 +74,8 @@ fn run(cluster: &mut dyn ErasedCluster, seed: u64) {
         RunGenerator { cluster, draws, all_nodes, client, sent: Vec::new(), held: Vec::new() };
     generator.collect_sent();
     for _ in 0..episodes {
-        // Some stimuli make an algorithm send nothing, or fewer rounds than were drawn, so an episode gets four attempts.
-        // No attempt is made once the cluster has violated an invariant.
+        // Some stimuli make an algorithm send nothing, or fewer rounds than were drawn, so an episode gets
+        // four attempts. No attempt is made once the cluster has violated an invariant.
         let _ = (0..4).any(|_| generator.cluster.has_failed() || generator.run_episode());
     }
 }
@@ -80,7 +87,8 @@ struct RunGenerator<'a> {
     all_nodes: Vec<NodeId>,
     /// This client makes most calls, so that they build on each other's answers.
     client: ClientId,
-    /// The messages that may be delivered next. The cluster also has all that were lost, and the end of the run delivers those.
+    /// The messages that may be delivered next. The cluster also has all that were lost, and the end of the
+    /// run delivers those.
     sent: Vec<Address>,
     held: Vec<HeldReply>,
 }
@@ -89,7 +97,8 @@ struct HeldReply {
     reply: Address,
     /// The kind of the request that caused the reply.
     request_kind: Cow<'static, str>,
-    /// A reply is delivered once in each part of an episode, or it could cause requests and answer them for ever.
+    /// A reply is delivered once in each part of an episode, or it could cause requests and answer them for
+    /// ever.
     is_delivered: bool,
 }
 
@@ -98,16 +107,19 @@ struct HeldReply {
 enum Stimulus {
     Call,
     Timers,
-    /// The others also miss the first thing that they wait for, such as a heartbeat, and so they are ready to vote.
+    /// The others also miss the first thing that they wait for, such as a heartbeat, and so they are ready to
+    /// vote.
     TimersEverywhere,
-    /// The asker restarts or gets a new disk, and then asks the others to let it in or to bring it up to date.
+    /// The asker restarts or gets a new disk, and then asks the others to let it in or to bring it up to
+    /// date.
     Restart,
 }
 
 struct Episode {
     asker: NodeId,
     stimulus: Stimulus,
-    /// The random generator of the client call at the asker. Phases 1 and 3 each use a copy, so their calls have the same kind and key.
+    /// The random generator of the client call at the asker. Phases 1 and 3 each use a copy, so their calls
+    /// have the same kind and key.
     call_draws: Draws,
     /// Whether the restarting nodes lose their disks.
     loses_disk: bool,
@@ -149,10 +161,12 @@ impl RunGenerator<'_> {
         }
         if stimulus == Stimulus::Restart {
             self.wait_until_joined(asker, &all_nodes);
-            // The asker helps to accept writes that some nodes lack. If old replies tell it what to recover, it loses them.
+            // The asker helps to accept writes that some nodes lack. If old replies tell it what to recover,
+            // it loses them.
             self.make_calls_in_majority(asker);
         }
-        // Phase 2: nodes forget, and the cluster moves on. A node with a new disk has to join, so it is rarely cut off.
+        // Phase 2: nodes forget, and the cluster moves on. A node with a new disk has to join, so it is
+        // rarely cut off.
         let is_cut_off = self.draws.chance(if loses_disk { 0.2 } else { 0.7 });
         let others = without(&all_nodes, &[asker]);
         // If links are like TCP, one of the asker's connections may break.
@@ -215,7 +229,8 @@ impl RunGenerator<'_> {
         self.collect_sent();
     }
 
-    /// Lets a drawn round of the asker's messages reach some nodes, and holds their replies. Returns those requests and nodes.
+    /// Lets a drawn round of the asker's messages reach some nodes, and holds their replies. Returns those
+    /// requests and nodes.
     fn intercept_round(&mut self, episode: &Episode) -> (Vec<Address>, Vec<NodeId>) {
         let all_nodes = self.all_nodes.clone();
         let asker = episode.asker;
@@ -238,7 +253,8 @@ impl RunGenerator<'_> {
         repliers.retain(|id| requests.iter().any(|request| request.to == Place::Node(*id)));
         self.draws.shuffle(&mut repliers);
         let random_count = 1 + self.draws.below(repliers.len() as u64) as usize;
-        // The cluster can replace disks only while a majority has not heard the request, unless that is a request to recover.
+        // The cluster can replace disks only while a majority has not heard the request, unless that is a
+        // request to recover.
         let usual_count =
             if episode.loses_disk && episode.stimulus != Stimulus::Restart { 1 } else { usize::MAX };
         repliers.truncate(self.one_of(&[usual_count, usual_count, 1, random_count]));
@@ -272,7 +288,8 @@ impl RunGenerator<'_> {
         self.draws.shuffle(&mut victims);
         while let Some(victim) = victims.pop() {
             if self.restart(victim, episode.loses_disk) {
-                // Victims that still have their state stay cut off, or they would pass that state on to the cluster.
+                // Victims that still have their state stay cut off, or they would pass that state on to the
+                // cluster.
                 self.wait_until_joined(victim, &without(&self.all_nodes, &victims));
             }
         }
@@ -295,7 +312,8 @@ impl RunGenerator<'_> {
         is_wiped
     }
 
-    /// Runs until the asker gets a held reply. Then splits the cluster into the asker's side and the rest, and makes calls on both.
+    /// Runs until the asker gets a held reply. Then splits the cluster into the asker's side and the rest,
+    /// and makes calls on both.
     fn ask_again(&mut self, asker: NodeId, repliers: &[NodeId]) {
         let all_nodes = self.all_nodes.clone();
         for _ in 0..MAX_HOPS {
@@ -362,7 +380,8 @@ impl RunGenerator<'_> {
         self.fire_timers(group, 4);
     }
 
-    /// Makes up to `max` client calls, one after the other, each at one of the nodes `at`. Only messages within `group` are delivered.
+    /// Makes up to `max` client calls, one after the other, each at one of the nodes `at`. Only messages
+    /// within `group` are delivered.
     fn make_calls(&mut self, at: &[NodeId], group: &[NodeId], max: u64) {
         for _ in 0..if at.is_empty() { 0 } else { 1 + self.draws.below(max) } {
             let via = self.pick_node(at, 0.8);

@@ -1,4 +1,5 @@
-//! A map with a value for each link. Every delivery looks its link up several times, so the map remembers where it last found each one.
+//! A map with a value for each link. Every delivery looks its link up several times, so the map remembers
+//! where it last found each one.
 use synod_protocol::Place;
 
 use super::flights::Link;
@@ -7,7 +8,8 @@ use super::flights::Link;
 pub(super) struct Links<V> {
     /// The entries are sorted by link.
     entries: Vec<(Link, V)>,
-    /// A hint is the likely index of a link's entry. Links may share a hint, and insertions move entries, so a lookup checks it.
+    /// A hint is the likely index of a link's entry. Links may share a hint, and insertions move entries, so
+    /// a lookup checks it.
     hints: [u16; 256],
 }
 

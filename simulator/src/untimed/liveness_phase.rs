@@ -1,7 +1,9 @@
-//! The fault-free phase after an untimed run: all nodes are up and connected, and time advances. Every client must get a response.
+//! The fault-free phase after an untimed run: all nodes are up and connected, and time advances. Every client
+//! must get a response.
 //!
-//! An untimed run delivers messages, fires timers and crashes nodes in an arbitrary order. The run may end in a state that violates no
-//! invariant but is stuck, because a node waits for a reply that will never come. No step shows that, but unanswered calls do.
+//! An untimed run delivers messages, fires timers and crashes nodes in an arbitrary order. The run may end in
+//! a state that violates no invariant but is stuck, because a node waits for a reply that will never come. No
+//! step shows that, but unanswered calls do.
 use std::time::Duration;
 
 use synod_protocol::{Answer, ClientId, Node, NodeId, Observer, Place, Violation};
@@ -12,24 +14,28 @@ use crate::{CONVERGENCE, Disagreement, Draws, Liveness, LivenessPromise, Site, l
 
 /// The requirements of the fault-free phase.
 pub struct LivenessCheck<'a, N: Node> {
-    /// Clients 1 to `clients` each wait for the answer to their last call, and then make another one, which must be answered.
+    /// Clients 1 to `clients` each wait for the answer to their last call, and then make another one, which
+    /// must be answered.
     pub clients: u32,
     /// Generates a client's n-th request.
     pub request: &'a dyn Fn(ClientId, u64, &mut Draws) -> N::Request,
-    /// Describes a node's unfinished work. After all clients were answered, every node must eventually have none.
+    /// Describes a node's unfinished work. After all clients were answered, every node must eventually have
+    /// none.
     pub unsettled: fn(&N) -> Option<String>,
     /// The convergence check, which must eventually pass.
     pub disagreement: Option<Disagreement<N>>,
-    /// The deadline for all these requirements. Clients that still wait then get extra time (overtime), because the cluster may be slow.
+    /// The deadline for all these requirements. Clients that still wait then get extra time (overtime),
+    /// because the cluster may be slow.
     pub within: Duration,
 }
 
-/// A client that gets no answer asks the next node after this time. Unless every call must be answered, it gives up after a limited
-/// number of attempts, and makes another call.
+/// A client that gets no answer asks the next node after this time. Unless every call must be answered, it
+/// gives up after a limited number of attempts, and makes another call.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_millis(400);
 const MAX_ATTEMPTS: u32 = 10;
 
-/// In a cluster with more nodes than this, a client tries sooner and more often, or it would never get past the nodes that ignore it.
+/// In a cluster with more nodes than this, a client tries sooner and more often, or it would never get past
+/// the nodes that ignore it.
 const SMALL_CLUSTER: u32 = 9;
 
 /// After the deadline, clients wait this many times as long for an answer.
@@ -41,15 +47,16 @@ const ACTION_DURATION: Duration = Duration::from_nanos(100);
 /// After this many round trips, the next timer interrupts nodes that never stop sending.
 const MAX_ROUNDS: u32 = 200;
 
-/// Runs the cluster without faults, and returns the liveness verdict and the actions taken. A failure to converge becomes the cluster's
-/// [violation](UntimedCluster::violation).
+/// Runs the cluster without faults, and returns the liveness verdict and the actions taken. A failure to
+/// converge becomes the cluster's [violation](UntimedCluster::violation).
 #[inline(never)]
 pub fn run_fault_free<N: Node, O: Observer<N>>(
     cluster: &mut UntimedCluster<N, O>,
     check: &LivenessCheck<'_, N>,
 ) -> (Liveness, Vec<Action<N>>) {
     cluster.set_action_duration(ACTION_DURATION);
-    // The nodes' random choices restart from a fixed seed, so that this phase is the same after the original run and after its replay.
+    // The nodes' random choices restart from a fixed seed, so that this phase is the same after the original
+    // run and after its replay.
     cluster.random_choices = RandomChoices::seeded(1);
     // The lists are indexed by client id, which starts at 1.
     let clients = check.clients as usize + 1;
@@ -83,13 +90,14 @@ struct LivenessPhase<'a, N: Node, O> {
 }
 
 impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
-    /// Boots all nodes. Each round then delivers all packets, checks for success or a missed deadline, and advances time to the next
-    /// timer or the clients' next attempt, whichever comes first.
+    /// Boots all nodes. Each round then delivers all packets, checks for success or a missed deadline, and
+    /// advances time to the next timer or the clients' next attempt, whichever comes first.
     ///
     /// The verdict lists the healed nodes as its `core`. A run that ends in a violation is `NotJudged`.
     fn run(&mut self) -> Liveness {
         let mut healed = self.cluster.ids();
-        // An id beyond the cluster's size is an old disk: a replaced one that has booted again. That is a fault too, so it is switched off.
+        // An id beyond the cluster's size is an old disk: a replaced one that has booted again. That is a
+        // fault too, so it is switched off.
         for node in healed.split_off(self.cluster.size()) {
             let lost_records = 0;
             self.act(Action::Crash { node, lose: lost_records });
@@ -128,7 +136,8 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
             let next_timer = self.cluster.next_due_timer(&|_| true, Due::WithJitter);
             let is_late = self.cluster.now() > deadline;
             if is_late && !waiting.is_empty() {
-                // The cluster may only be slow. After the last answer, its nodes get a new deadline for their remaining work.
+                // The cluster may only be slow. After the last answer, its nodes get a new deadline for their
+                // remaining work.
                 extended_deadline = Some(self.cluster.now().after(within));
             }
             let is_out_of_time = match waiting.is_empty() {
@@ -160,8 +169,9 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
                         next_attempt_at.after(if is_late { pause * OVERTIME_TIMEOUT_FACTOR } else { pause });
                     let mut retrying_clients = waiting;
                     if self.awaits_every_call && !self.has_new_call.contains(&true) {
-                        // A new call could hide a lost message that no node sends again. So the calls from before the phase must be
-                        // answered first, and the new ones then get a deadline of their own.
+                        // A new call could hide a lost message that no node sends again. So the calls from
+                        // before the phase must be answered first, and the new ones then get a deadline of
+                        // their own.
                         let is_open = |client: &ClientId| self.cluster.node_of_open_call(*client).is_some();
                         if retrying_clients.iter().any(is_open) {
                             retrying_clients.retain(is_open);
@@ -176,7 +186,8 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
     }
 
     /// Describes the work that a node has yet to finish, which includes rejoining after a restart.
-    /// A node that never rejoins would keep its share of the limit on nodes that are down, so that no other could fail again.
+    /// A node that never rejoins would keep its share of the limit on nodes that are down, so that no other
+    /// could fail again.
     fn unfinished_work(&self, node: &N) -> Option<String> {
         let limits_nodes_down = self.cluster.max_down.is_some();
         let is_recovering = limits_nodes_down && !(self.cluster.has_rejoined)(node);
@@ -225,8 +236,9 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
         }
     }
 
-    /// Returns the retry with which a client follows this answer, if it is a redirect. Nodes may point at each other, so a client follows
-    /// each node only once in a try. If the option `follows_redirects` is off, clients wait for their next attempt instead.
+    /// Returns the retry with which a client follows this answer, if it is a redirect. Nodes may point at
+    /// each other, so a client follows each node only once in a try. If the option `follows_redirects` is
+    /// off, clients wait for their next attempt instead.
     fn retry_after_redirect(&mut self, address: &Address) -> Option<Action<N>> {
         let (Place::Client(client), Content::Answer(caller, Answer::Elsewhere(suggested_node))) =
             (address.to, self.cluster.content(address).filter(|_| self.cluster.follows_redirects)?)
@@ -237,19 +249,21 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
             .redirected_by
             .get_mut(client.0 as usize)
             .filter(|redirectors| !redirectors.contains(&caller.via))?;
-        // `caller.via` is the node that the client had asked. Its redirect is stale if the client has tried another node since.
+        // `caller.via` is the node that the client had asked. Its redirect is stale if the client has tried
+        // another node since.
         redirectors.push(self.cluster.node_of_open_call(client).filter(|via| *via == caller.via)?);
         let next = NodeId(caller.via.0 % self.cluster.size() as u32 + 1);
         Some(Action::Retry { client, via: suggested_node.unwrap_or(next), arrives: true })
     }
 
-    /// Retries the client's open call at the next node, or makes a new call. The request `arrives` in the same action.
+    /// Retries the client's open call at the next node, or makes a new call. The request `arrives` in the
+    /// same action.
     fn retry_or_call(&mut self, client: ClientId) {
         let nodes = self.cluster.size() as u32;
         let attempts = &mut self.attempts[client.0 as usize];
         *attempts += 1;
-        // Continue after the node at which the last try began, and not where its redirects ended. Otherwise every try might be redirected
-        // to the same silent node.
+        // Continue after the node at which the last try began, and not where its redirects ended. Otherwise
+        // every try might be redirected to the same silent node.
         let first_redirector = self.redirected_by[client.0 as usize].drain(..).next();
         let max_attempts = if nodes > SMALL_CLUSTER { nodes + 3 } else { MAX_ATTEMPTS };
         if let Some(via) = self.cluster.node_of_open_call(client).map(|last| first_redirector.unwrap_or(last))

@@ -1,8 +1,10 @@
 //! Shrinks the actions of a failing run to the shortest list that ends in the same violation.
 //!
-//! 1. `minimise` interns the timers and requests as numbers, so that the passes need no type of the algorithm.
-//! 2. `run_passes` removes and simplifies actions until nothing changes. Each candidate list runs in a fresh cluster (`Judge::world`)
-//!    under a fresh invariant checker (`Judge::watch`), and is kept if it still fails.
+//! 1. `minimise` interns the timers and requests as numbers, so that the passes need no type of the
+//!    algorithm.
+//! 2. `run_passes` removes and simplifies actions until nothing changes. Each candidate list runs in a fresh
+//!    cluster (`Judge::world`) under a fresh invariant checker (`Judge::watch`), and is kept if it still
+//!    fails.
 //! 3. `minimise` translates the result back, and spells out the actions that the list only implies.
 use std::cell::{OnceCell, RefCell};
 
@@ -37,8 +39,8 @@ pub struct Minimised<N: Node> {
 /// In lists up to this length, each pair of actions is tried too.
 pub(super) const PAIRS_UP_TO: usize = 64;
 
-/// Minimises a list that fails: it ends in the same violation, with fewer actions, in a smaller cluster, with lower ids. The same list
-/// gives the same result, to the byte.
+/// Minimises a list that fails: it ends in the same violation, with fewer actions, in a smaller cluster, with
+/// lower ids. The same list gives the same result, to the byte.
 ///
 /// `judge` creates the clusters in which lists are executed, and the observers that check them.
 /// `budget` is how many actions may be executed in all; some millions take a second.
@@ -54,10 +56,12 @@ pub fn minimise<N: Node, J: Judge<N>>(
     // A step that panics is never recorded, so its action has to be found and appended.
     let completed = with_last_action(judge, failing.nodes, &failing.actions, &wanted);
     let actions = completed.unwrap_or(failing.actions);
-    // The nodes' random choices become actions of their own, so that removing other actions does not change them.
+    // The nodes' random choices become actions of their own, so that removing other actions does not change
+    // them.
     let actions = &with_choices_pinned(judge, failing.nodes, RandomChoices::of(&actions), actions);
     let reused = reused_responses(judge, failing.nodes, actions);
-    // `repeats` is the algorithm's function, if any, that copies an earlier response, such as a lock's token, into a request.
+    // `repeats` is the algorithm's function, if any, that copies an earlier response, such as a lock's token,
+    // into a request.
     let (interner, actions) = Interner::intern(actions, judge.repeats(), &reused);
     // The runner executes the candidate lists, and fills its two cells from the original list.
     let runner =
@@ -68,7 +72,8 @@ pub fn minimise<N: Node, J: Judge<N>>(
     // Run the result once more, because the violation's message may have changed.
     let violation = shrinker.final_failure(nodes, &actions)?.into_violation();
     let Shrinker { tries, carried_out, .. } = shrinker;
-    // During shrinking, an unpinned choice had the same value in every step. A replay must get those values, so they are pinned too.
+    // During shrinking, an unpinned choice had the same value in every step. A replay must get those values,
+    // so they are pinned too.
     let actions = with_choices_pinned(
         judge,
         nodes,
@@ -79,8 +84,8 @@ pub fn minimise<N: Node, J: Judge<N>>(
     Some(Minimised { tale: Counterexample { nodes, actions, violation }, tries, carried_out, is_cut_short })
 }
 
-/// Returns, for each action, the index of the earlier response that its request reuses, if any. Shrinking changes the
-/// responses, and such a request must change with them.
+/// Returns, for each action, the index of the earlier response that its request reuses, if any. Shrinking
+/// changes the responses, and such a request must change with them.
 fn reused_responses<N: Node, J: Judge<N>>(
     judge: &J,
     nodes: u32,
@@ -93,7 +98,8 @@ fn reused_responses<N: Node, J: Judge<N>>(
     for action in actions {
         reused.push(match action {
             Action::Request { request, .. } => {
-                // Each variant is this request with one earlier response copied into it, the latest response first.
+                // Each variant is this request with one earlier response copied into it, the latest response
+                // first.
                 let variants = with_each_response(insert_response, request, cluster.calls());
                 variants.iter().position(|variant| variant == request)
             }
@@ -104,8 +110,9 @@ fn reused_responses<N: Node, J: Judge<N>>(
     reused
 }
 
-/// Rewrites the list to say exactly what happens. A timer may contain a call number that shrinking has changed, so it is replaced by the
-/// timer that really fires. On links like TCP, a delivery implies all earlier ones, so these get actions of their own.
+/// Rewrites the list to say exactly what happens. A timer may contain a call number that shrinking has
+/// changed, so it is replaced by the timer that really fires. On links like TCP, a delivery implies all
+/// earlier ones, so these get actions of their own.
 fn made_explicit<N: Node, J: Judge<N>>(judge: &J, nodes: u32, actions: Vec<Action<N>>) -> Vec<Action<N>> {
     let observer = RefCell::new(judge.watch());
     let mut cluster = judge.world(nodes, &observer, RandomChoices::of(&actions));
@@ -128,8 +135,8 @@ fn made_explicit<N: Node, J: Judge<N>>(judge: &J, nodes: u32, actions: Vec<Actio
     explicit
 }
 
-/// Runs all passes until nothing changes, and returns the cluster size and the list. `shorten` gives a pass the indices of the actions, and
-/// a `trial` that tests whether a subset still fails.
+/// Runs all passes until nothing changes, and returns the cluster size and the list. `shorten` gives a pass
+/// the indices of the actions, and a `trial` that tests whether a subset still fails.
 fn run_passes(
     shrinker: &mut Shrinker<'_>,
     mut nodes: u32,
@@ -137,15 +144,16 @@ fn run_passes(
 ) -> Option<(u32, Vec<InternedAction>)> {
     // Check that the list fails at all, and keep only the actions that were executed.
     let mut actions = shrinker.reproduce(nodes, actions)?;
-    // A violation of the clients' history is only found after the last action, so the list may have a needless end. Any other violation
-    // stops the run, so only the beginning can be needless.
+    // A violation of the clients' history is only found after the last action, so the list may have a
+    // needless end. Any other violation stops the run, so only the beginning can be needless.
     shrinker.shorten(nodes, &mut actions, &|list, trial| match trial.needs_final_checks() {
         true => shortest_prefix(list, trial),
         false => shortest_suffix(list, trial),
     });
     // A request that arrives at once needs no separate delivery.
     simplify::merge_all_request_deliveries(shrinker, nodes, &mut actions);
-    // Shrink the cluster first: a long run may contain the actions that a smaller cluster needs, and a shrunk list does not.
+    // Shrink the cluster first: a long run may contain the actions that a smaller cluster needs, and a shrunk
+    // list does not.
     simplify::smaller_cluster(shrinker, &mut nodes, &mut actions);
     // This pass removes whole groups of actions, such as all those of one node or one timer.
     shrinker.remove_groups(nodes, &mut actions);
@@ -174,7 +182,8 @@ fn run_passes(
         // A message or a timer can often stand in for a crash and its restart.
         simplify::replace_crashes(shrinker, nodes, &mut actions);
         simplify::simplify_actions(shrinker, nodes, &mut actions);
-        // For easier reading, deliveries move close to their sends, and nodes and clients are numbered as they first appear.
+        // For easier reading, deliveries move close to their sends, and nodes and clients are numbered as
+        // they first appear.
         simplify::deliver_early(shrinker, nodes, &mut actions);
         simplify::renumber(shrinker, nodes, &mut actions);
         if before == (nodes, actions.len()) || shrinker.is_budget_spent() {

@@ -1,10 +1,13 @@
-//! Generates races: short untimed runs in which competing coordinators take turns to complete one round trip with the same voters.
+//! Generates races: short untimed runs in which competing coordinators take turns to complete one round trip
+//! with the same voters.
 //!
-//! Two majorities overlap, and a quorum protocol is safe only if the nodes in the overlap remember what they told each side. A random order
-//! of actions rarely tests that in a protocol of several phases: one coordinator soon finishes or hears of the other, ending the conflict.
+//! Two majorities overlap, and a quorum protocol is safe only if the nodes in the overlap remember what they
+//! told each side. A random order of actions rarely tests that in a protocol of several phases: one
+//! coordinator soon finishes or hears of the other, ending the conflict.
 //!
-//! So a race divides the cluster. The *voters* are one node short of a majority, and all other nodes are *rivals*. Each rival has a quorum
-//! with the voters, and hardly hears the other rivals. Its next phase waits for its next turn, and the voters may restart in between.
+//! So a race divides the cluster. The *voters* are one node short of a majority, and all other nodes are
+//! *rivals*. Each rival has a quorum with the voters, and hardly hears the other rivals. Its next phase waits
+//! for its next turn, and the voters may restart in between.
 //!
 //! The probabilities only shape the search: the cluster skips every action that the fault model forbids.
 use synod_protocol::{Node, NodeId, Observer, Place, majority};
@@ -56,8 +59,8 @@ fn run(cluster: &mut dyn ErasedCluster, seed: u64) {
             rival = race.other_rival(rival);
         }
         let requests = race.next_requests(rival);
-        // A rival that overhears a request learns of unfinished work. It may then take that work over, so that both compete for one
-        // decision.
+        // A rival that overhears a request learns of unfinished work. It may then take that work over, so
+        // that both compete for one decision.
         if turn == 0 || race.draws.chance(0.1) {
             let listener = race.other_rival(rival);
             let _lost_replies = race.deliver_requests(rival, requests, &[listener]);
@@ -77,8 +80,8 @@ struct Race<'a> {
     draws: Draws,
     rivals: Vec<NodeId>,
     voters: Vec<NodeId>,
-    /// These messages wait for their sender's turn, oldest first. A voter has no turn, so only its replies arrive.
-    /// An `Address` identifies one message in flight, by its link, kind and age.
+    /// These messages wait for their sender's turn, oldest first. A voter has no turn, so only its replies
+    /// arrive. An `Address` identifies one message in flight, by its link, kind and age.
     held: Vec<Address>,
 }
 
@@ -89,7 +92,8 @@ impl Race<'_> {
         self.draws.pick(&others).copied().unwrap_or(rival)
     }
 
-    /// Returns the messages of the rival's next phase. If it has none, or they are lost, a timer or a call makes it begin anew.
+    /// Returns the messages of the rival's next phase. If it has none, or they are lost, a timer or a call
+    /// makes it begin anew.
     fn next_requests(&mut self, rival: NodeId) -> Vec<Address> {
         let requests = self.take_messages_of(rival);
         if !requests.is_empty() && self.draws.chance(0.9) {
@@ -111,7 +115,8 @@ impl Race<'_> {
         self.held.extract_if(.., |it| it.from == Place::Node(sender)).collect()
     }
 
-    /// Delivers the requests that go to these receivers, and returns their replies. The other requests are lost.
+    /// Delivers the requests that go to these receivers, and returns their replies. The other requests are
+    /// lost.
     fn deliver_requests(
         &mut self,
         rival: NodeId,
@@ -127,7 +132,8 @@ impl Race<'_> {
         self.held.extract_if(first_new.., |it| it.to == Place::Node(rival)).collect()
     }
 
-    /// Restarts the voters one after the other, so that at most one is down. A spared node is one that must never crash.
+    /// Restarts the voters one after the other, so that at most one is down. A spared node is one that must
+    /// never crash.
     fn restart_voters(&mut self) {
         for voter in self.voters.clone() {
             if !self.cluster.is_spared(voter) {
@@ -143,7 +149,8 @@ impl Race<'_> {
         self.collect_sent();
     }
 
-    /// Holds the new messages between nodes. Answers to clients, and a node's messages to itself, arrive at once.
+    /// Holds the new messages between nodes. Answers to clients, and a node's messages to itself, arrive at
+    /// once.
     fn collect_sent(&mut self) {
         for _ in 0..MAX_LOCAL_HOPS {
             let sent = self.cluster.newly_sent();

@@ -1,8 +1,9 @@
-//! Records and replays the random choices that nodes make, such as the peer to gossip with, in a cluster that executes a list of actions
-//! without a clock.
+//! Records and replays the random choices that nodes make, such as the peer to gossip with, in a cluster that
+//! executes a list of actions without a clock.
 //!
-//! An [`Action::Choose`] in the list fixes (pins) the results of the choices in the next action. Any other choice comes from the node's
-//! own seeded random stream. So replaying a list is deterministic, and a list with all its pins reproduces the recorded run.
+//! An [`Action::Choose`] in the list fixes (pins) the results of the choices in the next action. Any other
+//! choice comes from the node's own seeded random stream. So replaying a list is deterministic, and a list
+//! with all its pins reproduces the recorded run.
 use std::cell::RefCell;
 
 use synod_protocol::{Choice, Node, NodeId, Observer};
@@ -43,8 +44,8 @@ impl RandomChoices {
         random_choices
     }
 
-    /// Makes unpinned choices independent of earlier steps and of the node, so that the shrinker can remove actions and rename nodes
-    /// without changing them.
+    /// Makes unpinned choices independent of earlier steps and of the node, so that the shrinker can remove
+    /// actions and rename nodes without changing them.
     pub(super) fn same_in_every_step(self) -> RandomChoices {
         RandomChoices { is_same_in_every_step: true, ..self }
     }
@@ -80,7 +81,8 @@ impl RandomChoices {
     /// Returns the seed and the pinned values for a step of this node.
     pub(super) fn of_step(&self, node: NodeId) -> (u64, &[u32]) {
         let key = if self.is_same_in_every_step { 0 } else { node.0.into() };
-        // `Draws` derives an independent random stream from the seed, a purpose (`Site`) and two keys. The second key is unused here.
+        // `Draws` derives an independent random stream from the seed, a purpose (`Site`) and two keys. The
+        // second key is unused here.
         let initial_seed = || Draws::new(self.seed, Site::Choice, key, 0).bits();
         let seed = self.seeds.iter().find(|(id, _)| *id == node).map_or_else(initial_seed, |(_, seed)| *seed);
         (seed, self.pinned.as_ref().filter(|(id, _)| *id == node).map_or(&[], |(_, values)| values))
@@ -103,8 +105,8 @@ pub(super) fn values(choices: &[Choice]) -> Vec<u32> {
 impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     /// Executes an action, if it can happen, and adds it to a list behind the action that pins its choices.
     pub(super) fn act_and_record(&mut self, action: Action<N>, list: &mut Vec<Action<N>>) -> bool {
-        // On an ordered connection, a delivery first delivers all older messages. Each becomes an action of its own, so that it gets its
-        // own pin.
+        // On an ordered connection, a delivery first delivers all older messages. Each becomes an action of
+        // its own, so that it gets its own pin.
         while let Some(earlier) = self.delivered_before(&action) {
             let pinned = self.random_choices.pinned.clone();
             self.act_and_record(earlier, list);
@@ -135,8 +137,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     }
 }
 
-/// Replays the list in a fresh cluster of `nodes` nodes, which `judge.world` boots. Returns the list with pins for exactly the choices
-/// that were made.
+/// Replays the list in a fresh cluster of `nodes` nodes, which `judge.world` boots. Returns the list with
+/// pins for exactly the choices that were made.
 pub(super) fn with_choices_pinned<N: Node>(
     judge: &impl super::Judge<N>,
     nodes: u32,

@@ -1,10 +1,12 @@
-//! Delta debugging (Zeller & Hildebrandt 2002): the passes with which a shrinker removes actions from a failing run.
+//! Delta debugging (Zeller & Hildebrandt 2002): the passes with which a shrinker removes actions from a
+//! failing run.
 //!
 //! Each pass takes the indices of a run's actions, and returns a subset with which the run still fails.
 
 /// Replays a subset of a failing run's actions, which is given by their indices.
 pub(crate) trait Trial {
-    /// Runs these actions. If the run fails, returns those that were executed, so that skipped ones are removed too.
+    /// Runs these actions. If the run fails, returns those that were executed, so that skipped ones are
+    /// removed too.
     fn fails(&mut self, list: &[u32]) -> Option<Vec<u32>>;
 
     /// Returns whether shrinking has reached its limit, after which no list is tried.
@@ -19,8 +21,8 @@ impl<F: FnMut(&[u32]) -> Option<Vec<u32>>> Trial for F {
     }
 }
 
-/// Returns the shortest suffix of the list that fails by itself, among those of 16, 32, 64, … actions. Trying them all costs as much as two
-/// whole runs, and often removes a long healthy beginning.
+/// Returns the shortest suffix of the list that fails by itself, among those of 16, 32, 64, … actions. Trying
+/// them all costs as much as two whole runs, and often removes a long healthy beginning.
 pub(crate) fn shortest_suffix(list: Vec<u32>, trial: &mut dyn Trial) -> Vec<u32> {
     let mut length = 16;
     while length < list.len() {
@@ -32,7 +34,8 @@ pub(crate) fn shortest_suffix(list: Vec<u32>, trial: &mut dyn Trial) -> Vec<u32>
     list
 }
 
-/// Returns the shortest prefix that fails, by bisection. This is for violations of the clients' history, which a longer list cannot repair.
+/// Returns the shortest prefix that fails, by bisection. This is for violations of the clients' history,
+/// which a longer list cannot repair.
 pub(crate) fn shortest_prefix(list: Vec<u32>, trial: &mut dyn Trial) -> Vec<u32> {
     let mut passing_length = 0;
     let mut failing_length = list.len();
@@ -137,7 +140,8 @@ pub(super) mod tests {
         }
     }
 
-    /// The trial fails only if the list has both 1 and 2 or neither, so removing one at a time makes no progress.
+    /// The trial fails only if the list has both 1 and 2 or neither, so removing one at a time makes no
+    /// progress.
     #[test]
     fn actions_are_removed_in_pairs_that_cannot_be_removed_alone() {
         let mut trial = |list: &[u32]| {

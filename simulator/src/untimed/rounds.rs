@@ -1,14 +1,16 @@
 //! A pass of the shrinker that removes a call together with the messages that replicate it.
 //!
-//! A log goes to a follower entry by entry, in rounds of a message and its reply. A burst is two or more consecutive rounds of the same
-//! message kinds between the same two ends. A call can only be removed together with one round of every burst that carried its entry.
+//! A log goes to a follower entry by entry, in rounds of a message and its reply. A burst is two or more
+//! consecutive rounds of the same message kinds between the same two ends. A call can only be removed
+//! together with one round of every burst that carried its entry.
 //!
 //! ```text
 //! before:  call x, call y    n1 – n2: Append, Reply, Append, Reply    n1 – n3: Append, Reply, Append, Reply
 //! after:   call y            n1 – n2: Append, Reply                   n1 – n3: Append, Reply
 //! ```
 //!
-//! An `Address` names a message by its sender, receiver and kind. The `Trial` replays each candidate list, within the shrinker's budget.
+//! An `Address` names a message by its sender, receiver and kind. The `Trial` replays each candidate list,
+//! within the shrinker's budget.
 use std::collections::BTreeMap;
 
 use super::Address;
@@ -58,8 +60,8 @@ pub(super) fn remove_rounds<'a>(
     list
 }
 
-/// Returns one round of each burst, as the indices of its two deliveries, in ascending order. That is the burst's first round after
-/// `call`, or its very first if `call` is `None`.
+/// Returns one round of each burst, as the indices of its two deliveries, in ascending order. That is the
+/// burst's first round after `call`, or its very first if `call` is `None`.
 fn first_round_of_each_burst<'a>(
     list: &[u32],
     role_of: &dyn Fn(u32) -> ActionRole<'a>,
@@ -96,8 +98,8 @@ fn first_round_of_each_burst<'a>(
     found
 }
 
-/// Returns the subsets of bursts to try, because it is unknown which of them carried the entry: all contiguous ranges, longest first, and
-/// then those that leave out one burst.
+/// Returns the subsets of bursts to try, because it is unknown which of them carried the entry: all
+/// contiguous ranges, longest first, and then those that leave out one burst.
 fn burst_subsets(bursts: usize) -> impl Iterator<Item = Vec<usize>> {
     let contiguous = (1..=bursts)
         .rev()
@@ -123,8 +125,8 @@ mod tests {
         assert_eq!(burst_subsets(0).count(), 0);
     }
 
-    /// Each of four calls has a round n1 – n2, and later a round n2 – n3. The run fails only while it has as many deliveries of each kind
-    /// as calls, so the passes that remove chunks or pairs cannot shorten it.
+    /// Each of four calls has a round n1 – n2, and later a round n2 – n3. The run fails only while it has as
+    /// many deliveries of each kind as calls, so the passes that remove chunks or pairs cannot shorten it.
     #[test]
     fn a_call_is_removed_with_its_rounds() {
         let address = |from, to, kind| Address::new(Place::Node(NodeId(from)), Place::Node(NodeId(to)), kind);

@@ -1,7 +1,8 @@
-//! Tells the shrinker whether a shortened list of actions (deliveries, timers, calls, crashes) still fails, by running it on a new cluster.
+//! Tells the shrinker whether a shortened list of actions (deliveries, timers, calls, crashes) still fails,
+//! by running it on a new cluster.
 //!
-//! The shrinker is compiled once for all algorithms, so it sees timers and requests as interned numbers, and calls only the trait
-//! [`Runner`]. [`TypedRunner`] implements that trait with an algorithm's own types.
+//! The shrinker is compiled once for all algorithms, so it sees timers and requests as interned numbers, and
+//! calls only the trait [`Runner`]. [`TypedRunner`] implements that trait with an algorithm's own types.
 use std::cell::{OnceCell, RefCell};
 
 use synod_protocol::{
@@ -17,11 +18,13 @@ pub(super) trait Runner {
     /// Returns the smallest size to which the cluster may be shrunk.
     fn least_nodes(&self) -> u32;
 
-    /// Returns the interned tick timer and flush timer, each if the list fires it. Some nodes measure time by counting periodic ticks,
-    /// and send their queued outputs only when a second timer, the flush, fires. Other nodes have neither timer.
+    /// Returns the interned tick timer and flush timer, each if the list fires it. Some nodes measure time by
+    /// counting periodic ticks, and send their queued outputs only when a second timer, the flush, fires.
+    /// Other nodes have neither timer.
     fn tick_and_flush(&self) -> [Option<u32>; 2];
 
-    /// Executes the actions with these indices, up to a violation. With `needs_final_checks`, [`Judge::end`] follows.
+    /// Executes the actions with these indices, up to a violation. With `needs_final_checks`, [`Judge::end`]
+    /// follows.
     fn run(
         &self,
         nodes: u32,
@@ -30,7 +33,8 @@ pub(super) trait Runner {
         needs_final_checks: bool,
     ) -> Run;
 
-    /// Rewrites each delivery and drop so that it identifies its packet by its age among those of the same kind on its link.
+    /// Rewrites each delivery and drop so that it identifies its packet by its age among those of the same
+    /// kind on its link.
     fn address_by_age(&self, nodes: u32, actions: &mut [InternedAction]);
 
     /// Returns, for each delivery, the index of the action that sent its packet.
@@ -49,20 +53,23 @@ pub(super) struct Run {
 
 /// The algorithm under test, and the timers and requests of the list that is shrunk.
 pub(super) struct TypedRunner<'a, N: Node, J> {
-    /// Builds the cluster (`world`) and the observer of its invariants (`watch`), and makes the final checks of a run (`end`).
+    /// Builds the cluster (`world`) and the observer of its invariants (`watch`), and makes the final checks
+    /// of a run (`end`).
     pub(super) judge: &'a J,
     pub(super) interner: Interner<N>,
     /// The requests of each client in the first list that was run, which is the one to be shrunk.
     pub(super) original_requests: OnceCell<Vec<Vec<N::Request>>>,
-    /// A call of that list whose response can be inserted into some request. `normalize_request` uses it as the fixed response.
+    /// A call of that list whose response can be inserted into some request. `normalize_request` uses it as
+    /// the fixed response.
     pub(super) reused_call: OnceCell<Option<ClientCall<N>>>,
 }
 
 impl<N: Node, J: Judge<N>> TypedRunner<'_, N, J> {
     /// Returns whether each client's requests are a prefix of some client's requests in the original list.
     fn keeps_request_order(&self, calls: &[ClientCall<N>]) -> bool {
-        // Some clients' requests make sense only after their earlier ones, such as a release after an acquire. A list that drops an
-        // earlier one could fail for a reason that the original run did not have.
+        // Some clients' requests make sense only after their earlier ones, such as a release after an
+        // acquire. A list that drops an earlier one could fail for a reason that the original run did not
+        // have.
         if !self.judge.asks_in_order() {
             return true;
         }
@@ -101,25 +108,28 @@ impl<N: Node, J: Judge<N>> TypedRunner<'_, N, J> {
             .unwrap_or_else(|| request.clone())
     }
 
-    /// Returns an untimed cluster in which the list can be executed. `random_choices` supplies the nodes' random numbers, and
-    /// `RandomChoices::of` presets those that a list fixes for the first boots.
+    /// Returns an untimed cluster in which the list can be executed. `random_choices` supplies the nodes'
+    /// random numbers, and `RandomChoices::of` presets those that a list fixes for the first boots.
     fn cluster<'w>(
         &self,
         nodes: u32,
         random_choices: RandomChoices,
         observer: DynObserver<'w, N>,
     ) -> UntimedCluster<N, DynObserver<'w, N>> {
-        // Every step draws the same numbers, so that removing an action does not change the choices that no action fixes.
+        // Every step draws the same numbers, so that removing an action does not change the choices that no
+        // action fixes.
         self.judge.world(nodes, observer, random_choices.same_in_every_step())
     }
 
-    /// Converts interned actions back to typed ones. If requests quote earlier responses, the list is executed to obtain those.
+    /// Converts interned actions back to typed ones. If requests quote earlier responses, the list is
+    /// executed to obtain those.
     pub(super) fn resolve_actions(&self, nodes: u32, actions: &[InternedAction]) -> Vec<Action<N>> {
         let no_observer = RefCell::new(());
         let mut cluster = self.cluster(nodes, RandomChoices::of(actions), &no_observer);
         let reuses_responses = self.judge.repeats().is_some();
         let resolved_actions = actions.iter().map(|action| {
-            // A request takes the response that it quotes from the calls so far. If none fits, it stays as in the original list.
+            // A request takes the response that it quotes from the calls so far. If none fits, it stays as in
+            // the original list.
             let resolved = self.interner.action_after_calls(action, cluster.calls());
             let resolved = resolved.unwrap_or_else(|| self.interner.original_action(action));
             if reuses_responses {
@@ -152,11 +162,13 @@ impl<N: Node, J: Judge<N>> Runner for TypedRunner<'_, N, J> {
         let observer = RefCell::new(self.judge.watch());
         let (mut executed, indices) = split_off_boot_choices(actions, indices);
         let mut cluster = self.cluster(nodes, first_boot_choices(actions, &executed), &observer);
-        // An `Action::Choose` fixes the random choices of the next action, and counts as executed only if a node chooses in that action.
+        // An `Action::Choose` fixes the random choices of the next action, and counts as executed only if a
+        // node chooses in that action.
         let mut pending_choice = None;
         for index in indices {
             let was_executed = match (&actions[index as usize], self.judge.tick_and_flush()) {
-                // This pseudo-timer fires ticks until the node sends a packet. Each packet advances `next_ticket`.
+                // This pseudo-timer fires ticks until the node sends a packet. Each packet advances
+                // `next_ticket`.
                 (&Action::Fire { node, timer: TIMEOUT }, Some(timers)) => (0..MAX_TICKS).any(|_| {
                     let sent_before = cluster.flights().next_ticket;
                     timers.into_iter().for_each(|timer| _ = cluster.act(&Action::Fire { node, timer }));
@@ -164,7 +176,8 @@ impl<N: Node, J: Judge<N>> Runner for TypedRunner<'_, N, J> {
                 }),
                 // The loss of a disk is skipped unless the algorithm has to survive it in this state.
                 (Action::Wipe { node }, _) if !self.judge.may_wipe(cluster.nodes(), nodes, *node) => false,
-                // An action is skipped if it is not enabled, or if it quotes a response that no call so far has received.
+                // An action is skipped if it is not enabled, or if it quotes a response that no call so far
+                // has received.
                 (action, _) => self
                     .interner
                     .action_after_calls(action, cluster.calls())
@@ -184,7 +197,8 @@ impl<N: Node, J: Judge<N>> Runner for TypedRunner<'_, N, J> {
                 break;
             }
         }
-        // `judge.end` may run the cluster on with further calls, which are in no list, so check the order before it.
+        // `judge.end` may run the cluster on with further calls, which are in no list, so check the order
+        // before it.
         let keeps_request_order = self.keeps_request_order(cluster.calls());
         let failure = if needs_final_checks {
             self.judge.end(&mut cluster).map(Failure::from)

@@ -1,4 +1,5 @@
-//! Gives each generator of untimed runs its own stream of random numbers, so that the runs of one seed are independent of each other.
+//! Gives each generator of untimed runs its own stream of random numbers, so that the runs of one seed are
+//! independent of each other.
 use crate::{Draws, Site};
 
 /// The generator that a stream is for.
@@ -21,9 +22,11 @@ pub(super) enum Purpose {
 impl Purpose {
     /// Returns the stream of this generator for a seed.
     pub(super) fn draws(self, seed: u64) -> Draws {
-        /// `Site::Strike` also has the streams of fault injection in timed runs, keyed by their source. No source has this key.
+        /// `Site::Strike` also has the streams of fault injection in timed runs, keyed by their source. No
+        /// source has this key.
         const UNUSED_FAULT_SOURCE: u64 = u64::MAX;
-        // Changing a number would change the run of every seed. `WalkStyle` can share its number, because it is called with another seed.
+        // Changing a number would change the run of every seed. `WalkStyle` can share its number, because it
+        // is called with another seed.
         let stream = match self {
             Purpose::Walk => 0,
             Purpose::LateReplies => 1,

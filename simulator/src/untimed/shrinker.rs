@@ -1,8 +1,9 @@
 //! Runs the trials with which a failing list of actions (deliveries, timers, crashes, calls) is shrunk.
 //!
-//! Each pass of the shrinker proposes candidate lists. `Shrinker` replays one in a fresh cluster of `nodes` nodes, and keeps it if it
-//! still ends in the same violation. A replay skips actions that are no longer possible. In an `InternedAction`, numbers stand for the
-//! algorithm's own values, so that this code is not generic.
+//! Each pass of the shrinker proposes candidate lists. `Shrinker` replays one in a fresh cluster of `nodes`
+//! nodes, and keeps it if it still ends in the same violation. A replay skips actions that are no longer
+//! possible. In an `InternedAction`, numbers stand for the algorithm's own values, so that this code is not
+//! generic.
 use std::collections::BTreeSet;
 use std::mem::discriminant;
 
@@ -19,7 +20,8 @@ pub(super) struct Shrinker<'a> {
     pub(super) runner: &'a dyn Runner,
     /// The violation that a list must end in.
     target_failure: Failure,
-    /// Whether the violation shows only in the final checks, such as that of the clients' history. Each trial then makes them.
+    /// Whether the violation shows only in the final checks, such as that of the clients' history. Each trial
+    /// then makes them.
     needs_final_checks: bool,
     /// The limit on the actions that all trials execute.
     budget: u64,
@@ -55,8 +57,8 @@ impl<'a> Shrinker<'a> {
         self.carried_out >= self.budget
     }
 
-    /// Replays the original list, and returns the actions that were executed, or `None` if it does not fail. The final checks are turned
-    /// on only if the violation does not show without them.
+    /// Replays the original list, and returns the actions that were executed, or `None` if it does not fail.
+    /// The final checks are turned on only if the violation does not show without them.
     pub(super) fn reproduce(
         &mut self,
         nodes: u32,
@@ -90,8 +92,8 @@ impl<'a> Shrinker<'a> {
         true
     }
 
-    /// Works like `keep_if_failing`, but rejects a candidate with a skipped action, because that would shift the indices of the later
-    /// ones.
+    /// Works like `keep_if_failing`, but rejects a candidate with a skipped action, because that would shift
+    /// the indices of the later ones.
     pub(super) fn keep_if_failing_unskipped(
         &mut self,
         nodes: u32,
@@ -143,7 +145,8 @@ impl<'a> Shrinker<'a> {
         *actions = actions_at(actions, &kept);
     }
 
-    /// Tries to remove whole groups of actions at once: those of several clients, of one node, of one timer, and of one kind.
+    /// Tries to remove whole groups of actions at once: those of several clients, of one node, of one timer,
+    /// and of one kind.
     pub(super) fn remove_groups(&mut self, nodes: u32, actions: &mut Vec<InternedAction>) {
         let clients: BTreeSet<_> = actions.iter().filter_map(Action::client).collect();
         // There are too many clients to try one by one. Delta debugging removes the rest.

@@ -1,12 +1,13 @@
-//! The passes of the shrinker that make a failing list of actions easy to read: a smaller cluster, fewer clients, lower ids, and messages
-//! that arrive soon after they were sent.
+//! The passes of the shrinker that make a failing list of actions easy to read: a smaller cluster, fewer
+//! clients, lower ids, and messages that arrive soon after they were sent.
 //!
-//! Each pass proposes candidate lists for a cluster of `nodes` nodes. `keep_if_failing` executes a candidate, skips the actions that
-//! cannot happen, and replaces `actions` if the same violation occurs. `keep_if_failing_unskipped` also requires that no action was
-//! skipped.
+//! Each pass proposes candidate lists for a cluster of `nodes` nodes. `keep_if_failing` executes a candidate,
+//! skips the actions that cannot happen, and replaces `actions` if the same violation occurs.
+//! `keep_if_failing_unskipped` also requires that no action was skipped.
 //!
-//! An `InternedAction` has numbers in place of the algorithm's timers and requests. A `Deliver` selects its packet by an `Address`: link,
-//! kind and age. A `Request` or `Retry` goes to the node `via`, and needs a separate `Deliver` unless `arrives` is set.
+//! An `InternedAction` has numbers in place of the algorithm's timers and requests. A `Deliver` selects its
+//! packet by an `Address`: link, kind and age. A `Request` or `Retry` goes to the node `via`, and needs a
+//! separate `Deliver` unless `arrives` is set.
 use std::collections::BTreeMap;
 
 use synod_protocol::{ClientId, NodeId, Place};
@@ -37,8 +38,8 @@ fn set_arrives_at_once(action: &mut InternedAction) {
     }
 }
 
-/// Merges each request and its separate delivery into one action. That action is tried at the position of the delivery first, and then at
-/// that of the send.
+/// Merges each request and its separate delivery into one action. That action is tried at the position of the
+/// delivery first, and then at that of the send.
 pub(super) fn merge_each_request_delivery(
     shrinker: &mut Shrinker<'_>,
     nodes: u32,
@@ -77,8 +78,8 @@ fn delivery_index(actions: &[InternedAction], send_index: usize) -> Option<usize
     actions[send_index..].iter().position(is_arrival).map(|offset| send_index + offset)
 }
 
-/// Replaces a crash and its restart by another enabled action. Often the crash only makes a node forget what a message or a timer would end
-/// as well.
+/// Replaces a crash and its restart by another enabled action. Often the crash only makes a node forget what
+/// a message or a timer would end as well.
 pub(super) fn replace_crashes(shrinker: &mut Shrinker<'_>, nodes: u32, actions: &mut Vec<InternedAction>) {
     if actions.len() > MAX_LENGTH_TO_REPLACE_CRASHES {
         return;
@@ -179,7 +180,8 @@ pub(super) fn smaller_cluster(
 struct NodeSet(u32);
 
 impl NodeSet {
-    /// Returns all proper subsets of a small cluster. A large one has too many, so there each set leaves out one node.
+    /// Returns all proper subsets of a small cluster. A large one has too many, so there each set leaves out
+    /// one node.
     fn smaller_than(nodes: u32) -> Vec<NodeSet> {
         const SMALL_CLUSTER: u32 = 9;
         let bits = (1..=nodes.min(u32::BITS)).map(|id| NodeSet::bit(NodeId(id)));
@@ -214,14 +216,14 @@ impl NodeSet {
     }
 }
 
-/// Returns the id after the last node's, if the list replaces a disk. A run may boot the old disk again under that id, as an extra node
-/// beside its replacement.
+/// Returns the id after the last node's, if the list replaces a disk. A run may boot the old disk again under
+/// that id, as an extra node beside its replacement.
 fn old_disk_id(nodes: u32, actions: &[InternedAction]) -> Option<NodeId> {
     actions.iter().any(|action| matches!(action, Action::Wipe { .. })).then_some(NodeId(nodes + 1))
 }
 
-/// Tries the list with one action moved earlier. With fewer nodes a quorum is reached sooner, so that a message may come too
-/// late that came in time before.
+/// Tries the list with one action moved earlier. With fewer nodes a quorum is reached sooner, so that a
+/// message may come too late that came in time before.
 fn try_moving_one_action_earlier(
     shrinker: &mut Shrinker<'_>,
     nodes: u32,
@@ -266,8 +268,8 @@ fn simpler_forms(actions: &[InternedAction], index: usize) -> Vec<InternedAction
     let mut forms = Vec::new();
     match &actions[index] {
         Action::Deliver(address) => {
-            // `older: 0` selects the newest packet of its kind, and `again: false` leaves no duplicate in flight.
-            // Each form that still fails replaces the one before, so the simplest comes last.
+            // `older: 0` selects the newest packet of its kind, and `again: false` leaves no duplicate in
+            // flight. Each form that still fails replaces the one before, so the simplest comes last.
             forms.push(Action::Deliver(Address { older: 0, ..address.clone() }));
             forms.push(Action::Deliver(Address { again: false, ..address.clone() }));
             forms.push(Action::Deliver(Address { older: 0, again: false, ..address.clone() }));

@@ -1,8 +1,9 @@
-//! A pass of the shrinker for nodes that measure timeouts by counting the ticks of a periodic timer, as raft-rs does. Such a node
-//! processes its buffered inputs when a second timer, the flush timer, fires.
+//! A pass of the shrinker for nodes that measure timeouts by counting the ticks of a periodic timer, as
+//! raft-rs does. Such a node processes its buffered inputs when a second timer, the flush timer, fires.
 //!
-//! The node draws how many ticks its next timeout takes. If the shrinker removes an earlier action, the node draws another number, and the
-//! recorded ticks no longer cause the timeout. This pass therefore shrinks with a placeholder, which ticks as often as needed:
+//! The node draws how many ticks its next timeout takes. If the shrinker removes an earlier action, the node
+//! draws another number, and the recorded ticks no longer cause the timeout. This pass therefore shrinks with
+//! a placeholder, which ticks as often as needed:
 //!
 //! ```text
 //! original   deliver, tick, tick, tick, tick, tick, crash
@@ -22,9 +23,11 @@ pub(super) const TIMEOUT: u32 = u32::MAX;
 /// No timeout takes more ticks than this.
 pub(super) const MAX_TICKS: usize = 40;
 
-/// Replaces `actions` by a shorter list that still fails in a cluster of `nodes` nodes, if this pass finds one.
+/// Replaces `actions` by a shorter list that still fails in a cluster of `nodes` nodes, if this pass finds
+/// one.
 ///
-/// An interned action names its timer by a number. `keep_if_failing` replays a candidate, and adopts it as the list if it still fails.
+/// An interned action names its timer by a number. `keep_if_failing` replays a candidate, and adopts it as
+/// the list if it still fails.
 pub(super) fn shrink_as_timeouts(shrinker: &mut Shrinker<'_>, nodes: u32, actions: &mut Vec<InternedAction>) {
     let [Some(tick), flush] = shrinker.runner.tick_and_flush() else { return };
     let with_replacement = |list: &[InternedAction], index: usize, replacement: &[InternedAction]| {

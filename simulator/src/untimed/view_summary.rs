@@ -1,7 +1,8 @@
-//! Summarises a `Node::View`, the part of its state that a node shows to observers, without knowing its type. Random walks and the guided
-//! search thus notice a new role or term with no code from the user.
+//! Summarises a `Node::View`, the part of its state that a node shows to observers, without knowing its type.
+//! Random walks and the guided search thus notice a new role or term with no code from the user.
 //!
-//! A derived `Hash` visits the fields in order. It passes an enum's variant as an `isize`, and each number as an integer of its own.
+//! A derived `Hash` visits the fields in order. It passes an enum's variant as an `isize`, and each number as
+//! an integer of its own.
 use std::hash::{Hash, Hasher};
 
 use super::flights::digest;

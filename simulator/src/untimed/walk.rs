@@ -1,16 +1,20 @@
-//! Generates random untimed runs, called walks, that reach rare states of any algorithm. A walk proceeds in moves of many actions each.
+//! Generates random untimed runs, called walks, that reach rare states of any algorithm. A walk proceeds in
+//! moves of many actions each.
 //!
-//! Independent random faults rarely produce two leaders that both have followers, or a reply from an earlier term: each needs dozens of
-//! deliveries in an unlikely order. So a walk keeps a standing partition with both sides active, and each move does two things:
+//! Independent random faults rarely produce two leaders that both have followers, or a reply from an earlier
+//! term: each needs dozens of deliveries in an unlikely order. So a walk keeps a standing partition with both
+//! sides active, and each move does two things:
 //!
 //! 1. It applies one stimulus, such as a timer, a call, an old message or a crash.
-//! 2. It delivers the consequences on that side of the partition (`network.rs`). All other messages are held, and may arrive in any later
-//!    move.
+//! 2. It delivers the consequences on that side of the partition (`network.rs`). All other messages are held,
+//!    and may arrive in any later move.
 //!
-//! A [`Style`] sets the probabilities. They only shape the search: the cluster skips every action that the fault model forbids.
+//! A [`Style`] sets the probabilities. They only shape the search: the cluster skips every action that the
+//! fault model forbids.
 //!
-//! Each step of a node is followed by `after_step(node, cause)`, which collects the sent messages and may draw a fault in reaction.
-//! `cause` is any hashable label, such as `"call"`, by which a guided search tells steps apart.
+//! Each step of a node is followed by `after_step(node, cause)`, which collects the sent messages and may
+//! draw a fault in reaction. `cause` is any hashable label, such as `"call"`, by which a guided search tells
+//! steps apart.
 use std::mem;
 
 use synod_protocol::{Node, NodeId, Observer, Place, majority};
@@ -47,8 +51,8 @@ impl WalkSegment {
         WalkSegment { style, seed: draws.bits(), moves: Style::of(style).moves }
     }
 
-    /// Draws a walk without guidance. Some walks change their style, because a bug may need the effects of two. Others are short, because
-    /// a cluster that decides only once has nothing more to show afterwards.
+    /// Draws a walk without guidance. Some walks change their style, because a bug may need the effects of
+    /// two. Others are short, because a cluster that decides only once has nothing more to show afterwards.
     pub fn blind_walk(draws: &mut Draws) -> Vec<WalkSegment> {
         let mut segments = vec![WalkSegment::drawn(draws)];
         match draws.below(10) {
@@ -63,7 +67,8 @@ impl WalkSegment {
     }
 }
 
-/// A segment ends early after this many steps, so that large or talkative clusters take no longer than others.
+/// A segment ends early after this many steps, so that large or talkative clusters take no longer than
+/// others.
 const MAX_STEPS: u64 = 6_000;
 
 /// A walker keeps the state of a walk between its moves. A clone can continue in a clone of the cluster.
@@ -83,13 +88,14 @@ pub struct Walker {
 }
 
 impl Walker {
-    /// Creates a walker that records the features of its moves, for a guided search. It makes the same moves as the default one.
+    /// Creates a walker that records the features of its moves, for a guided search. It makes the same moves
+    /// as the default one.
     pub fn recording_features() -> Walker {
         Walker { features: Features::recorded(), ..Walker::default() }
     }
 
-    /// Walks up to the first violation, and returns the actions that happened. `repeats` lets a request reuse an earlier response,
-    /// and `lost_disks` says when a node may lose its disk.
+    /// Walks up to the first violation, and returns the actions that happened. `repeats` lets a request reuse
+    /// an earlier response, and `lost_disks` says when a node may lose its disk.
     pub fn walk<N: Node, O: Observer<N>>(
         &mut self,
         cluster: &mut UntimedCluster<N, O>,
@@ -153,8 +159,9 @@ impl Walk<'_> {
     fn make_move(&mut self) {
         // Each move gets a fresh budget of the crashes and stale replies that steps may trigger.
         self.pending = network::PendingFaults::of_a_move();
-        // A burst repeats the last stimulus at the same node, if that was a call or fired timers. Bursts build what single stimuli rarely
-        // do: a long tail of uncommitted entries, or a jump over several terms.
+        // A burst repeats the last stimulus at the same node, if that was a call or fired timers. Bursts
+        // build what single stimuli rarely do: a long tail of uncommitted entries, or a jump over several
+        // terms.
         let burst =
             self.walker.last.filter(|(it, _)| it.comes_in_bursts() && self.draws.chance(self.style.burst));
         if self.walker.side.is_empty() || (burst.is_none() && self.draws.chance(self.style.repartition)) {
@@ -175,14 +182,16 @@ impl Walk<'_> {
         let mut side = self.all_nodes.to_vec();
         self.draws.shuffle(&mut side);
         if self.draws.chance(self.style.isolate_leader) {
-            // The algorithm names the nodes at which faults should aim (`preferred_targets`), which are usually its leaders.
+            // The algorithm names the nodes at which faults should aim (`preferred_targets`), which are
+            // usually its leaders.
             let leader = self.draws.pick(&self.cluster.preferred_targets()).copied();
             side.sort_by_key(|id| Some(*id) == leader);
         }
         let any_size = 1 + self.draws.below(side.len() as u64) as usize;
         side.truncate(if self.draws.chance(0.1) { any_size } else { majority(side.len()) });
         let old = mem::replace(&mut self.walker.side, side.clone());
-        // A connection like TCP either delivers its backlog when a partition heals, or it has broken and lost it.
+        // A connection like TCP either delivers its backlog when a partition heals, or it has broken and lost
+        // it.
         for (index, one) in self.all_nodes.iter().enumerate() {
             for other in &self.all_nodes[index + 1..] {
                 let is_cut = |side: &[NodeId]| side.contains(one) != side.contains(other);
@@ -223,7 +232,8 @@ impl Walk<'_> {
         Some((stimulus, node))
     }
 
-    /// Applies a stimulus, and returns the node that took it. An old message goes to its own receiver, whatever `node` is.
+    /// Applies a stimulus, and returns the node that took it. An old message goes to its own receiver,
+    /// whatever `node` is.
     fn apply(&mut self, stimulus: Stimulus, node: NodeId) -> Option<NodeId> {
         match stimulus {
             Stimulus::Timer => {
@@ -262,8 +272,8 @@ impl Walk<'_> {
         Some(node)
     }
 
-    /// Fires all timers of a node, perhaps twice. Half of the time, one kind of timer first fires on the rest of its side, so that those
-    /// nodes give up their leader, for example.
+    /// Fires all timers of a node, perhaps twice. Half of the time, one kind of timer first fires on the rest
+    /// of its side, so that those nodes give up their leader, for example.
     fn time_out(&mut self, node: NodeId) {
         let mut others = self.side_of(node);
         others.retain(|id| *id != node);
@@ -293,7 +303,8 @@ impl Walk<'_> {
 
     /// Makes a call, follows one redirect, and returns the node that was asked last.
     fn call(&mut self, node: NodeId) -> NodeId {
-        // A client that still waits would abandon its call, and a call without an answer constrains the history less.
+        // A client that still waits would abandon its call, and a call without an answer constrains the
+        // history less.
         let client = self.cluster.idle_client(&mut self.draws);
         self.cluster.start_call(client, node, &mut self.draws);
         self.after_step(node, &"call");
@@ -325,7 +336,8 @@ impl Walk<'_> {
         // The coverage of a guided search takes boots and lost disks into account.
         self.walker.features.restarted(node, wipes);
 
-        // A node that is stuck in its recovery would block all further faults, so most styles leave the recovery alone.
+        // A node that is stuck in its recovery would block all further faults, so most styles leave the
+        // recovery alone.
         let is_network_healthy = self.style.healthy_recovery;
         // The recovery has a budget of its own, which allows no further crash.
         let faults_of_move =

@@ -1,6 +1,7 @@
 //! The options of random untimed runs, and `random_walk`, the simplest way to generate one.
 //!
-//! An untimed run delivers messages, fires timers and crashes nodes in any order, regardless of realistic delays.
+//! An untimed run delivers messages, fires timers and crashes nodes in any order, regardless of realistic
+//! delays.
 use std::collections::BTreeSet;
 
 use synod_protocol::{ClientId, Node, NodeId, Observer};
@@ -21,7 +22,8 @@ pub struct WalkOptions<'a, N: Node> {
     pub is_favourite: &'a dyn Fn(&N) -> bool,
 }
 
-/// Makes one random walk, up to its first violation, and returns the actions that happened. No node loses its disk.
+/// Makes one random walk, up to its first violation, and returns the actions that happened. No node loses its
+/// disk.
 pub fn random_walk<N: Node, O: Observer<N>>(
     cluster: &mut UntimedCluster<N, O>,
     seed: u64,
@@ -39,7 +41,8 @@ pub fn random_walk_repeating<N: Node, O: Observer<N>>(
     repeats: Option<ReuseResponse<N>>,
 ) -> Vec<Action<N>> {
     // Each segment is a stretch of the walk with its own probabilities for calls, timers and faults.
-    // A blind walk gets no guidance from coverage: its segments depend only on the seed's random stream for walks.
+    // A blind walk gets no guidance from coverage: its segments depend only on the seed's random stream for
+    // walks.
     let segments = WalkSegment::blind_walk(&mut Purpose::Walk.draws(seed));
     let lost_disks = None;
     Walker::default().walk(cluster, &segments, options, repeats, lost_disks)

@@ -1,9 +1,11 @@
 //! Clients: tries, redirects, and calls that stay unknown.
 //!
-//! The nodes run `Ledger`, a toy set that stores each value on a majority. Its last two nodes redirect clients, one with a hint and one
-//! without, and with `Bug::Silent` no call gets a result. `short_config(seed)` configures five nodes for 100 calls or 20 s, without faults.
-//! By default, a client retries after 400 ms, backs off for 20 to 80 ms, and gives up after 4 s.
-//! `operations` limits the calls of a run. A `Called` step is one try at the node `caller.via`, and `Answer::Elsewhere` is a redirect.
+//! The nodes run `Ledger`, a toy set that stores each value on a majority. Its last two nodes redirect
+//! clients, one with a hint and one without, and with `Bug::Silent` no call gets a result.
+//! `short_config(seed)` configures five nodes for 100 calls or 20 s, without faults. By default, a client
+//! retries after 400 ms, backs off for 20 to 80 ms, and gives up after 4 s.
+//! `operations` limits the calls of a run. A `Called` step is one try at the node `caller.via`, and
+//! `Answer::Elsewhere` is a redirect.
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -74,7 +76,8 @@ fn a_client_that_keeps_its_id_goes_on_with_its_next_number() {
 fn a_scripted_call_is_made_once_at_its_time_and_stays_with_its_node() {
     let mut config = Config { clients: 2, ..short_config(1) };
     let mut recording = Recording::default();
-    // A scripted call is written as its time, its node and its request. The time may be a percentage of the phase with faults.
+    // A scripted call is written as its time, its node and its request. The time may be a percentage of the
+    // phase with faults.
     config.set_knob("client.call.1", "100ms n2 anything").unwrap();
     run_with(config.clone(), LedgerConfig::with_bug(&config, Bug::Silent), &mut recording);
     // The scripted call gets a client of its own, c3, after the two ordinary ones.

@@ -1,11 +1,13 @@
-//! Links like TCP keep messages in order: in the simulator, in an untimed cluster, and in shrunk counterexamples.
+//! Links like TCP keep messages in order: in the simulator, in an untimed cluster, and in shrunk
+//! counterexamples.
 //!
-//! The nodes run `Counter`, which panics on a message out of order. `CounterMessage::Reconnected` is the notice that a connection was
-//! replaced. `Checker` verifies the contract of `Node`, and with it the order of every message.
+//! The nodes run `Counter`, which panics on a message out of order. `CounterMessage::Reconnected` is the
+//! notice that a connection was replaced. `Checker` verifies the contract of `Node`, and with it the order of
+//! every message.
 //!
-//! An untimed cluster executes a list of actions, which `ActionExtractor` records from a timed run, or `random_walk` and
-//! `with_late_replies` generate. `minimise` returns the shrunk counterexample in its field `tale`, and a violation's `story` is its
-//! message.
+//! An untimed cluster executes a list of actions, which `ActionExtractor` records from a timed run, or
+//! `random_walk` and `with_late_replies` generate. `minimise` returns the shrunk counterexample in its field
+//! `tale`, and a violation's `story` is its message.
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -27,7 +29,8 @@ use synod_tests_child::redacted;
 
 use crate::toys::{MS, ObserverJudge, handled_messages};
 
-/// Sends each peer 0, 1, 2, … on each connection, and asserts that it hears the same. That is right only on connections.
+/// Sends each peer 0, 1, 2, … on each connection, and asserts that it hears the same. That is right only on
+/// connections.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Counter {
     settings: Settings,
@@ -62,7 +65,8 @@ impl Durable for NoState {
 }
 
 impl Counter {
-    /// Every third number is an early send, which does not wait for an fsync and so could overtake the others.
+    /// Every third number is an early send, which does not wait for an fsync and so could overtake the
+    /// others.
     fn send_next_numbers(&mut self, out: &mut Effects<Self>) {
         for (peer, (next, _)) in &mut self.peers {
             let send = if *next % 3 == 2 { Effects::send_early } else { Effects::send };
@@ -201,7 +205,8 @@ fn ordinary_links_fail_the_toy_and_the_checker_of_connections() {
      right: 4; n2 at 0.168s, handling Number(5) from n1 (simulator/tests/it/connections.rs:[line])
     ");
 
-    // The toy would panic before the checker sees the step, so the packets of two recorded deliveries are swapped.
+    // The toy would panic before the checker sees the step, so the packets of two recorded deliveries are
+    // swapped.
     let mut cluster = UntimedCluster::new(3, CORRECT, Recording::default());
     cluster.act(&Action::Fire { node: NodeId(1), timer: () });
     cluster.act(&Action::Deliver(Address::new(Place::Node(NodeId(1)), Place::Node(NodeId(2)), "Number")));
@@ -270,7 +275,8 @@ fn untimed_schedules_break_connections_and_never_reorder_them() {
     let request = &|_, _, _: &mut Draws| ();
     // No node is spared from crashes, and clients favour all nodes equally.
     let options = WalkOptions { clients: 2, spared: &Default::default(), request, is_favourite: &|_| true };
-    // The check requires only answers to the calls: the toy has no background work to finish, and no state that must converge.
+    // The check requires only answers to the calls: the toy has no background work to finish, and no state
+    // that must converge.
     let check =
         LivenessCheck { clients: 2, request, unsettled: |_| None, disagreement: None, within: MS(5_000) };
     let mut notices = 0;
@@ -342,7 +348,8 @@ const SHRINK_BUDGET: u64 = 100_000;
 
 const PANICS_ON_RECONNECT: Settings = Settings { panics_after: Some(3), ..CORRECT };
 
-/// Tells the shrinker how to build the buggy cluster. There is no invariant, because the node's own panic is the violation.
+/// Tells the shrinker how to build the buggy cluster. There is no invariant, because the node's own panic is
+/// the violation.
 fn panic_judge() -> impl Judge<Counter> {
     ObserverJudge { least_nodes: 1, config: |nodes| Settings { nodes, ..PANICS_ON_RECONNECT }, watch: || () }
 }

@@ -1,8 +1,8 @@
 //! The same seed gives the same run.
 //!
-//! The nodes run `Ledger`, a toy set that stores each value on a majority. `short_config(seed)` configures five nodes for 100 calls or
-//! 20 s, without faults. `swarm` lets the seed choose the faults, `()` is the empty observer, and `on` selects the implementation of the
-//! event queue.
+//! The nodes run `Ledger`, a toy set that stores each value on a majority. `short_config(seed)` configures
+//! five nodes for 100 calls or 20 s, without faults. `swarm` lets the seed choose the faults, `()` is the
+//! empty observer, and `on` selects the implementation of the event queue.
 //!
 //! An outcome's `trace_hash` is a hash over all steps of its run.
 use synod_protocol::Recording;
@@ -80,7 +80,8 @@ fn the_events_may_move_to_another_queue_in_the_middle() {
     }
 }
 
-/// If this hash changes, every printed seed means another run. The hash is the same in debug and release builds.
+/// If this hash changes, every printed seed means another run. The hash is the same in debug and release
+/// builds.
 #[test]
 fn a_seed_replays_after_any_upgrade() {
     // The pinned values are those of a run with the first eight classes of faults.

@@ -1,7 +1,8 @@
 //! Tests the shrinking of failures that depend on timing, on a toy lease algorithm with two planted bugs.
 //!
-//! `record_deviations` lists how a seeded run differs from an idle, fault-free one: its faults, its calls, and random values such as one
-//! packet's delay. The result is a scripted `Config` that replays the run. `minimise` then removes deviations while the run still fails.
+//! `record_deviations` lists how a seeded run differs from an idle, fault-free one: its faults, its calls,
+//! and random values such as one packet's delay. The result is a scripted `Config` that replays the run.
+//! `minimise` then removes deviations while the run still fails.
 use std::time::Duration;
 
 use insta::assert_snapshot;
@@ -79,7 +80,8 @@ impl Node for Lease {
     fn on_message(&mut self, from: NodeId, message: &LeaseMessage, out: &mut Effects<Self>) {
         match *message {
             LeaseMessage::Ask(at) => {
-                // Waiting twice the duration is safe even if n1's clock is a third too fast, and the holder's a third too slow.
+                // Waiting twice the duration is safe even if n1's clock is a third too fast, and the holder's
+                // a third too slow.
                 let wait =
                     if self.bug == Some(Bug::TrustsClocks) { LEASE_DURATION } else { 2 * LEASE_DURATION };
                 let (number, since) = self.lent.map_or((0, None), |(number, since)| (number, Some(since)));
@@ -156,8 +158,8 @@ const FAULTS: [Fault; 8] = [
     Fault::ClockJump,
 ];
 
-/// Injects faults until 60 calls (`operations`) have ended, or for at most 10 s (`safety`). Clocks drift by up to 20 %, and a client
-/// waits up to 60 ms between calls.
+/// Injects faults until 60 calls (`operations`) have ended, or for at most 10 s (`safety`). Clocks drift by
+/// up to 20 %, and a client waits up to 60 ms between calls.
 fn config(seed: u64, nodes: u32) -> Config {
     let mut config = Config { nodes, clients: 4, operations: 60, ..Config::new(seed) }.with_faults(&FAULTS);
     config.clock.drift_ppm = 200_000;
@@ -241,7 +243,8 @@ fn deviations_describe_a_run_in_which_faults_overlap() {
         let replayed = run(&scripted, None);
         let counts = |outcome: &Outcome<Lease>| {
             let counts = outcome.counts;
-            // `ok` counts the answered calls, and `down` the packets whose receiver was down or no longer waiting.
+            // `ok` counts the answered calls, and `down` the packets whose receiver was down or no longer
+            // waiting.
             [counts.ok, counts.crashes, counts.restarts, counts.delivered, counts.down, counts.timers]
         };
         assert_eq!(counts(&replayed), counts(&original), "seed {seed}");
@@ -277,7 +280,8 @@ fn a_lease_that_trusts_clocks_needs_a_wrong_one_and_little_else() {
             .run();
         let violation = outcome.violation.expect("it fails");
         let found = Counterexample { nodes: 3, actions: extractor.into_actions(), violation };
-        // The judge lets the shrinker replay lists with the bug, checked by `OneHolder`. `None` means that the list does not fail.
+        // The judge lets the shrinker replay lists with the bug, checked by `OneHolder`. `None` means that
+        // the list does not fail.
         let judge = ObserverJudge { least_nodes: 1, config: |_| Some(bug), watch: OneHolder::default };
         let budget = 2_000_000;
         assert_eq!(untimed::minimise(&judge, found, budget), None, "seed {seed}");
@@ -339,8 +343,8 @@ fn deviations_are_described_in_words() {
     const ANSWER: u64 = 3 << 32;
     let (client, call) = (7, 4);
     let (node, peer, incarnation) = (1, 3, 2);
-    // `site` is the kind of random decision, `a` and `b` say whom it concerns, and `k` counts such decisions from 0. The value is in
-    // nanoseconds for a time, in parts per million for a clock, and 1 for a loss.
+    // `site` is the kind of random decision, `a` and `b` say whom it concerns, and `k` counts such decisions
+    // from 0. The value is in nanoseconds for a time, in parts per million for a clock, and 1 for a loss.
     for (draw, text) in [
         (
             Draw { site: Site::Delay, a: node, b: peer, k: 2, value: 412_000_000 },

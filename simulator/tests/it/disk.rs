@@ -1,9 +1,10 @@
 //! Disks: group commit, and what a crash keeps.
 //!
-//! The nodes run `Ledger`, a toy set that stores each value on a majority. `short_config(seed)` configures five nodes for 100 calls or
-//! 20 s, without faults. `trace_of` runs a configuration and returns its trace. A record is one disk write, and an output is a message or
-//! reply. A `Sent` step names the step that produced its output (`cause`), and the index among that step's effects.
-//! The field `records` counts a node's records in total: those that are durable (`Synced`), survive (`Crashed`) or are read (`Booted`).
+//! The nodes run `Ledger`, a toy set that stores each value on a majority. `short_config(seed)` configures
+//! five nodes for 100 calls or 20 s, without faults. `trace_of` runs a configuration and returns its trace. A
+//! record is one disk write, and an output is a message or reply. A `Sent` step names the step that produced
+//! its output (`cause`), and the index among that step's effects. The field `records` counts a node's records
+//! in total: those that are durable (`Synced`), survive (`Crashed`) or are read (`Booted`).
 use std::time::Duration;
 
 use synod_protocol::{Effect, NodeId, Place, StepKind};

@@ -1,8 +1,9 @@
-//! Tests `send_early`, a node's messages to itself, and disk numbers. The fixture `EarlySender` runs in the simulator, in an untimed
-//! cluster, and in the manually stepped `by_hand::Cluster`. `Checker` verifies that a run keeps the contract of `Node`.
+//! Tests `send_early`, a node's messages to itself, and disk numbers. The fixture `EarlySender` runs in the
+//! simulator, in an untimed cluster, and in the manually stepped `by_hand::Cluster`. `Checker` verifies that
+//! a run keeps the contract of `Node`.
 //!
-//! An ordinary send waits until the node's earlier disk records are fsynced (rule 1 of the contract), and an early send does not. Neither
-//! may leave twice (rule 5). A disk's number counts how often it was replaced.
+//! An ordinary send waits until the node's earlier disk records are fsynced (rule 1 of the contract), and an
+//! early send does not. Neither may leave twice (rule 5). A disk's number counts how often it was replaced.
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -18,7 +19,8 @@ use crate::toys::Count;
 const N1: NodeId = NodeId(1);
 const N2: NodeId = NodeId(2);
 
-/// Counts calls on its disk, and sends n2 each count twice: early, and when it is durable. It also sends the count to itself.
+/// Counts calls on its disk, and sends n2 each count twice: early, and when it is durable. It also sends the
+/// count to itself.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct EarlySender {
     id: NodeId,
@@ -147,8 +149,8 @@ fn in_an_untimed_cluster_an_early_message_makes_nothing_durable_and_outlives_a_c
     let deliver_newest = |to| Action::Deliver(Address::new(Place::Node(N1), Place::Node(to), "Count"));
     // The crash loses n1's last record, unless that is durable.
     let crash = || Action::Crash { node: N1, lose: 1 };
-    // The newest message to n2 is the early one, so the crash can still lose the record. The message to n1 itself is ordinary, so its
-    // delivery makes the record durable.
+    // The newest message to n2 is the early one, so the crash can still lose the record. The message to n1
+    // itself is ordinary, so its delivery makes the record durable.
     for (first, second, durable_count) in
         [(deliver_newest(N2), crash(), 0), (crash(), deliver_newest(N2), 0), (deliver_newest(N1), crash(), 1)]
     {
@@ -163,8 +165,8 @@ fn in_an_untimed_cluster_an_early_message_makes_nothing_durable_and_outlives_a_c
     }
 }
 
-/// Forges a trace in which these effects of a call are sent before and after the fsync, and returns the rule that the checker finds
-/// broken. Steps 0 to 3 are the two boots, the call and its handling.
+/// Forges a trace in which these effects of a call are sent before and after the fsync, and returns the rule
+/// that the checker finds broken. Steps 0 to 3 are the two boots, the call and its handling.
 fn broken_rule(sent_before_fsync: &[u32], sent_after_fsync: &[u32]) -> Option<String> {
     let mut cluster = UntimedCluster::new(2, (), Recording::default());
     let nodes_after_boot = [N1, N2].map(|id| cluster.nodes().get(id).cloned());

@@ -1,7 +1,9 @@
-//! Each kind of fault can be switched on alone without changing the random draws of the others, and invalid settings are refused.
+//! Each kind of fault can be switched on alone without changing the random draws of the others, and invalid
+//! settings are refused.
 //!
-//! The nodes run `Ledger`, a toy set that stores each value on a majority. `short_config(seed)` sets up five nodes for 100 calls or 20 s,
-//! without faults. A run's trace announces each injected fault with a text, such as `slow disk`, or `cut` and `ring` for partitions.
+//! The nodes run `Ledger`, a toy set that stores each value on a majority. `short_config(seed)` sets up five
+//! nodes for 100 calls or 20 s, without faults. A run's trace announces each injected fault with a text, such
+//! as `slow disk`, or `cut` and `ring` for partitions.
 use std::time::Duration;
 
 use insta::assert_snapshot;
@@ -10,8 +12,8 @@ use synod_simulator::{Action, Config, Fault, Moment, Scenario};
 
 use crate::toys::{Ledger, announcements, run, short_config, trace_of};
 
-/// Returns the announcements that contain this text, with their times, except those of the liveness phase, whose beginning depends on the
-/// clients.
+/// Returns the announcements that contain this text, with their times, except those of the liveness phase,
+/// whose beginning depends on the clients.
 fn announcements_with(steps: &[Step<'static, Ledger>], text_part: &str) -> Vec<(Time, String)> {
     announcements(steps).into_iter().filter(|(_, what)| what.contains(text_part)).collect()
 }
@@ -43,7 +45,8 @@ fn removing_one_kind_of_fault_leaves_the_other_injections_unchanged() {
 
 #[test]
 fn a_loss_that_is_removed_leaves_the_delays_of_the_packets_as_they_were() {
-    // Both runs are equal until the first loss, because the delay of a packet depends only on its link and its number.
+    // Both runs are equal until the first loss, because the delay of a packet depends only on its link and
+    // its number.
     let lossy = short_config(1).with_faults(&[Fault::Loss]);
     let lossless = short_config(1);
     let lossy = trace_of(lossy);
@@ -140,7 +143,8 @@ fn oversized_settings_are_refused_by_name() {
         config.set_knob(name, value).expect("a value of its kind");
         config
     };
-    // This setting delivers messages by link priority, as in PCT, and changes a priority at so many of the first 1,000 deliveries.
+    // This setting delivers messages by link priority, as in PCT, and changes a priority at so many of the
+    // first 1,000 deliveries.
     let changes = with_setting("network.priorities", "4000000000 changes in 1000 every 50us..500us");
     let error = changes.check().expect_err("32 GB").to_string();
     assert_snapshot!(error, @"network.priorities (changes) is 4000000000; it may be at most 1000000");
@@ -156,7 +160,8 @@ fn oversized_settings_are_refused_by_name() {
     assert_eq!(error, "the number of rules is 70000; it may be at most 65535");
 
     let too_long = "300000000000m";
-    // The loop tries every setting. Each `nemesis.KIND` schedules one kind of fault, and errors name them all `nemesis.strikes`.
+    // The loop tries every setting. Each `nemesis.KIND` schedules one kind of fault, and errors name them all
+    // `nemesis.strikes`.
     for name in Config::knobs() {
         let value = match name.as_str() {
             "network.delay" => format!("1ms..5ms but 10ms..{too_long} at 5%"),

@@ -1,7 +1,8 @@
 //! Faults leave every group of nodes as many members as it needs.
 //!
-//! Two things are checked: which nodes lose their disks, by a wipe or a permanent failure (`Ended`), and which nodes the simulator heals
-//! after the faults (`core`). The algorithm, a toy `Ledger`, does not matter here.
+//! Two things are checked: which nodes lose their disks, by a wipe or a permanent failure (`Ended`), and
+//! which nodes the simulator heals after the faults (`core`). The algorithm, a toy `Ledger`, does not matter
+//! here.
 use std::collections::BTreeSet;
 
 use synod_protocol::{NodeId, Place, Recording, Step, StepKind};
@@ -9,7 +10,8 @@ use synod_simulator::{Config, Fault, Group, Liveness, Tolerance};
 
 use crate::toys::{Ledger, LedgerConfig, as_dyn_observer, short_config, simulation};
 
-/// Three nodes of which two are needed, one that is needed alone, and two that can replace each other. The node n7 is in no group.
+/// Three nodes of which two are needed, one that is needed alone, and two that can replace each other. The
+/// node n7 is in no group.
 fn groups(_: &LedgerConfig) -> Vec<Group> {
     let of = |ids: &[u32]| ids.iter().copied().map(NodeId).collect::<Vec<_>>();
     vec![Group::majority_of(of(&[1, 2, 3])), Group::majority_of(of(&[4])), Group::any_of(of(&[5, 6]))]

@@ -1,7 +1,8 @@
 //! A run that is not the same twice is caught, at the first event that differs.
 //!
-//! A `Journal` has a cumulative hash and a description for each event of a run. `short_config(seed)` configures five nodes for 100 calls or
-//! 20 s, without faults. `Ledger` is a deterministic toy algorithm, and `QueueKind` selects the implementation of the event queue.
+//! A `Journal` has a cumulative hash and a description for each event of a run. `short_config(seed)`
+//! configures five nodes for 100 calls or 20 s, without faults. `Ledger` is a deterministic toy algorithm,
+//! and `QueueKind` selects the implementation of the event queue.
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use synod_protocol::{Caller, ClientId, Effects, Never, Node, NodeId};

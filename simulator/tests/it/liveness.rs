@@ -1,15 +1,17 @@
 //! Tests the simulator's liveness check: once a quorum is healed, it must serve clients.
 //!
-//! Faults are injected in the safety phase. The liveness phase then heals a majority, the `core`, cuts off the rest, and requires ten
-//! successful calls and an answer to each open one. After that, no healed node may have unfinished work (`unsettled`, reported as `owes`),
-//! and an optional convergence check (`disagreement`) must pass on all nodes.
+//! Faults are injected in the safety phase. The liveness phase then heals a majority, the `core`, cuts off
+//! the rest, and requires ten successful calls and an answer to each open one. After that, no healed node may
+//! have unfinished work (`unsettled`, reported as `owes`), and an optional convergence check (`disagreement`)
+//! must pass on all nodes.
 //!
-//! The nodes run `Ledger`, a toy set that stores each value on a majority. `short_config(seed)` configures five nodes for 100 calls or
-//! 20 s, without faults. `handled_messages` lists the handled messages as `(time, sender, receiver, message)`.
-//! The last argument of `run`, `run_with` and `simulation` is an observer of the steps, or `()` for none.
+//! The nodes run `Ledger`, a toy set that stores each value on a majority. `short_config(seed)` configures
+//! five nodes for 100 calls or 20 s, without faults. `handled_messages` lists the handled messages as
+//! `(time, sender, receiver, message)`. The last argument of `run`, `run_with` and `simulation` is an
+//! observer of the steps, or `()` for none.
 //!
-//! The safety phase ends after `config.operations` calls or the time `config.safety`. The liveness phase requires `liveness.operations`
-//! successes, and its deadline is the time `liveness.within` after the heal.
+//! The safety phase ends after `config.operations` calls or the time `config.safety`. The liveness phase
+//! requires `liveness.operations` successes, and its deadline is the time `liveness.within` after the heal.
 use synod_protocol::{NodeId, Recording, StepKind};
 use synod_simulator::{CONVERGENCE, Config, Fault, Liveness, LivenessGoal};
 
@@ -23,7 +25,8 @@ fn a_cluster_that_never_answers_is_stuck() {
     let node_config = LedgerConfig::with_bug(&config, Bug::Silent);
     let within = config.liveness.within;
     let outcome = run_with(config, node_config, ());
-    // A cluster is overloaded if it misses the deadline, and stuck only if it also misses the overtime after it.
+    // A cluster is overloaded if it misses the deadline, and stuck only if it also misses the overtime after
+    // it.
     let Liveness::Stuck { core: healed, succeeded, wanted, within: waited } = outcome.liveness else {
         panic!("{:?}", outcome.liveness)
     };

@@ -1,7 +1,8 @@
 //! After an untimed run, the cluster continues without faults, and every client must get a response.
 //!
-//! The nodes run `Ledger`, a toy set that stores each value on a majority. With `Bug::Silent` it never answers. `Checker` verifies
-//! the contract of `Node`, and the invariant `MajorityHoldsAcked` fails if an acknowledged value is lost.
+//! The nodes run `Ledger`, a toy set that stores each value on a majority. With `Bug::Silent` it never
+//! answers. `Checker` verifies the contract of `Node`, and the invariant `MajorityHoldsAcked` fails if an
+//! acknowledged value is lost.
 use std::{collections::BTreeSet, ops::Range, time::Duration};
 
 use serde::{Deserialize, Serialize};
@@ -17,8 +18,9 @@ type UnfinishedWork = fn(&Ledger) -> Option<String>;
 
 const NO_UNFINISHED_WORK: UnfinishedWork = |_| None;
 
-/// Returns the liveness verdict and any violated property for three ledgers after a random walk. At the end, `unsettled` describes
-/// a node's unfinished work, and `disagreement` a difference between the nodes. Both return `None` if all is well.
+/// Returns the liveness verdict and any violated property for three ledgers after a random walk. At the end,
+/// `unsettled` describes a node's unfinished work, and `disagreement` a difference between the nodes. Both
+/// return `None` if all is well.
 fn after_random_walk(
     seed: u64,
     bug: Option<Bug>,
@@ -32,7 +34,8 @@ fn after_random_walk(
         node_config.clone(),
         (Checker::new(node_config), MajorityHoldsAcked::default()),
     );
-    // No node is `spared` from crashes, and none is a favourite target of faults. Each request stores a new value.
+    // No node is `spared` from crashes, and none is a favourite target of faults. Each request stores a new
+    // value.
     let options = WalkOptions {
         clients: 3,
         spared: &BTreeSet::new(),
@@ -73,7 +76,8 @@ fn missing_answers_unfinished_work_and_divergence_are_reported() {
     assert_eq!(violated.as_deref(), Some(CONVERGENCE));
 }
 
-/// Each of two such nodes serves once it has ticked twice without hearing a tick of the other. Nodes that tick in step never do.
+/// Each of two such nodes serves once it has ticked twice without hearing a tick of the other. Nodes that
+/// tick in step never do.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Ticker {
     other: NodeId,

@@ -1,7 +1,7 @@
 //! An algorithm may limit how many nodes are down at once.
 //!
-//! The nodes run `Ledger`, a toy set that stores each value on a majority. `short_config(seed)` configures five nodes for 100 calls or
-//! 20 s.
+//! The nodes run `Ledger`, a toy set that stores each value on a majority. `short_config(seed)` configures
+//! five nodes for 100 calls or 20 s.
 use std::collections::BTreeSet;
 
 use synod_protocol::{Place, Recording, StepKind};

@@ -1,7 +1,8 @@
 //! Tests the simulated network: two-way and one-way partitions, loss, duplication, delays and reordering.
 //!
-//! The nodes run `Ledger`, a toy set that stores each value on a majority. `short_config(seed)` configures five nodes without faults, for
-//! 100 calls or until the time limit `safety` of 20 s. `trace_of` runs a configuration with n1 as the preferred target of faults.
+//! The nodes run `Ledger`, a toy set that stores each value on a majority. `short_config(seed)` configures
+//! five nodes without faults, for 100 calls or until the time limit `safety` of 20 s. `trace_of` runs a
+//! configuration with n1 as the preferred target of faults.
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -30,9 +31,11 @@ fn parse_nodes(names: &str) -> Vec<NodeId> {
     names.split_whitespace().filter_map(|name| name.strip_prefix('n')?.parse().ok()).map(NodeId).collect()
 }
 
-/// Configures a run that lasts its whole time, without the final phase that heals some nodes and cuts off the others.
+/// Configures a run that lasts its whole time, without the final phase that heals some nodes and cuts off the
+/// others.
 fn full_length_config(seed: u64) -> Config {
-    // A goal of zero calls turns that phase off. The `operations` of `Config` is the number of calls after which a run ends early.
+    // A goal of zero calls turns that phase off. The `operations` of `Config` is the number of calls after
+    // which a run ends early.
     let liveness = LivenessGoal { operations: 0, within: Duration::ZERO };
     Config { operations: u64::MAX, liveness, ..short_config(seed) }
 }
@@ -224,7 +227,8 @@ fn half_of_the_faults_hit_the_preferred_target() {
     assert!(favourite > 3 * other && other > 50, "n1 {favourite}, n2 {other}");
 }
 
-/// Whenever a packet is lost to a partition, `Partitions` knows of one. That type tracks the current cuts from the steps of a run.
+/// Whenever a packet is lost to a partition, `Partitions` knows of one. That type tracks the current cuts
+/// from the steps of a run.
 #[test]
 fn partitions_are_known_while_they_last() {
     for fault in [Fault::Partition, Fault::OneWay, Fault::Flapping] {

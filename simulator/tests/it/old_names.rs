@@ -1,4 +1,5 @@
-//! Tests that the deprecated names of the simulator's public items still compile, and mean the same as the current ones.
+//! Tests that the deprecated names of the simulator's public items still compile, and mean the same as the
+//! current ones.
 //!
 //! | deprecated | current |
 //! |---|---|

@@ -1,7 +1,8 @@
 //! Open-loop load: calls arrive at their rate, independently of earlier calls.
 //!
-//! The nodes run `Ledger`, a toy set that stores each value on a majority. With `Bug::Silent`, it never answers. The rate is in calls per
-//! second, and applies during the safety phase, in which faults are injected. Times are in nanoseconds.
+//! The nodes run `Ledger`, a toy set that stores each value on a majority. With `Bug::Silent`, it never
+//! answers. The rate is in calls per second, and applies during the safety phase, in which faults are
+//! injected. Times are in nanoseconds.
 use std::ops::Range;
 use std::time::Duration;
 
@@ -13,7 +14,8 @@ use crate::toys::{Bug, Ledger, LedgerConfig, run, run_with, trace_of};
 
 const NO_OBSERVER: () = ();
 
-/// Returns a run whose safety phase lasts `seconds`. An open loop must ignore the limit on calls, so the limit is as low as one call.
+/// Returns a run whose safety phase lasts `seconds`. An open loop must ignore the limit on calls, so the
+/// limit is as low as one call.
 fn open_loop_config(rate: &str, seconds: u64) -> Config {
     let call_limit = 1;
     let mut config =
@@ -35,7 +37,8 @@ fn calls_in(outcome: &Outcome<Ledger>, seconds: Range<u64>) -> usize {
 fn calls_arrive_at_the_same_times_whether_or_not_they_are_answered() {
     let mut config = open_loop_config("300", 10);
     skip_liveness_phase(&mut config);
-    // The timeout of one attempt (`try_for`) equals that of the whole call, so no client retries an unanswered call.
+    // The timeout of one attempt (`try_for`) equals that of the whole call, so no client retries an
+    // unanswered call.
     config.client.try_for = Duration::from_secs(8);
     config.client.give_up_after = Duration::from_secs(8);
     let served = run(config.clone(), NO_OBSERVER);
@@ -88,14 +91,15 @@ fn bad_rates_and_too_many_calls_are_refused() {
     let error = open_loop_config("1000 then 2000 at 999s", 1_000).check().expect_err("too many").to_string();
     assert_snapshot!(error, @"the number of calls, client.rate times the length of the run (safety), is 1001000; it may be at most 1000000");
     let mut config = open_loop_config("5", 1);
-    // The rate is a setting of the simulator, and must not appear among the parameters of the algorithm's workload.
+    // The rate is a setting of the simulator, and must not appear among the parameters of the algorithm's
+    // workload.
     assert!(config.workload().is_empty() && config.to_string().contains("\nclient.rate = 5\n"));
     config.set_knob("client.rate", "none").expect("it ends the open loop");
     assert!(!config.is_open_loop());
 }
 
-/// `Outages` tracks whether any fault is active or any node is down. Here it parses the texts of the trace's fault steps, so this test
-/// notices when their wording changes.
+/// `Outages` tracks whether any fault is active or any node is down. Here it parses the texts of the trace's
+/// fault steps, so this test notices when their wording changes.
 #[test]
 fn every_lasting_fault_begins_and_ends_an_outage() {
     use Fault::{ClockStrobe, Clog, Crash, Disk, Filter, Flapping, OneWay, Partition, Pause, SlowNode};

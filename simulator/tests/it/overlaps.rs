@@ -1,8 +1,9 @@
-//! Tests faults that overlap in time. Each takes effect when the trace announces it, also on a node that is down, and lasts until the
-//! last overlapping fault of its class ends.
+//! Tests faults that overlap in time. Each takes effect when the trace announces it, also on a node that is
+//! down, and lasts until the last overlapping fault of its class ends.
 //!
-//! Five nodes run `Ledger`, a toy set that stores each value on a majority. Its clients call all the time, so a healthy node is never
-//! idle, and the gaps between its steps show whether it is stopped or slow. Ranges of time are in milliseconds.
+//! Five nodes run `Ledger`, a toy set that stores each value on a majority. Its clients call all the time, so
+//! a healthy node is never idle, and the gaps between its steps show whether it is stopped or slow. Ranges of
+//! time are in milliseconds.
 use std::ops::Range;
 
 use synod_protocol::{NodeId, Place, Step, StepKind, Time};
@@ -205,7 +206,8 @@ fn a_clogged_link_stays_so_until_neither_end_is_clogged() {
     assert!(early == 0 && late > 100, "{early} arrived on the clogged link, and {late} later");
 }
 
-/// A message that waits in a clog also waits for the next clog that overlaps with it, but only until everything is healed.
+/// A message that waits in a clog also waits for the next clog that overlaps with it, but only until
+/// everything is healed.
 #[test]
 fn what_a_clogged_link_holds_arrives_when_it_is_free() {
     let arrivals = |config: Config, window: Range<u64>| {

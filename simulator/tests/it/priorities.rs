@@ -1,8 +1,8 @@
 //! Deliveries by priority find orders that random delays do not.
 //!
-//! As in PCT (Burckhardt et al. 2010), each link has a random priority, and the next message comes from the highest link that has one. At
-//! a change point, which is one of the first `among` deliveries, that link drops to the lowest priority. Without priorities, each message
-//! takes 1 to 5 ms.
+//! As in PCT (Burckhardt et al. 2010), each link has a random priority, and the next message comes from the
+//! highest link that has one. At a change point, which is one of the first `among` deliveries, that link
+//! drops to the lowest priority. Without priorities, each message takes 1 to 5 ms.
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -108,7 +108,8 @@ fn config(seed: u64, change_points: Option<u32>) -> Config {
     config
 }
 
-/// Counts the seeds, of 40, in which the order of arrival changes this often. With `None`, the run uses delays instead of priorities.
+/// Counts the seeds, of 40, in which the order of arrival changes this often. With `None`, the run uses
+/// delays instead of priorities.
 fn seeds_with_reordering(change_points: Option<u32>, changes: usize) -> usize {
     (0..40)
         .filter(|&seed| {

@@ -1,9 +1,10 @@
 //! Nodes that pause, are slow, and crash in loops; clocks that jump and are strobed.
 //!
-//! The nodes run `Ledger`, a toy set that stores each value on a majority. `busy_config(seed, think_ms)` keeps its clients calling, and
-//! `trace_of` returns a run's trace. `Strikes` is a fault's schedule: the pause between injections, and how long each lasts. `clock_errors`
-//! lists the time of each step of a node, with its clock's error in nanoseconds. A strobed clock alternates between 8 times and 1/8 of its
-//! normal rate.
+//! The nodes run `Ledger`, a toy set that stores each value on a majority. `busy_config(seed, think_ms)`
+//! keeps its clients calling, and `trace_of` returns a run's trace. `Strikes` is a fault's schedule: the
+//! pause between injections, and how long each lasts. `clock_errors` lists the time of each step of a node,
+//! with its clock's error in nanoseconds. A strobed clock alternates between 8 times and 1/8 of its normal
+//! rate.
 use std::time::Duration;
 
 use synod_protocol::{Caller, Effects, Never, Node, NodeId, Place, Step, StepKind, Time};
@@ -65,7 +66,8 @@ fn a_node_in_a_crash_loop_crashes_again_soon_after_each_boot() {
             step.place == last.place && matches!(step.what, StepKind::Booted { .. })
         };
         let returns = steps[last.number as usize..].iter().find(back).is_some();
-        // Faults end at 20 s, and only a majority is restarted then, so a node that crashed shortly before may stay down.
+        // Faults end at 20 s, and only a majority is restarted then, so a node that crashed shortly before
+        // may stay down.
         assert!(
             returns || last.at >= Time::ZERO.after(Duration::from_secs(18)),
             "seed {seed}: it stays down"

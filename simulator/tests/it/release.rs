@@ -1,7 +1,7 @@
 //! Tests that the simulator can crash a node between two messages that waited for the same fsync.
 //!
-//! A node's messages wait until its earlier disk records are durable, and then leave one by one. The simulator must be able to crash the
-//! node when only some have left.
+//! A node's messages wait until its earlier disk records are durable, and then leave one by one. The
+//! simulator must be able to crash the node when only some have left.
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -14,8 +14,8 @@ use synod_simulator::{Config, Draws, Fault, LivenessGoal, Simulation};
 
 use crate::toys::Count;
 
-/// Moves money from an account at n2 to one at n3. It has a bug: when the record of the move is durable, it believes that both nodes were
-/// notified. But a crash may come between the two messages.
+/// Moves money from an account at n2 to one at n3. It has a bug: when the record of the move is durable, it
+/// believes that both nodes were notified. But a crash may come between the two messages.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Teller(Stable<Count>);
 
@@ -67,8 +67,8 @@ impl Node for Teller {
     }
 }
 
-/// Checks that no money is taken without being given. It counts the messages that have left, by their node and the step that produced
-/// them.
+/// Checks that no money is taken without being given. It counts the messages that have left, by their node
+/// and the step that produced them.
 #[derive(Default)]
 struct NothingVanishes {
     sent_by_step: BTreeMap<(Place, u64), u32>,
@@ -114,7 +114,8 @@ fn only_a_crash_between_two_outputs_finds_the_bug() {
         assert_eq!(violation.property, "Nothing vanishes", "seed {seed}: {violation}");
         failing_seeds += 1;
         let (crash, before) = recording.steps().split_last().expect("a crash");
-        // The records were durable, the first of two messages went out, and then nothing. The list has the latest step first.
+        // The records were durable, the first of two messages went out, and then nothing. The list has the
+        // latest step first.
         let steps_at_crash: Vec<_> =
             before.iter().rev().take_while(|step| step.at == crash.at && step.place == crash.place).collect();
         assert!(matches!(

@@ -1,11 +1,14 @@
 //! Tests that scenarios, written in Rust or TOML, inject the stated faults at the stated nodes and times.
 //!
-//! Five nodes run `Ledger`, a toy set that replicates values with the messages `Store` and `Stored`. A node's view is its number of values.
-//! Most tests read a run's `announcements`, which have the time and the text of each fault's beginning and end.
+//! Five nodes run `Ledger`, a toy set that replicates values with the messages `Store` and `Stored`. A node's
+//! view is its number of values. Most tests read a run's `announcements`, which have the time and the text of
+//! each fault's beginning and end.
 //!
-//! The range in `every` and `when` is the pause between two faults, and the range in `Action::new` is how long a fault lasts.
+//! The range in `every` and `when` is the pause between two faults, and the range in `Action::new` is how
+//! long a fault lasts.
 //!
-//! `Moment::Share(0.5)` is halfway through the run's twenty seconds. `Fault::STRIKES` lists faults that are injected at intervals.
+//! `Moment::Share(0.5)` is halfway through the run's twenty seconds. `Fault::STRIKES` lists faults that are
+//! injected at intervals.
 use std::time::Duration;
 
 use insta::assert_snapshot;
@@ -18,7 +21,8 @@ use crate::toys::{
     short_config, simulation,
 };
 
-/// Returns a run of twenty seconds that does not end early, because its number of calls (`operations`) has no limit.
+/// Returns a run of twenty seconds that does not end early, because its number of calls (`operations`) has no
+/// limit.
 fn config(seed: u64, scenario: Scenario) -> Config {
     Config { operations: u64::MAX, ..short_config(seed) }.with_scenario(scenario)
 }
@@ -30,7 +34,8 @@ fn predicates() -> Predicates<Ledger> {
     })
 }
 
-/// Runs the configuration and returns its steps. `Who::Favourite` selects n1, and `Who::It` the node that a predicate returns.
+/// Runs the configuration and returns its steps. `Who::Favourite` selects n1, and `Who::It` the node that a
+/// predicate returns.
 fn trace_of(config: Config) -> Vec<Step<'static, Ledger>> {
     let mut recording = Recording::default();
     // `Checker` verifies that each step keeps the contract of `Node`.
@@ -111,7 +116,8 @@ fn a_rule_that_hit_nobody_is_reported() {
         .at(Moment::After(Duration::ZERO), rot(Who::Node(NodeId(2))))
         .at(Moment::Share(0.5), rot(Who::Any));
     let outcome = run(config(1, scenario), ());
-    // Rules count from 1, and rules 2 and 3 hit no node. Rule 4 flips one bit, which stops one node permanently (`ended`).
+    // Rules count from 1, and rules 2 and 3 hit no node. Rule 4 flips one bit, which stops one node
+    // permanently (`ended`).
     assert_eq!((outcome.idle_rules, outcome.counts.flipped_bits, outcome.counts.ended), (vec![2, 3], 1, 1));
 }
 
@@ -147,7 +153,8 @@ fn a_rule_strikes_as_soon_as_its_predicate_holds() {
 fn after_the_heal_nothing_strikes_and_all_are_up() {
     for seed in 0..5 {
         let secs = Duration::from_secs;
-        // These are the faults that a rule can schedule, except `Disconnect`, and `Wipe`, which a ledger does not survive.
+        // These are the faults that a rule can schedule, except `Disconnect`, and `Wipe`, which a ledger does
+        // not survive.
         let all_faults =
             Fault::STRIKES[..17].iter().map(|&fault| Action::new(fault, secs(1)..secs(4)).who(Who::Minority));
         let scenario = Scenario::new("")
@@ -194,7 +201,8 @@ fn each_fault_strikes_by_rule() {
         );
         let scenario = Scenario::read(&text, Vocabulary::default()).expect("a scenario");
         let by_rule = announcements(&trace_of(config(4, scenario)));
-        // The faults in `DAMAGE` stop a node permanently, and may hit only a minority, so they occur less often.
+        // The faults in `DAMAGE` stop a node permanently, and may hit only a minority, so they occur less
+        // often.
         assert!(
             by_rule.len() > 10 || Fault::DAMAGE.contains(&fault) && by_rule.len() > 1,
             "{fault}: {by_rule:?}"

@@ -1,10 +1,13 @@
-//! Disks that hold bytes: torn records are cut off, damage is found, and damaged nodes have failed permanently.
+//! Disks that hold bytes: torn records are cut off, damage is found, and damaged nodes have failed
+//! permanently.
 //!
-//! Five nodes run `Ledger`, a toy set that stores each value on a majority. `trace_and_outcome` returns a run's steps and outcome. A node
-//! has ended when it has stopped for good because of its disk, and a strike is one injection of a fault.
+//! Five nodes run `Ledger`, a toy set that stores each value on a majority. `trace_and_outcome` returns a
+//! run's steps and outcome. A node has ended when it has stopped for good because of its disk, and a strike
+//! is one injection of a fault.
 //!
-//! The observer `MajorityHoldsAcked` checks the property "Survival": a majority holds every acknowledged value. `Checker` checks the
-//! contract of the trait `Node`. `Fault::Disk` slows the fsyncs, so that a crash finds unsynced records.
+//! The observer `MajorityHoldsAcked` checks the property "Survival": a majority holds every acknowledged
+//! value. `Checker` checks the contract of the trait `Node`. `Fault::Disk` slows the fsyncs, so that a crash
+//! finds unsynced records.
 use std::{collections::BTreeSet, time::Duration};
 
 use synod_protocol::{Place, Step, StepKind, contract::Checker};
@@ -57,7 +60,8 @@ fn a_torn_record_is_cut_off_and_nothing_else_is_lost() {
 fn disks_that_hold_bytes_do_not_change_a_run_without_damage() {
     let without_bytes = |seed| short_config(seed).with_faults(&[Fault::Crash, Fault::Disk, Fault::Loss]);
     for seed in 0..10 {
-        // With `Torn`, records are encoded to bytes. A torn record was lost anyway, so the steps stay the same.
+        // With `Torn`, records are encoded to bytes. A torn record was lost anyway, so the steps stay the
+        // same.
         let with_bytes = without_bytes(seed).with_faults(&[Fault::Torn]);
         assert_eq!(run(without_bytes(seed), ()).trace_hash, run(with_bytes, ()).trace_hash, "seed {seed}");
     }

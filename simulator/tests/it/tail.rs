@@ -1,6 +1,7 @@
 //! `Tail` keeps the last steps of a run.
 //!
-//! The run is one of a toy algorithm whose messages are `Store` and `Stored`. A `Recording` of all its steps is the reference.
+//! The run is one of a toy algorithm whose messages are `Store` and `Stored`. A `Recording` of all its steps
+//! is the reference.
 use synod_protocol::Recording;
 use synod_simulator::{Fault, Tail};
 

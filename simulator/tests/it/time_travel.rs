@@ -1,12 +1,13 @@
 //! Tests of the deprecated `TimeTravel`, which steps forwards and backwards through a run.
 //!
-//! `TimeTravel` reaches an earlier step by replaying from a checkpoint. It takes one every 64 steps at first, and drops every other one
-//! when it has more than 64. It wraps a `Simulation`, or a `Replay` of recorded actions. The nodes run `Ledger`, a toy
-//! set that stores each value on a majority.
+//! `TimeTravel` reaches an earlier step by replaying from a checkpoint. It takes one every 64 steps at first,
+//! and drops every other one when it has more than 64. It wraps a `Simulation`, or a `Replay` of recorded
+//! actions. The nodes run `Ledger`, a toy set that stores each value on a majority.
 //!
-//! `short_config(seed)` configures five nodes, `operations` is the number of client calls, and `()` stands for no observer.
-//! `go_to` returns the position that it has reached, in steps. The other moves forward return `false` if the run ends first.
-//! `go_to_first` searches the whole run, and `forward_until` only the rest.
+//! `short_config(seed)` configures five nodes, `operations` is the number of client calls, and `()` stands
+//! for no observer. `go_to` returns the position that it has reached, in steps. The other moves forward
+//! return `false` if the run ends first. `go_to_first` searches the whole run, and `forward_until` only the
+//! rest.
 #![allow(deprecated, reason = "deprecated items must keep working")]
 use synod_protocol::NodeId;
 use synod_simulator::untimed::{ActionExtractor, UntimedCluster};

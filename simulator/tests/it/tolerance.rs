@@ -1,10 +1,12 @@
 //! Tests that the simulator injects no more node failures than the algorithm says it tolerates.
 //!
-//! A `Tolerance` says how many nodes are `needed` to serve, and which are `spared` from all faults but those of links. A node that
-//! `comes_back` may crash, but never fails for good (`Ended`). After the faults, the simulator heals the needed nodes, the `core`.
-//! `short_config(seed)` configures five nodes of a toy algorithm, `Ledger`, and `trace_and_outcome` returns a run's steps and outcome.
+//! A `Tolerance` says how many nodes are `needed` to serve, and which are `spared` from all faults but those
+//! of links. A node that `comes_back` may crash, but never fails for good (`Ended`). After the faults, the
+//! simulator heals the needed nodes, the `core`. `short_config(seed)` configures five nodes of a toy
+//! algorithm, `Ledger`, and `trace_and_outcome` returns a run's steps and outcome.
 //!
-//! `needed: None` means a majority. The healed nodes are `Live` if they answer calls in time, and `Stuck` otherwise.
+//! `needed: None` means a majority. The healed nodes are `Live` if they answer calls in time, and `Stuck`
+//! otherwise.
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -183,7 +185,8 @@ fn a_rule_that_hits_a_node_that_never_fails_is_refused() {
     assert_eq!(config_with_rule(Fault::Crash, Who::Node(NodeId(4))).check(), Ok(()));
 }
 
-/// Bit rot may stop a node for good, so it is never injected if all five nodes are needed. `idle_damage` lists such unused faults.
+/// Bit rot may stop a node for good, so it is never injected if all five nodes are needed. `idle_damage`
+/// lists such unused faults.
 #[test]
 fn disk_damage_is_reported_as_ineffective_if_all_nodes_are_needed() {
     let config = Config::new(1).with_faults(&[Fault::BitRot, Fault::Crash]);

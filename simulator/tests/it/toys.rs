@@ -1,5 +1,5 @@
-//! The fixtures of these tests: the toy algorithm [`Ledger`], its invariant [`MajorityHoldsAcked`], and helpers that run it and read its
-//! trace.
+//! The fixtures of these tests: the toy algorithm [`Ledger`], its invariant [`MajorityHoldsAcked`], and
+//! helpers that run it and read its trace.
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -258,8 +258,8 @@ impl Observer<Ledger> for MajorityHoldsAcked {
     }
 }
 
-/// Describes an algorithm to the shrinker: its smallest cluster, its configuration for a number of nodes, and a function that creates the
-/// observer which does all checks.
+/// Describes an algorithm to the shrinker: its smallest cluster, its configuration for a number of nodes, and
+/// a function that creates the observer which does all checks.
 pub(crate) struct ObserverJudge<C, W> {
     pub(crate) least_nodes: u32,
     pub(crate) config: C,
@@ -289,7 +289,8 @@ pub(crate) fn short_config(seed: u64) -> Config {
     Config { operations: 100, safety: Duration::from_secs(20), client, ..config }
 }
 
-/// Configures a run of twenty seconds in which clients never stop, and think for at most this many milliseconds.
+/// Configures a run of twenty seconds in which clients never stop, and think for at most this many
+/// milliseconds.
 pub(crate) fn busy_config(seed: u64, think_ms: u64) -> Config {
     let client = Client { think: MS(0)..MS(think_ms), ..short_config(seed).client };
     Config { operations: u64::MAX, client, ..short_config(seed) }

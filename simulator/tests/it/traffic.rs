@@ -1,8 +1,9 @@
-//! Tests the simulator's network faults: limited bandwidth, clogs that hold a node's messages back, filters that drop one kind of message,
-//! and flapping partitions.
+//! Tests the simulator's network faults: limited bandwidth, clogs that hold a node's messages back, filters
+//! that drop one kind of message, and flapping partitions.
 //!
-//! Five nodes run `Ledger`, a toy set that stores each value on a majority. The simulator announces each fault in the trace, by a text such
-//! as `clogged n3`. `fault_spans` returns the start, end and text of each fault with a given prefix, and `last_node` the node in that text.
+//! Five nodes run `Ledger`, a toy set that stores each value on a majority. The simulator announces each
+//! fault in the trace, by a text such as `clogged n3`. `fault_spans` returns the start, end and text of each
+//! fault with a given prefix, and `last_node` the node in that text.
 use std::collections::BTreeMap;
 
 use synod_protocol::{Effect, Input, Loss, Message, NodeId, Place, Step, StepKind, Time};
@@ -156,7 +157,8 @@ fn a_flapping_partition_opens_and_closes_many_times() {
             |step: &&Step<'_, Ledger>| matches!(step.what, StepKind::Dropped { why: Loss::Partitioned, .. });
         let spans = fault_spans(&steps, "flapping: ");
         for &(since, until, _) in &spans {
-            // Traffic is dense, so more than 20 ms without a drop counts as a time in which the partition was healed.
+            // Traffic is dense, so more than 20 ms without a drop counts as a time in which the partition was
+            // healed.
             let dropped = steps.iter().filter(is_cut).map(|step| step.at);
             let dropped: Vec<Time> = dropped.filter(|at| (since..until).contains(at)).collect();
             max_heals = max_heals.max(dropped.windows(2).filter(|pair| pair[1] - pair[0] > MS(20)).count());

@@ -1,11 +1,14 @@
-//! Tests untimed runs, which are lists of actions: how a list is extracted from a timed run, executed, and shrunk.
+//! Tests untimed runs, which are lists of actions: how a list is extracted from a timed run, executed, and
+//! shrunk.
 //!
-//! The nodes run `Ledger`, a toy set. A node that gets a value writes it, sends `Store` to its peers, and answers once a majority has it,
-//! which they report with `Stored`. The invariant `MajorityHoldsAcked` fails if an acknowledged value is lost. `Checker` verifies the
-//! contract of `Node` for disks, timers and links. `UntimedCluster::act` returns `false` if it skips an action that is not enabled.
+//! The nodes run `Ledger`, a toy set. A node that gets a value writes it, sends `Store` to its peers, and
+//! answers once a majority has it, which they report with `Stored`. The invariant `MajorityHoldsAcked` fails
+//! if an acknowledged value is lost. `Checker` verifies the contract of `Node` for disks, timers and links.
+//! `UntimedCluster::act` returns `false` if it skips an action that is not enabled.
 //!
-//! `play` executes a list in a new cluster, and `minimise` returns the shrunk list in its field `tale`. A crash's `lose` is the number of
-//! unsynced records that it drops. `Bug::AcknowledgesFirst` acknowledges a value before writing it, and `PanicsOn13` panics on 13.
+//! `play` executes a list in a new cluster, and `minimise` returns the shrunk list in its field `tale`. A
+//! crash's `lose` is the number of unsynced records that it drops. `Bug::AcknowledgesFirst` acknowledges a
+//! value before writing it, and `PanicsOn13` panics on 13.
 use synod_protocol::contract::Checker;
 use synod_protocol::{ClientId, Input, NodeId, Nodes, Observer, Place, Recording, Step, StepKind, Violation};
 use synod_simulator::untimed::{
@@ -24,7 +27,8 @@ const NODES: u32 = 5;
 /// How many actions the shrinker may execute in all its trials.
 const SHRINK_BUDGET: u64 = 2_000_000;
 
-/// A run with these faults can be repeated as a list of actions. `Disk` (slow fsyncs) and `Clock` (skew) change only its timing.
+/// A run with these faults can be repeated as a list of actions. `Disk` (slow fsyncs) and `Clock` (skew)
+/// change only its timing.
 const UNTIMED_FAULTS: &[Fault] = &[
     Fault::Loss,
     Fault::Duplication,
@@ -36,7 +40,8 @@ const UNTIMED_FAULTS: &[Fault] = &[
     Fault::Clock,
 ];
 
-/// Returns the `Judge` with which `play` and `minimise` build a cluster of ledgers with this bug, and check its invariant.
+/// Returns the `Judge` with which `play` and `minimise` build a cluster of ledgers with this bug, and check
+/// its invariant.
 fn ledger_judge(bug: Option<Bug>) -> impl Judge<Ledger> {
     ObserverJudge {
         least_nodes: 1,
@@ -123,7 +128,8 @@ fn a_list_repeats_its_run() {
                 .filter(|(_, what, _)| !what.starts_with("Request"))
                 .collect()
         };
-        // The two runs number their clients differently, so requests are compared only by their effect on later steps.
+        // The two runs number their clients differently, so requests are compared only by their effect on
+        // later steps.
         assert_eq!(at_nodes(&timed), at_nodes(&untimed), "seed {seed}");
     }
 }
@@ -200,7 +206,8 @@ fn deliver(from: u32, to: u32, kind: &'static str) -> Action<Ledger> {
     Action::Deliver(Address::new(Place::Node(NodeId(from)), Place::Node(NodeId(to)), kind))
 }
 
-/// Returns an untimed cluster of ledgers without bugs, which the contract's checker watches beside this observer.
+/// Returns an untimed cluster of ledgers without bugs, which the contract's checker watches beside this
+/// observer.
 fn checked_cluster<O: Observer<Ledger>>(
     nodes: u32,
     observer: O,
@@ -242,7 +249,8 @@ fn a_client_that_gives_up_is_replaced_by_one_of_the_same_node() {
     for client in [2, 2, 5, 2, 3] {
         assert!(cluster.act(&request(client, 1, 7)));
     }
-    // No call is answered, so calling again replaces the client. An id that is taken grows in steps of 3, the number of nodes.
+    // No call is answered, so calling again replaces the client. An id that is taken grows in steps of 3, the
+    // number of nodes.
     let clients: Vec<u32> = cluster.calls().iter().map(|call| call.client.0).collect();
     assert_eq!(clients, [2, 5, 8, 11, 3]);
 }
@@ -297,7 +305,8 @@ fn an_address_selects_by_age_and_can_leave_a_copy_in_flight() {
     let mut cluster = checked_cluster(3, ());
     cluster.act(&request(1, 1, 7));
     cluster.act(&request(2, 1, 8));
-    // `older` is the age among the messages in flight, with 0 for the newest. `again` leaves a copy in flight.
+    // `older` is the age among the messages in flight, with 0 for the newest. `again` leaves a copy in
+    // flight.
     let deliver_and_copy = |older| {
         let at = |id| Place::Node(NodeId(id));
         Action::Deliver(Address { older, again: true, ..Address::new(at(1), at(2), "Store") })
@@ -315,8 +324,8 @@ fn an_address_selects_by_age_and_can_leave_a_copy_in_flight() {
     assert_eq!(cluster.violation(), None);
 }
 
-/// Finds a violation when a client asks for 100 after another has asked for 1, if there were two stores and two answers for each call.
-/// It may also want an odd number of calls.
+/// Finds a violation when a client asks for 100 after another has asked for 1, if there were two stores and
+/// two answers for each call. It may also want an odd number of calls.
 #[derive(Default)]
 struct FailsWhenBalanced {
     after_an_odd_number: bool,
@@ -350,8 +359,9 @@ impl Observer<Ledger> for FailsWhenBalanced {
     }
 }
 
-/// The second call can only be removed with everything that follows from it. Otherwise n4 and n5 would store what the first call has
-/// sent to them. If the number of calls must be odd, it can only be removed together with the third.
+/// The second call can only be removed with everything that follows from it. Otherwise n4 and n5 would store
+/// what the first call has sent to them. If the number of calls must be odd, it can only be removed together
+/// with the third.
 #[test]
 fn a_call_is_removed_with_everything_that_follows_from_it() {
     let store = |to| deliver(1, to, "Store");

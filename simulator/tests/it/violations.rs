@@ -1,10 +1,12 @@
 //! A violation is found and described, and the run ends there.
 //!
-//! The nodes run `Ledger`, a toy set that stores each value on a majority. The 13th request of `consecutive_values` is the value 13.
-//! `short_config(seed)` configures five nodes for 100 calls or 20 s, without faults. A violation's `story` is its message.
+//! The nodes run `Ledger`, a toy set that stores each value on a majority. The 13th request of
+//! `consecutive_values` is the value 13. `short_config(seed)` configures five nodes for 100 calls or 20 s,
+//! without faults. A violation's `story` is its message.
 //!
-//! The last argument of a run is its observer, or `()` for none. The observer `MajorityHoldsAcked` checks the property "Survival": a
-//! majority of the nodes holds each acknowledged value. `counts.ok` is the number of successful calls.
+//! The last argument of a run is its observer, or `()` for none. The observer `MajorityHoldsAcked` checks the
+//! property "Survival": a majority of the nodes holds each acknowledged value. `counts.ok` is the number of
+//! successful calls.
 use synod_protocol::{Nodes, Observer, Step, Violation};
 use synod_simulator::{Config, Fault, Liveness, Simulation};
 

@@ -1,8 +1,9 @@
-//! Tests the fault `Wipe`, which restarts a node with an empty disk, on `Mirror`, a toy algorithm whose nodes rejoin by themselves.
+//! Tests the fault `Wipe`, which restarts a node with an empty disk, on `Mirror`, a toy algorithm whose nodes
+//! rejoin by themselves.
 //!
-//! `short_config` gives five nodes, and each call adds a new number (`unique_values`). `Checker` verifies that the simulator keeps the
-//! contract of `Node` for disks, timers and links. The last three tests use an `UntimedCluster`, which has no clock and executes one
-//! action at a time, such as a delivery or a wipe.
+//! `short_config` gives five nodes, and each call adds a new number (`unique_values`). `Checker` verifies
+//! that the simulator keeps the contract of `Node` for disks, timers and links. The last three tests use an
+//! `UntimedCluster`, which has no clock and executes one action at a time, such as a delivery or a wipe.
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -20,7 +21,8 @@ use synod_simulator::{Action, Config, Draws, Fault, Outcome, Scenario, Simulatio
 
 use crate::toys::{as_dyn_observer, short_config, unique_values};
 
-/// A set that a majority stores. A node whose disk does not say that it has joined asks all others for their values.
+/// A set that a majority stores. A node whose disk does not say that it has joined asks all others for their
+/// values.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Mirror {
     id: NodeId,
@@ -177,7 +179,8 @@ impl Node for Mirror {
     fn view(&self) {}
 }
 
-/// Checks after each wipe that every acknowledged value is at most one copy short of a majority, because only one disk is new at a time.
+/// Checks after each wipe that every acknowledged value is at most one copy short of a majority, because only
+/// one disk is new at a time.
 #[derive(Debug, Default)]
 struct AckedValuesSurvive(BTreeSet<u64>);
 
@@ -218,8 +221,8 @@ fn config(seed: u64) -> Config {
     config
 }
 
-/// Runs mirrors that rejoin after a wipe only if `joins` is set. `has_rejoined` tells the simulator whether a node has rejoined, and it
-/// wipes no disk while another node has not.
+/// Runs mirrors that rejoin after a wipe only if `joins` is set. `has_rejoined` tells the simulator whether a
+/// node has rejoined, and it wipes no disk while another node has not.
 fn run<O: Observer<Mirror>>(
     config: Config,
     joins: bool,
@@ -261,8 +264,8 @@ fn a_node_that_lost_its_disk_is_a_new_one_and_joins() {
     assert!(wiped > 15, "{wiped}");
 }
 
-/// If nodes do not join again, acknowledged values are lost after some wipes. The same happens if a disk is wiped while another node has
-/// not joined.
+/// If nodes do not join again, acknowledged values are lost after some wipes. The same happens if a disk is
+/// wiped while another node has not joined.
 #[test]
 #[ignore = "slow"]
 fn values_are_lost_if_nodes_do_not_join_or_are_not_waited_for() {
@@ -275,7 +278,8 @@ fn values_are_lost_if_nodes_do_not_join_or_are_not_waited_for() {
     assert!(violated(60, REJOINS, |_| true) > 0);
 }
 
-/// Wipes are rejected unless `may_wipe` is set, and enabling them does not change which other faults a seed draws.
+/// Wipes are rejected unless `may_wipe` is set, and enabling them does not change which other faults a seed
+/// draws.
 #[test]
 fn disks_are_taken_only_where_nodes_may_join() {
     let error = Config::new(1).with_faults(&[Fault::Wipe]).check().expect_err("Raft's members are fixed");
@@ -306,8 +310,8 @@ fn wipes(actions: &[untimed::Action<Mirror>]) -> usize {
     actions.iter().filter(|action| matches!(action, untimed::Action::Wipe { .. })).count()
 }
 
-/// `with_late_replies` draws actions that hold replies back. No node is exempt from faults (`spared`) or targeted as the leader
-/// (`is_favourite`).
+/// `with_late_replies` draws actions that hold replies back. No node is exempt from faults (`spared`) or
+/// targeted as the leader (`is_favourite`).
 #[test]
 fn runs_with_late_replies_keep_the_contract_and_lose_several_disks() {
     let node_config = MirrorConfig { nodes: 5, joins: true };
@@ -344,7 +348,8 @@ fn walks_keep_the_contract_and_lose_several_disks() {
     let lost_disks = LostDisks { may_wipe: &|_, _| true, has_joined: Mirror::has_joined };
     let mut runs_with_several_wipes = 0;
     for seed in 0..80 {
-        // The segments are drawn without coverage guidance. The arguments after the seed only select a stream of random numbers.
+        // The segments are drawn without coverage guidance. The arguments after the seed only select a stream
+        // of random numbers.
         let segments = WalkSegment::blind_walk(&mut Draws::new(seed, Site::Swarm, 0, 0));
         let walk = |mut walker: Walker| {
             let mut cluster = UntimedCluster::new(5, node_config, Checker::new(node_config));
@@ -353,14 +358,16 @@ fn walks_keep_the_contract_and_lose_several_disks() {
             actions
         };
         let actions = walk(Walker::default());
-        // Recording coverage must not change the walk, because the coverage-guided search repeats failing walks.
+        // Recording coverage must not change the walk, because the coverage-guided search repeats failing
+        // walks.
         assert_eq!(actions, walk(Walker::recording_features()), "seed {seed}");
         runs_with_several_wipes += u32::from(wipes(&actions) > 1);
     }
     assert!(runs_with_several_wipes > 5, "{runs_with_several_wipes}");
 }
 
-/// `ActionExtractor` turns a timed run into a list of actions. Replaying that list must wipe as many disks as the run did.
+/// `ActionExtractor` turns a timed run into a list of actions. Replaying that list must wipe as many disks as
+/// the run did.
 #[test]
 fn the_list_of_actions_of_a_run_has_its_lost_disks() {
     let config = config(0);

@@ -1,4 +1,5 @@
-//! The application's steps, and the order in which a process takes messages from its link (§2 of Chandy and Lamport).
+//! The application's steps, and the order in which a process takes messages from its link (§2 of Chandy and
+//! Lamport).
 //!
 //! The link provides reliable, numbered channels.
 use alloc::{format, string::String, vec::Vec};
@@ -19,7 +20,8 @@ impl<A: Application> Snapshot<A> {
         };
         out.note(SnapshotEvent::Sent { messages: sends.clone() });
         let (to, bodies) = self.wrap(sends);
-        // One record persists the new state together with the queued messages. `inner` collects the link's effects.
+        // One record persists the new state together with the queued messages. `inner` collects the link's
+        // effects.
         self.write(Some(Change::Sent { state, to }), out, |link, inner| {
             bodies.into_iter().for_each(|(to, body)| link.send(to, body, inner));
         });
@@ -31,7 +33,8 @@ impl<A: Application> Snapshot<A> {
         while let Some((number, body)) = self.next(from) {
             match body {
                 Body::Application { message, colour } => {
-                    // A red message comes from beyond the cut, so the state is recorded before the application sees it (Lai and Yang).
+                    // A red message comes from beyond the cut, so the state is recorded before the
+                    // application sees it (Lai and Yang).
                     self.record_up_to(colour.unwrap_or(0), from, out);
                     self.receive(from, number, message, colour, out);
                 }
@@ -51,7 +54,8 @@ impl<A: Application> Snapshot<A> {
         next.map(|(number, body)| (number, body.clone()))
     }
 
-    /// Returns why no process with these settings can have sent this message. The link never gets it, so it is not acknowledged.
+    /// Returns why no process with these settings can have sent this message. The link never gets it, so it
+    /// is not acknowledged.
     pub(super) fn objection(&self, from: NodeId, body: &Body<A>) -> Option<String> {
         let (snapshot, has_colour) = match body {
             Body::Application { colour, .. } => (colour.unwrap_or(0), colour.is_some()),
@@ -70,9 +74,9 @@ impl<A: Application> Snapshot<A> {
         self.is_too_far(snapshot)
     }
 
-    /// Rejects a snapshot number that no process can have reached. A process begins a snapshot only when the senders on its incoming
-    /// channels have recorded the previous one. The lead therefore grows by at most one for each hop, and no path has more hops than
-    /// there are members.
+    /// Rejects a snapshot number that no process can have reached. A process begins a snapshot only when the
+    /// senders on its incoming channels have recorded the previous one. The lead therefore grows by at most
+    /// one for each hop, and no path has more hops than there are members.
     fn is_too_far(&self, snapshot: u64) -> Option<String> {
         let max = self.recorder.recorded + self.config.members.len() as u64;
         (snapshot > max).then(|| format!("snapshot {snapshot} cannot have begun"))

@@ -6,14 +6,16 @@ use synod_protocol::{NodeId, link};
 
 use crate::members::are_distinct;
 
-/// How a process distinguishes the messages that were sent before a snapshot from those that were sent after it.
+/// How a process distinguishes the messages that were sent before a snapshot from those that were sent after
+/// it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Marks {
-    /// A marker separates them in each channel (Chandy and Lamport). This is right only if channels keep their order.
+    /// A marker separates them in each channel (Chandy and Lamport). This is right only if channels keep
+    /// their order.
     Markers,
-    /// Each message says how many snapshots its sender had recorded (Lai and Yang), and a count says when all earlier ones are there
-    /// (Mattern).
+    /// Each message says how many snapshots its sender had recorded (Lai and Yang), and a count says when all
+    /// earlier ones are there (Mattern).
     Colours,
 }
 
@@ -36,8 +38,8 @@ pub struct Config<S> {
     pub channels: Channels,
     /// Selects the algorithm: that of Chandy and Lamport, or that of Lai and Yang.
     pub marks: Marks,
-    /// Whether a process takes the messages of a channel in the order in which they were sent, or as they arrive. Markers without order
-    /// give wrong snapshots; they are allowed so that one can see it.
+    /// Whether a process takes the messages of a channel in the order in which they were sent, or as they
+    /// arrive. Markers without order give wrong snapshots; they are allowed so that one can see it.
     pub ordered: bool,
     /// The settings of the links, which make channels reliable by retransmission.
     pub link: link::Config,

@@ -8,7 +8,8 @@ use synod_protocol::{NodeId, link::LinkEvent, macros::Event};
 
 use crate::{Application, Cut, Part, Sends};
 
-/// Something that happened inside a process. It never influences behaviour. The actions are those of `ChandyLamport.tla`.
+/// Something that happened inside a process. It never influences behaviour. The actions are those of
+/// `ChandyLamport.tla`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Event)]
 #[serde(bound = "")]
 pub enum SnapshotEvent<A: Application> {
@@ -18,7 +19,8 @@ pub enum SnapshotEvent<A: Application> {
         /// The new messages, each with the neighbour that it goes to.
         messages: Sends<A::Message>,
     },
-    /// The application has received a message, and `sent` others. The message was in flight in the snapshots `kept_by`.
+    /// The application has received a message, and `sent` others. The message was in flight in the snapshots
+    /// `kept_by`.
     #[event(action = "Receive")]
     Received {
         /// The sender, which identifies the incoming channel.

@@ -10,18 +10,21 @@ use crate::{Application, Cut, Part};
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Message)]
 #[serde(bound = "")]
 pub enum Body<A: Application> {
-    /// A message of the application. With [`Marks::Colours`](crate::Marks::Colours), `colour` is the number of the last snapshot that its
-    /// sender had recorded: it is white for later snapshots, and red for the others.
+    /// A message of the application. With [`Marks::Colours`](crate::Marks::Colours), `colour` is the number
+    /// of the last snapshot that its sender had recorded: it is white for later snapshots, and red for the
+    /// others.
     Application {
         /// The payload, which is all that the receiving application sees.
         message: A::Message,
         /// This is `None` with markers, which rely on the channel's order instead.
         colour: Option<u64>,
     },
-    /// The sender has recorded its state. With colours, `white` is the number of messages that it had sent on this channel until then.
+    /// The sender has recorded its state. With colours, `white` is the number of messages that it had sent on
+    /// this channel until then.
     ///
-    /// It closes its channel for the snapshot with this number. The number is in one record with the marker, which is sent only when that
-    /// record is durable, so a crash never gives the number to another recording.
+    /// It closes its channel for the snapshot with this number. The number is in one record with the marker,
+    /// which is sent only when that record is durable, so a crash never gives the number to another
+    /// recording.
     Marker {
         /// The receiver records its own state for this number, unless it has done so already.
         snapshot: u64,
@@ -30,8 +33,9 @@ pub enum Body<A: Application> {
     },
     /// All that the sender has recorded, for the collector.
     ///
-    /// The collector counts one part of each process for this number, and the link delivers each once. A process does not survive a lost
-    /// disk: it would use the numbers of its snapshots and of its link again, and the application's state would be gone.
+    /// The collector counts one part of each process for this number, and the link delivers each once. A
+    /// process does not survive a lost disk: it would use the numbers of its snapshots and of its link again,
+    /// and the application's state would be gone.
     Part {
         /// The number of the snapshot that the part belongs to.
         snapshot: u64,

@@ -1,6 +1,7 @@
 //! A process as a node. It dispatches each input to its link, the application or the recorder.
 //!
-//! The link is a nested node that provides reliable channels. The recorder holds the application's state and the snapshots in progress.
+//! The link is a nested node that provides reliable channels. The recorder holds the application's state and
+//! the snapshots in progress.
 use alloc::{format, vec::Vec};
 
 use serde::{Deserialize, Serialize};
@@ -111,7 +112,8 @@ impl<A: Application> Node for Snapshot<A> {
     fn boot(id: NodeId, config: &Self::Config, disk: Disk<A>, out: &mut Effects<Self>) -> Self {
         let link = out.nest(|inner| Link::boot(id, &config.link, disk.link, inner), translate);
         let mut node = Snapshot { id, config: config.clone(), recorder: disk.recorder, link };
-        // Sends the collector any finished part, because the crash may have come after its last marker and before its report.
+        // Sends the collector any finished part, because the crash may have come after its last marker and
+        // before its report.
         node.report(out);
         node
     }
@@ -125,7 +127,8 @@ impl<A: Application> Node for Snapshot<A> {
         if let Some(why) = objection {
             return out.note(SnapshotEvent::Refused { from, why });
         }
-        // The packet changes only the link. `take_all` then handles the messages that have become deliverable.
+        // The packet changes only the link. `take_all` then handles the messages that have become
+        // deliverable.
         self.write(None, out, |link, inner| link.on_message(from, packet, inner));
         self.take_all(from, out);
     }

@@ -1,7 +1,8 @@
-//! The durable state of a process: the application's state, the snapshots under way, and the ends of the channels.
+//! The durable state of a process: the application's state, the snapshots under way, and the ends of the
+//! channels.
 //!
-//! One record has a change of the process together with the messages that it took and sent for it. So a crash never separates a payment
-//! from its message, nor a recorded state from its markers.
+//! One record has a change of the process together with the messages that it took and sent for it. So a crash
+//! never separates a payment from its message, nor a recorded state from its markers.
 use alloc::{collections::BTreeMap, vec::Vec};
 
 use serde::{Deserialize, Serialize};
@@ -140,7 +141,8 @@ impl<M> Channel<M> {
         self.before + self.messages.len() as u64
     }
 
-    /// Returns whether a message that comes now was in flight. Without a colour, that is so until the marker comes (§3.2).
+    /// Returns whether a message that comes now was in flight. Without a colour, that is so until the marker
+    /// comes (§3.2).
     pub(crate) fn keeps(&self, snapshot: u64, colour: Option<u64>) -> bool {
         colour.map_or(self.white.is_none(), |colour| colour < snapshot)
     }

@@ -1,14 +1,15 @@
-//! The snapshot itself: a process records its state and its channels (§3.2 of Chandy and Lamport), and the parts are collected (§3.3).
+//! The snapshot itself: a process records its state and its channels (§3.2 of Chandy and Lamport), and the
+//! parts are collected (§3.3).
 //!
-//! With `Marks::Colours`, channels may reorder, so a marker's `white` says how many messages were sent before it. `number` is a message's
-//! sequence number in the reliable link.
+//! With `Marks::Colours`, channels may reorder, so a marker's `white` says how many messages were sent before
+//! it. `number` is a message's sequence number in the reliable link.
 use synod_protocol::{Caller, Effects, NodeId};
 
 use crate::{Application, Body, Change, Channel, Cut, Marks, Part, Response, Snapshot, SnapshotEvent};
 
 impl<A: Application> Snapshot<A> {
-    /// Begins the next snapshot, unless one is under way here. Processes that begin before they have heard of each other choose the
-    /// same number, and so take part in one snapshot.
+    /// Begins the next snapshot, unless one is under way here. Processes that begin before they have heard of
+    /// each other choose the same number, and so take part in one snapshot.
     ///
     /// Spec: ChandyLamport!Begin
     pub(super) fn begin(&mut self, caller: Caller, out: &mut Effects<Self>) {
@@ -23,7 +24,8 @@ impl<A: Application> Snapshot<A> {
         self.report(out);
     }
 
-    /// Records the state for each snapshot up to `last` that this process has not recorded yet. A message has revealed them.
+    /// Records the state for each snapshot up to `last` that this process has not recorded yet. A message has
+    /// revealed them.
     ///
     /// Spec: ChandyLamport!Record
     pub(super) fn record_up_to(&mut self, last: u64, from: NodeId, out: &mut Effects<Self>) {
@@ -33,11 +35,13 @@ impl<A: Application> Snapshot<A> {
         }
     }
 
-    /// The marker-sending rule: a marker goes into each channel after the state is recorded, and before anything else.
+    /// The marker-sending rule: a marker goes into each channel after the state is recorded, and before
+    /// anything else.
     fn record(&mut self, snapshot: u64, out: &mut Effects<Self>) {
         let (outputs, inputs) = (self.config.outputs(self.id), self.config.inputs(self.id));
         let counts = (self.config.marks == Marks::Colours).then(|| self.recorder.sent.clone());
-        // One record persists the change together with the closure's step of the link, so no crash separates the state from its markers.
+        // One record persists the change together with the closure's step of the link, so no crash separates
+        // the state from its markers.
         self.write(Some(Change::Recorded { snapshot, state: self.state(), inputs }), out, |link, inner| {
             for to in outputs {
                 let white = counts.as_ref().map(|sent| sent.get(&to).copied().unwrap_or(0));
@@ -46,8 +50,8 @@ impl<A: Application> Snapshot<A> {
         });
     }
 
-    /// The marker-receiving rule: the channel had the messages that came between the recording and the marker. For the marker that
-    /// made the process record, that is none.
+    /// The marker-receiving rule: the channel had the messages that came between the recording and the
+    /// marker. For the marker that made the process record, that is none.
     ///
     /// Spec: ChandyLamport!TakeMarker
     pub(super) fn take_marker(

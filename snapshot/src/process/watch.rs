@@ -1,7 +1,7 @@
 //! The properties of every snapshot, as checks of a run.
 //!
-//! The checks trust no marker and no colour. They follow each message of the application from the record in which it is sent to the
-//! record in which it is received, and note on which side of each cut these two lie.
+//! The checks trust no marker and no colour. They follow each message of the application from the record in
+//! which it is sent to the record in which it is received, and note on which side of each cut these two lie.
 use alloc::{collections::BTreeMap, format, vec::Vec};
 
 use synod_protocol::{Effect, NodeId, Nodes, Observer, Place, Step, StepKind, Violation, link, readable};
@@ -58,7 +58,8 @@ impl<A: Application> Watch<A> {
         let records_a_snapshot = |effect: &&Effect<Snapshot<A>>| {
             matches!(effect, Effect::Persist(Record { change: Some(Change::Recorded { .. }), .. }))
         };
-        // `node` shows the state after the step, so this counts back to the number of snapshots that it had recorded before.
+        // `node` shows the state after the step, so this counts back to the number of snapshots that it had
+        // recorded before.
         let mut recorded =
             node.recorder.recorded.saturating_sub(effects.iter().filter(records_a_snapshot).count() as u64);
         for effect in effects {
@@ -80,8 +81,8 @@ impl<A: Application> Watch<A> {
                         .iter()
                         .try_for_each(|(id, part)| self.check_recorded_state(*id, cut.snapshot, part))?;
                     self.at_cut.retain(|(snapshot, _), _| *snapshot != cut.snapshot);
-                    // A message that was received before this cut can cross no later one. No crash can undo its receipt either, because
-                    // all parts of the cut are durable.
+                    // A message that was received before this cut can cross no later one. No crash can undo
+                    // its receipt either, because all parts of the cut are durable.
                     self.messages.retain(|_, it| it.received_after.is_none_or(|after| after >= cut.snapshot));
                 }
                 _ => {}
@@ -150,7 +151,8 @@ impl<A: Application> Watch<A> {
         Ok(())
     }
 
-    /// Checks a part's state. Conservation alone would accept states that the processes never had, as long as their total is right.
+    /// Checks a part's state. Conservation alone would accept states that the processes never had, as long as
+    /// their total is right.
     fn check_recorded_state(&self, id: NodeId, snapshot: u64, part: &Part<A>) -> Result<(), Violation> {
         let Some(had) = self.at_cut.get(&(snapshot, id)).filter(|had| **had != part.state) else {
             return Ok(());

@@ -1,7 +1,7 @@
 //! An operator: its queues, and what it does with a barrier, aligned (§4.2 of Carbone et al.) or unaligned.
 //!
-//! An epoch is the number of a checkpoint, and a copy (`Copied`) is the state that this operator saves for it. To show backpressure, the
-//! first mapper is slow: it takes `config.skew` for each item.
+//! An epoch is the number of a checkpoint, and a copy (`Copied`) is the state that this operator saves for
+//! it. To show backpressure, the first mapper is slow: it takes `config.skew` for each item.
 use alloc::{
     collections::{BTreeMap, BTreeSet, VecDeque},
     format,
@@ -63,7 +63,8 @@ impl Input {
 }
 
 impl Stream {
-    /// Queues an item. If the state is copied and this input's barrier has not come, the item is in flight, and is stored, too.
+    /// Queues an item. If the state is copied and this input's barrier has not come, the item is in flight,
+    /// and is stored, too.
     ///
     /// Spec: Stream!Arrive
     pub(super) fn on_item(&mut self, from: NodeId, item: Item, out: &mut Effects<Self>) {
@@ -82,8 +83,8 @@ impl Stream {
 
     pub(super) fn on_barrier(&mut self, from: NodeId, epoch: u64, out: &mut Effects<Self>) {
         let Operator { inputs, copying, epoch: last, .. } = &self.operator;
-        // While an unaligned copy is open, only its missing barriers may come. Otherwise the barrier must be this input's first one of
-        // the next epoch.
+        // While an unaligned copy is open, only its missing barriers may come. Otherwise the barrier must be
+        // this input's first one of the next epoch.
         let is_expected = match copying {
             Some((_, open)) => epoch == *last && open.contains(&from),
             None => {
@@ -127,8 +128,8 @@ impl Stream {
         self.pass_on(&Body::Barrier { epoch }, out);
     }
 
-    /// The first barrier of an epoch has the state copied, with all queues, and is passed on at once. Each barrier ends the storing on its
-    /// own input. These are the rules of Chandy and Lamport's markers.
+    /// The first barrier of an epoch has the state copied, with all queues, and is passed on at once. Each
+    /// barrier ends the storing on its own input. These are the rules of Chandy and Lamport's markers.
     ///
     /// Spec: Stream!Overtake
     fn overtake(&mut self, from: NodeId, epoch: u64, out: &mut Effects<Self>) {
@@ -171,7 +172,8 @@ impl Stream {
         }
     }
 
-    /// Processes all that is not blocked. The slow mapper only begins with an item, and is done when its timer fires.
+    /// Processes all that is not blocked. The slow mapper only begins with an item, and is done when its
+    /// timer fires.
     pub(super) fn work(&mut self, out: &mut Effects<Self>) {
         let skew = self.config.skew;
         let is_slow = !skew.is_zero() && self.config.mappers().first() == Some(&self.id);
@@ -208,7 +210,8 @@ impl Stream {
 }
 
 impl Stream {
-    /// Returns the items in each of an operator's queues, and how many of them stand before an aligned barrier, if one has come.
+    /// Returns the items in each of an operator's queues, and how many of them stand before an aligned
+    /// barrier, if one has come.
     pub fn queues(&self) -> impl Iterator<Item = (NodeId, &VecDeque<Item>, Option<usize>)> {
         self.operator.inputs.iter().map(|(from, input)| (*from, &input.queue, input.barrier))
     }

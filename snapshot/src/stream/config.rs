@@ -40,7 +40,8 @@ pub struct Config {
     pub barriers: Barriers,
     /// A mapper gives an entry the key `value % keys`.
     pub keys: u32,
-    /// The minimum time from the end of one checkpoint to the beginning of the next, except while the source catches up with its log.
+    /// The minimum time from the end of one checkpoint to the beginning of the next, except while the source
+    /// catches up with its log.
     pub interval: Duration,
     /// How long the first mapper takes for an entry. The other operators take no time.
     pub skew: Duration,

@@ -8,7 +8,8 @@ use synod_protocol::{NodeId, link::LinkEvent, macros::Event};
 
 use super::{Attempt, Checkpoint};
 
-/// Something that happened inside a node. It never influences behaviour. The actions are those of `Stream.tla`.
+/// Something that happened inside a node. It never influences behaviour. The actions are those of
+/// `Stream.tla`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Event)]
 pub enum StreamEvent {
     /// The source adds a client's entry to the end of its log.
@@ -25,7 +26,8 @@ pub enum StreamEvent {
         /// The mappers take turns by offset, so a replayed entry goes to the same one.
         to: NodeId,
     },
-    /// An item is put into a queue. It `is_stored` with an unaligned copy, or it `is_held` behind a barrier that blocks its input.
+    /// An item is put into a queue. It `is_stored` with an unaligned copy, or it `is_held` behind a barrier
+    /// that blocks its input.
     #[event(action = "Arrive")]
     Arrived {
         /// The upstream node, which identifies the input.
@@ -70,7 +72,8 @@ pub enum StreamEvent {
         /// The upstream node, which identifies the input.
         from: NodeId,
     },
-    /// Each input has had its barrier, and the operator writes a copy of its state, which has this many items.
+    /// Each input has had its barrier, and the operator writes a copy of its state, which has this many
+    /// items.
     #[event(action = "Align")]
     Aligned {
         /// The number of the checkpoint that the copy belongs to.
@@ -78,7 +81,8 @@ pub enum StreamEvent {
         /// How many items the operator had processed when its state was copied.
         items: u64,
     },
-    /// An unaligned barrier passes this many queued items. With the first one of its epoch, the operator copies its state.
+    /// An unaligned barrier passes this many queued items. With the first one of its epoch, the operator
+    /// copies its state.
     #[event(name = "barrier_overtook", action = "Overtake")]
     Overtook {
         /// The number of the checkpoint that the barrier belongs to.
@@ -114,7 +118,8 @@ pub enum StreamEvent {
     /// The node has started with only its durable state, and runs no attempt yet.
     #[event(action = "Restart")]
     Booted,
-    /// The source begins an attempt, and reads its log again after this offset. It `gives_up` a checkpoint that was under way.
+    /// The source begins an attempt, and reads its log again after this offset. It `gives_up` a checkpoint
+    /// that was under way.
     #[event(action = "Begin")]
     Began {
         /// The new attempt, whose base is the last complete checkpoint.

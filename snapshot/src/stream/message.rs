@@ -22,8 +22,8 @@ pub struct Attempt {
 pub enum StreamMessage {
     /// A packet of the channels of this attempt.
     Link(Attempt, Packet<Body>),
-    /// The sender has booted, and has lost what it had in the attempt with this number. A late copy ends no later attempt, because it
-    /// names an earlier number.
+    /// The sender has booted, and has lost what it had in the attempt with this number. A late copy ends no
+    /// later attempt, because it names an earlier number.
     Lost {
         /// The last attempt that the sender joined, or 0 if it never joined one.
         attempt: u64,
@@ -42,12 +42,13 @@ pub enum Body {
         /// One above the number of the last complete checkpoint.
         epoch: u64,
     },
-    /// Reports to the source that the sender's copy is durable, with `stored` items in flight. The sink includes its pairs.
+    /// Reports to the source that the sender's copy is durable, with `stored` items in flight. The sink
+    /// includes its pairs.
     ///
-    /// The source counts it for the checkpoint with this epoch in the attempt of its packet. An epoch that was given up is used again, but
-    /// only in a later attempt. An attempt's number never repeats, because the source sends nothing before
-    /// [`Joined`](super::Record::Joined) is durable. A stream does not survive a lost disk: the source would reuse attempt numbers, and an
-    /// operator would lack its copy.
+    /// The source counts it for the checkpoint with this epoch in the attempt of its packet. An epoch that
+    /// was given up is used again, but only in a later attempt. An attempt's number never repeats, because
+    /// the source sends nothing before [`Joined`](super::Record::Joined) is durable. A stream does not
+    /// survive a lost disk: the source would reuse attempt numbers, and an operator would lack its copy.
     Copied {
         /// The number of the checkpoint that the copy belongs to.
         epoch: u64,

@@ -21,7 +21,8 @@ pub struct Stream {
     pub(super) role: Role,
     pub(super) config: Config,
     pub(super) disk: Stable<Disk>,
-    /// Whether the node takes part in the attempt that its disk names. The fields below belong to that attempt, and are volatile.
+    /// Whether the node takes part in the attempt that its disk names. The fields below belong to that
+    /// attempt, and are volatile.
     pub(super) is_running: bool,
     pub(super) link: Link<Body>,
     pub(super) operator: Operator,
@@ -90,8 +91,8 @@ impl Stream {
     }
 
     fn on_packet(&mut self, from: NodeId, attempt: Attempt, packet: &Packet<Body>, out: &mut Effects<Self>) {
-        // A packet of a new attempt may overtake the source's `Restore`. So the packet itself makes an operator roll back and join that
-        // attempt.
+        // A packet of a new attempt may overtake the source's `Restore`. So the packet itself makes an
+        // operator roll back and join that attempt.
         self.restore(from, attempt, out);
         if !self.is_running || attempt.number != self.disk.attempt.number {
             return out.note(StreamEvent::Outdated { from, attempt: attempt.number });
@@ -185,7 +186,8 @@ impl Node for Stream {
         match timer {
             Timer::Trigger => self.trigger(out),
             Timer::Work => self.on_work_done(out),
-            // An operator that has booted tells the source again that it has lost its state, until a new attempt begins.
+            // An operator that has booted tells the source again that it has lost its state, until a new
+            // attempt begins.
             Timer::Lost => self.tell_lost(out),
             Timer::Link(timer) => self.with_link(out, |link, inner| link.on_timer(timer, inner)),
         }

@@ -82,7 +82,8 @@ impl State {
         }
     }
 
-    /// Counts an entry directly, without operators: a key has as many pairs as its left entries times its right ones.
+    /// Counts an entry directly, without operators: a key has as many pairs as its left entries times its
+    /// right ones.
     pub(super) fn count(&mut self, keys: u32, entry: Entry) {
         let key = entry.value.checked_rem(keys).unwrap_or(0);
         self.items += 1;

@@ -11,7 +11,8 @@ use super::{Attempt, Counts, Entry, Item, State};
 pub enum Record {
     /// The source adds a client's entry to the end of its log.
     Appended(Entry),
-    /// The node takes part in this attempt. After a crash it never does again, because it no longer knows what it sent in it.
+    /// The node takes part in this attempt. After a crash it never does again, because it no longer knows
+    /// what it sent in it.
     Joined(Attempt),
     /// An operator saves its part of a checkpoint, and drops the copies from before the previous epoch.
     Copied {
@@ -42,7 +43,8 @@ pub struct Checkpoint {
 pub struct Copied {
     /// What the operator had computed when the barrier took effect.
     pub state: State,
-    /// The items that came before the barrier of each input and are not in the state. Aligned barriers leave none.
+    /// The items that came before the barrier of each input and are not in the state. Aligned barriers leave
+    /// none.
     pub stored: BTreeMap<NodeId, Vec<Item>>,
 }
 
@@ -62,7 +64,8 @@ pub struct Disk {
     pub log: Vec<Entry>,
     /// The source's last complete checkpoint.
     pub complete: Checkpoint,
-    /// An operator's last two copies, by epoch. It cannot tell whether the later one belongs to a complete checkpoint.
+    /// An operator's last two copies, by epoch. It cannot tell whether the later one belongs to a complete
+    /// checkpoint.
     pub copies: BTreeMap<u64, Copied>,
 }
 
@@ -84,7 +87,8 @@ impl Durable for Disk {
                 self.copies.retain(|epoch, _| *epoch == attempt.base);
             }
             Record::Copied { epoch, copy } => {
-                // A barrier shows that the checkpoint before it is complete, so no recovery goes back further than that.
+                // A barrier shows that the checkpoint before it is complete, so no recovery goes back further
+                // than that.
                 self.copies.retain(|older, _| *older >= epoch.saturating_sub(1));
                 self.copies.insert(*epoch, copy.clone());
             }

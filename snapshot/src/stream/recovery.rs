@@ -1,4 +1,5 @@
-//! Recovery: after any crash the source begins a new attempt, and all operators roll back to the last complete checkpoint.
+//! Recovery: after any crash the source begins a new attempt, and all operators roll back to the last
+//! complete checkpoint.
 use alloc::format;
 
 use synod_protocol::{Effects, NodeId};
@@ -17,7 +18,8 @@ impl Stream {
         }
     }
 
-    /// Reports to the source that this operator has lost its state, and repeats that until it joins an attempt.
+    /// Reports to the source that this operator has lost its state, and repeats that until it joins an
+    /// attempt.
     pub(super) fn tell_lost(&mut self, out: &mut Effects<Self>) {
         let Some(source) = self.config.source() else { return };
         let after = self.config.link.resend_after;
@@ -25,7 +27,8 @@ impl Stream {
         out.set_timer(Timer::Lost, after..after.saturating_mul(2));
     }
 
-    /// Starts a new attempt if the operator crashed in the current one. An operator from an earlier attempt is only sent the current one.
+    /// Starts a new attempt if the operator crashed in the current one. An operator from an earlier attempt
+    /// is only sent the current one.
     pub(super) fn on_lost(&mut self, from: NodeId, attempt: u64, out: &mut Effects<Self>) {
         let running = self.disk.attempt;
         if self.role != Role::Source || attempt > running.number {
@@ -54,8 +57,8 @@ impl Stream {
         self.plan_checkpoint(out);
     }
 
-    /// Rolls an operator back to the copy that a later attempt starts from. Its newest copy may belong to a checkpoint that was never
-    /// complete.
+    /// Rolls an operator back to the copy that a later attempt starts from. Its newest copy may belong to a
+    /// checkpoint that was never complete.
     ///
     /// Spec: Stream!Restore
     pub(super) fn restore(&mut self, from: NodeId, attempt: Attempt, out: &mut Effects<Self>) {

@@ -21,7 +21,8 @@ pub(super) struct Pending {
 }
 
 impl Stream {
-    /// Appends an entry. It is sent only once it is durable, so any entry that an operator has seen can be replayed.
+    /// Appends an entry. It is sent only once it is durable, so any entry that an operator has seen can be
+    /// replayed.
     ///
     /// Spec: Stream!AppendEntry
     pub(super) fn append(&mut self, caller: Caller, entry: Entry, out: &mut Effects<Self>) {
@@ -43,9 +44,9 @@ impl Stream {
 
     /// Sends the next entries, to one mapper after the other.
     ///
-    /// An aligned barrier waits for all entries before it. Behind a whole backlog it might never arrive before the next crash, and each
-    /// attempt would start from the same checkpoint. So a backlog is sent in pieces, with a barrier after each. An unaligned barrier
-    /// overtakes the queues, and needs no pieces.
+    /// An aligned barrier waits for all entries before it. Behind a whole backlog it might never arrive
+    /// before the next crash, and each attempt would start from the same checkpoint. So a backlog is sent in
+    /// pieces, with a barrier after each. An unaligned barrier overtakes the queues, and needs no pieces.
     ///
     /// Spec: Stream!Emit
     pub(super) fn emit_piece(&mut self, out: &mut Effects<Self>) {
@@ -64,9 +65,9 @@ impl Stream {
         }
     }
 
-    /// Returns the size of a piece, which doubles with each checkpoint that this attempt has completed. One piece is sent for each
-    /// checkpoint, so with a fixed size a source that is behind would never catch up with clients that append more than that in the time of
-    /// a checkpoint.
+    /// Returns the size of a piece, which doubles with each checkpoint that this attempt has completed. One
+    /// piece is sent for each checkpoint, so with a fixed size a source that is behind would never catch up
+    /// with clients that append more than that in the time of a checkpoint.
     fn piece(&self) -> u64 {
         let completed = self.disk.complete.epoch.saturating_sub(self.disk.attempt.base);
         FIRST_PIECE << completed.min(32)
@@ -77,13 +78,15 @@ impl Stream {
         self.emitted < self.disk.log.len() as u64
     }
 
-    /// Returns whether the counts of the source's last complete checkpoint are those of the whole log, so that no further one is needed.
+    /// Returns whether the counts of the source's last complete checkpoint are those of the whole log, so
+    /// that no further one is needed.
     pub fn is_settled(&self) -> bool {
         let Checkpoint { offset, stored, .. } = self.disk.complete;
         offset == self.disk.log.len() as u64 && stored == 0
     }
 
-    /// Schedules a checkpoint. A source that is behind skips the interval, because the next piece waits for the barrier.
+    /// Schedules a checkpoint. A source that is behind skips the interval, because the next piece waits for
+    /// the barrier.
     pub(super) fn plan_checkpoint(&mut self, out: &mut Effects<Self>) {
         if self.is_behind() {
             out.cancel_timer(Timer::Trigger);
@@ -94,8 +97,8 @@ impl Stream {
         }
     }
 
-    /// Notes the offset, and sends a barrier behind the entries up to it. The next piece of a backlog follows at once, so that the
-    /// operators have work while the checkpoint is completed.
+    /// Notes the offset, and sends a barrier behind the entries up to it. The next piece of a backlog follows
+    /// at once, so that the operators have work while the checkpoint is completed.
     ///
     /// Spec: Stream!Trigger
     pub(super) fn trigger(&mut self, out: &mut Effects<Self>) {
@@ -134,7 +137,8 @@ impl Stream {
         self.complete(out);
     }
 
-    /// Completes the checkpoint once all copies are durable. One record makes it the recovery point, and its counts visible to clients.
+    /// Completes the checkpoint once all copies are durable. One record makes it the recovery point, and its
+    /// counts visible to clients.
     ///
     /// Spec: Stream!Complete
     fn complete(&mut self, out: &mut Effects<Self>) {

@@ -8,7 +8,8 @@ use super::{Checkpoint, Item, Role, State, Stream, StreamEvent};
 const CHECKPOINTS: &str = "Checkpoints Are Sequential";
 const COUNTS: &str = "Counts Are Sequential";
 
-/// Checks the [`PROPERTIES`](Watch::PROPERTIES). It caches the sequential runs, to avoid recomputing them at each step.
+/// Checks the [`PROPERTIES`](Watch::PROPERTIES). It caches the sequential runs, to avoid recomputing them at
+/// each step.
 #[derive(Clone, Debug, Default)]
 pub struct Watch {
     /// The sequential result up to the last complete checkpoint.
@@ -25,7 +26,8 @@ impl Watch {
     /// | Counts Are Sequential | whenever nothing is in flight, the sink has counted the whole log |
     pub const PROPERTIES: &'static [&'static str] = &[CHECKPOINTS, COUNTS];
 
-    /// Checks a step of `node` with these effects. `find` gives the nodes that are up after it, and nothing is checked while one is down.
+    /// Checks a step of `node` with these effects. `find` gives the nodes that are up after it, and nothing
+    /// is checked while one is down.
     ///
     /// # Errors
     /// Returns a property that does not hold after the step.

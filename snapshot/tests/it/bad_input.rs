@@ -1,6 +1,7 @@
 //! Settings that make no sense are refused with the reason, and no sequence of inputs makes a node panic.
 //!
-//! The tests cover both the Chandy–Lamport process, which runs a bank of `config(n)` accounts, and the stream processor.
+//! The tests cover both the Chandy–Lamport process, which runs a bank of `config(n)` accounts, and the stream
+//! processor.
 use std::time::Duration;
 
 use insta::assert_snapshot;
@@ -51,7 +52,8 @@ fn settings_that_make_no_sense_are_refused() {
 fn a_message_that_no_member_can_have_sent_is_refused_and_changes_nothing() {
     let marker = |snapshot, white| Body::<Bank>::Marker { snapshot, white };
     let part = Part { state: Bank { balance: 1 }, channels: [].into() };
-    // In the ring, n2 has a channel only from n1, and only n1 collects parts. A marker with a count belongs to the variant with colours.
+    // In the ring, n2 has a channel only from n1, and only n1 collects parts. A marker with a count belongs
+    // to the variant with colours.
     let mut reasons = Vec::new();
     for (from, body) in [
         (9, marker(1, None)),
@@ -143,8 +145,8 @@ proptest! {
         let config = stream::Config { barriers, ..stream::Config::new((1..=5).map(NodeId)) };
         let inputs = Vec::from_iter(inputs.into_iter().map(stream_input));
         let survived = survives::<Stream>(&config, NodeId(id), &inputs, |_, disk| {
-            // Only one checkpoint runs at a time. So an operator needs its saved state for at most two: the last complete one, and the
-            // one under way.
+            // Only one checkpoint runs at a time. So an operator needs its saved state for at most two: the
+            // last complete one, and the one under way.
             if disk.copies.len() <= 2 { Ok(()) } else { Err("it keeps more than two copies".into()) }
         });
         prop_assert_eq!(survived, Ok(()));

@@ -1,10 +1,12 @@
-//! The claims of Carbone et al., *Lightweight Asynchronous Snapshots for Distributed Dataflows*, 2015, and unaligned barriers.
+//! The claims of Carbone et al., *Lightweight Asynchronous Snapshots for Distributed Dataflows*, 2015, and
+//! unaligned barriers.
 //!
 //! n1 is the source, n2 and n3 are the mappers, n4 is the join and n5 the sink.
 //!
-//! The join pairs left and right entries of a key (`value % 3`), so `LEFT` and `RIGHT` match. The sink counts the pairs. A copy is an
-//! operator's saved state, and `skew_ms` is the time that n2 takes for an entry. After a crash, an aligned source replays its log in
-//! pieces with a checkpoint after each; the first has 32 entries.
+//! The join pairs left and right entries of a key (`value % 3`), so `LEFT` and `RIGHT` match. The sink counts
+//! the pairs. A copy is an operator's saved state, and `skew_ms` is the time that n2 takes for an entry.
+//! After a crash, an aligned source replays its log in pieces with a checkpoint after each; the first has 32
+//! entries.
 use std::time::Duration;
 
 use synod_protocol::{Answer, Effect, Effects, Message, Node, NodeId, by_hand::Cluster};
@@ -145,7 +147,8 @@ fn a_stream_that_has_counted_its_log_takes_no_further_checkpoint() {
     assert!(!graph.is_armed(1, Timer::Trigger));
 }
 
-/// The slow mapper gets through 20 of its 100 entries between two crashes. A barrier behind all of them would never arrive.
+/// The slow mapper gets through 20 of its 100 entries between two crashes. A barrier behind all of them would
+/// never arrive.
 #[test]
 fn an_aligned_checkpoint_completes_behind_a_backlog() {
     let mut graph = graph(Barriers::Aligned, 10);
@@ -174,15 +177,17 @@ fn a_new_entry_waits_for_the_backlog() {
     reboot(&mut graph, 1);
     append(&mut graph, &[RIGHT]);
     graph.deliver_if(|it| it.message.kind() != "Copied");
-    // The source has sent one piece before the barrier and one behind it. The rest waits until the checkpoint is complete.
+    // The source has sent one piece before the barrier and one behind it. The rest waits until the checkpoint
+    // is complete.
     assert_eq!((graph.node(5).state().items, graph.is_armed(1, Timer::Trigger)), (64, false));
     graph.deliver();
     checkpoint(&mut graph);
     assert_eq!(read(&mut graph), [3, 101, 0, 100]);
 }
 
-/// Returns how many entries the last complete checkpoint lacks after 120 ticks. In each tick, clients append 12 entries and each message
-/// makes one hop, so more than a first piece is appended in the time of a checkpoint.
+/// Returns how many entries the last complete checkpoint lacks after 120 ticks. In each tick, clients append
+/// 12 entries and each message makes one hop, so more than a first piece is appended in the time of a
+/// checkpoint.
 fn lag_under_load(crash_at: Option<u32>) -> u64 {
     let mut config = Config { skew: Duration::ZERO, ..Config::new((1..=5).map(NodeId)) };
     config.link.window = 64;

@@ -1,13 +1,16 @@
-//! Channels without order: markers fail there, and the colours of Lai and Yang with the counts of Mattern do not.
+//! Channels without order: markers fail there, and the colours of Lai and Yang with the counts of Mattern do
+//! not.
 //!
-//! Two accounts start with 100 each. `pay(bank, from, amount)` pays the other one, and `begin(bank, node)` starts a snapshot.
-//! `recorded_money` returns the last complete snapshot's balances, and its payments in flight.
+//! Two accounts start with 100 each. `pay(bank, from, amount)` pays the other one, and `begin(bank, node)`
+//! starts a snapshot. `recorded_money` returns the last complete snapshot's balances, and its payments in
+//! flight.
 use synod_protocol::link::Packet;
 use synod_snapshot::{Bank, Config, Marks};
 
 use crate::markers::{Group, begin, config, group, pay, recorded_money};
 
-/// n1 pays 3, records, and pays 10. The payments are messages 1 and 3, and the marker is 2. n2 receives those in `numbers`, in that order.
+/// n1 pays 3, records, and pays 10. The payments are messages 1 and 3, and the marker is 2. n2 receives those
+/// in `numbers`, in that order.
 fn arriving(marks: Marks, ordered: bool, numbers: &[u64]) -> Group<Bank> {
     let mut bank = group(Config { marks, ordered, ..config(2) });
     pay(&mut bank, 1, 3);

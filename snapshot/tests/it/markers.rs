@@ -73,7 +73,8 @@ fn a_channel_has_what_comes_between_the_recording_and_its_marker() {
     assert_eq!(recorded_money(&bank), (vec![101, 89], vec![10]));
 }
 
-/// The recorded state may never have existed, and the application goes on as if there were no snapshot (§1, §4).
+/// The recorded state may never have existed, and the application goes on as if there were no snapshot (§1,
+/// §4).
 #[test]
 fn the_recorded_state_need_not_have_been() {
     let mut bank = group(config(2));

@@ -10,7 +10,8 @@ use crate::Rng;
 pub(crate) struct Content {
     pub(crate) bytes: Vec<u8>,
     pub(crate) changes: Vec<Change>,
-    /// The disk's contents of the sectors that a failed sync has left only in the cache. No later sync writes them.
+    /// The disk's contents of the sectors that a failed sync has left only in the cache. No later sync writes
+    /// them.
     pub(crate) unwritten: Vec<(usize, Vec<u8>)>,
 }
 
@@ -46,7 +47,8 @@ impl Content {
         self.bytes.resize(at, 0);
     }
 
-    /// Remembers the present bytes of `range`. The next sync writes the sectors of `dirty`, also if an earlier sync has dropped them.
+    /// Remembers the present bytes of `range`. The next sync writes the sectors of `dirty`, also if an
+    /// earlier sync has dropped them.
     fn change(&mut self, is_cut: bool, range: Range<usize>, dirty: Range<usize>) {
         self.unwritten.retain(|(at, _)| at + SECTOR <= dirty.start || *at >= dirty.end);
         let old_length = self.bytes.len();
@@ -54,7 +56,8 @@ impl Content {
         self.changes.push(Change { is_cut, range, old_bytes, old_length });
     }
 
-    /// Loses unsynced sectors. In half of the cases reads go on showing them, as Linux's do (Rebello et al. 2020).
+    /// Loses unsynced sectors. In half of the cases reads go on showing them, as Linux's do (Rebello et al.
+    /// 2020).
     pub(crate) fn fail_sync(&mut self, rng: &mut Rng) {
         let is_cached = rng.below(2) == 0;
         let cached = self.tear(self.draw(rng), None);
@@ -75,8 +78,8 @@ impl Content {
         self.versions(bias.pick(rng, newest), |_| bias.pick(rng, newest))
     }
 
-    /// Returns the versions in which only the change at `index` is lost. A later change of the same sector carries the bytes of the lost
-    /// change with it. A lost append leaves the file its new length.
+    /// Returns the versions in which only the change at `index` is lost. A later change of the same sector
+    /// carries the bytes of the lost change with it. A lost append leaves the file its new length.
     pub(crate) fn all_but(&self, index: usize) -> Versions {
         let newest = self.changes.len();
         // Losing a truncation restores the old length, unless a later change has set another length.
@@ -100,7 +103,8 @@ impl Content {
         self.changes.get(version).map_or(self.bytes.len(), |next| next.old_length)
     }
 
-    /// Makes these versions durable, and returns the bytes that were cached. A lost append leaves zeros, or else `garbage`.
+    /// Makes these versions durable, and returns the bytes that were cached. A lost append leaves zeros, or
+    /// else `garbage`.
     pub(crate) fn tear(&mut self, (length, versions): Versions, mut garbage: Option<&mut Rng>) -> Vec<u8> {
         let mut torn = self.bytes.clone();
         torn.resize(self.length(length), 0);
@@ -123,7 +127,8 @@ impl Content {
         std::mem::replace(self, Content { bytes: torn, ..Content::default() }).bytes
     }
 
-    /// Lists the sectors that differ from the cached ones as ranges of offsets, and the length if that differs.
+    /// Lists the sectors that differ from the cached ones as ranges of offsets, and the length if that
+    /// differs.
     pub(crate) fn differences(&self, cached: &[u8]) -> Vec<String> {
         let shared = self.bytes.len().min(cached.len());
         let mut ranges: Vec<Range<usize>> = Vec::new();

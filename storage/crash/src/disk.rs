@@ -28,7 +28,8 @@ pub(crate) struct NameChange {
     pub(crate) to: Option<Arc<str>>,
 }
 
-/// The unsynced changes that survive a power failure. A pair has the index of a file, and of its change or sector.
+/// The unsynced changes that survive a power failure. A pair has the index of a file, and of its change or
+/// sector.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Kept {
     Random,
@@ -55,7 +56,8 @@ impl Disk {
         self.names.values().map(|&file| self.files[file].bytes.len()).sum()
     }
 
-    /// Lists the systematic losses. Changes and sectors each have their own limit, so that a large write does not crowd out a small one.
+    /// Lists the systematic losses. Changes and sectors each have their own limit, so that a large write does
+    /// not crowd out a small one.
     pub(crate) fn losses(&self, max: usize, rng: &mut Rng) -> Vec<Kept> {
         let names = 0..self.unsynced_names.len();
         let mut changes = Vec::from_iter(names.flat_map(|it| [Kept::AllButName(it), Kept::OnlyName(it)]));
@@ -73,15 +75,16 @@ impl Disk {
         [extremes, rng.sample(changes, max), rng.sample(sectors, max)].concat()
     }
 
-    /// Drops the unsynced changes that `kept` does not keep, and describes each loss. With `has_garbage`, a lost append leaves random
-    /// bytes instead of zeros. Version n of a sector or of a length includes the first n unsynced changes of its file.
+    /// Drops the unsynced changes that `kept` does not keep, and describes each loss. With `has_garbage`, a
+    /// lost append leaves random bytes instead of zeros. Version n of a sector or of a length includes the
+    /// first n unsynced changes of its file.
     pub(crate) fn lose_power(&mut self, kept: Kept, has_garbage: bool, rng: &mut Rng) -> Vec<String> {
         let keeps_rest = !matches!(kept, Kept::Nothing | Kept::OnlyName(_) | Kept::OnlyWrite(..));
         let mut lost = Vec::new();
         // One bias for this power failure sets how likely each change of a name is to survive.
         let bias = rng.bias();
-        // `taken` has the old names of lost renames, which their files still hold. A later change that reuses such a name is lost too, or
-        // the first file would end up with no name.
+        // `taken` has the old names of lost renames, which their files still hold. A later change that reuses
+        // such a name is lost too, or the first file would end up with no name.
         let mut taken: Vec<Arc<str>> = Vec::new();
         for (index, change) in self.unsynced_names.drain(..).enumerate() {
             let is_kept = match kept {
@@ -102,7 +105,8 @@ impl Disk {
         }
         self.names.clone_from(&self.durable_names);
         for (name, &file) in &self.names {
-            // A file can lose nothing unless it has unsynced changes, or sectors that a failed sync left only in the cache (`unwritten`).
+            // A file can lose nothing unless it has unsynced changes, or sectors that a failed sync left only
+            // in the cache (`unwritten`).
             if self.files[file].changes.is_empty() && self.files[file].unwritten.is_empty() {
                 continue;
             }

@@ -19,7 +19,8 @@ use crate::{
 const MAX_FILE_BYTES: usize = 16 << 20;
 /// The tester takes a call of the store with this many file operations for an endless loop.
 const MAX_OPERATIONS: usize = 100_000;
-/// A store may wait for space, so the tester frees the disk after it has refused this number of writes of one call.
+/// A store may wait for space, so the tester frees the disk after it has refused this number of writes of one
+/// call.
 const MAX_REFUSALS: usize = 100;
 
 /// A simulated [`Folder`], as one process sees it. Clones are handles to the same folder.
@@ -56,12 +57,14 @@ pub(crate) struct State {
     pub(crate) is_dead: bool,
     /// Operations neither count nor fail while the tester reads the contents.
     pub(crate) is_paused: bool,
-    /// The operations that the current call of the store may still make. There is no limit without the tester.
+    /// The operations that the current call of the store may still make. There is no limit without the
+    /// tester.
     budget: Option<usize>,
 }
 
 impl SimFolder {
-    /// Returns a copy of the folder as a power failure leaves it. The seed decides which unsynced changes survive.
+    /// Returns a copy of the folder as a power failure leaves it. The seed decides which unsynced changes
+    /// survive.
     pub fn after_power_failure(&self, seed: u64) -> SimFolder {
         let mut disk = self.state().disk.clone();
         // A lost append leaves zeros, and no garbage (`false`).
@@ -69,13 +72,15 @@ impl SimFolder {
         SimFolder::with(disk)
     }
 
-    /// Injects a fault into a later operation; 0 is the next one. The seed decides how much of a failed operation happens.
+    /// Injects a fault into a later operation; 0 is the next one. The seed decides how much of a failed
+    /// operation happens.
     pub fn inject(&self, fault: Fault, operation: usize, seed: u64) {
         let state = &mut *self.state();
         state.plan = Some((fault, state.changes.len().saturating_add(operation), seed));
     }
 
-    /// Limits the sum of the files' lengths. A write beyond it writes what fits, and fails with [`io::ErrorKind::StorageFull`].
+    /// Limits the sum of the files' lengths. A write beyond it writes what fits, and fails with
+    /// [`io::ErrorKind::StorageFull`].
     pub fn set_capacity(&self, bytes: Option<usize>) {
         self.state().disk.capacity = bytes;
     }
@@ -121,8 +126,8 @@ impl SimFolder {
         state.refusals = 0;
     }
 
-    /// Counts an operation and runs its effect. `changes` says whether it changes the disk. The effect gets random numbers if the
-    /// operation is to fail with an I/O error.
+    /// Counts an operation and runs its effect. `changes` says whether it changes the disk. The effect gets
+    /// random numbers if the operation is to fail with an I/O error.
     fn operation<T>(
         &self,
         what: fmt::Arguments<'_>,
@@ -131,7 +136,8 @@ impl SimFolder {
     ) -> io::Result<T> {
         let state = &mut *self.state();
         if let Some(budget) = &mut state.budget {
-            // A store that retries until it succeeds never returns after a crash, so its budget runs out sooner then.
+            // A store that retries until it succeeds never returns after a crash, so its budget runs out
+            // sooner then.
             *budget = budget.saturating_sub(if state.is_dead { 100 } else { 1 });
             if *budget == 0 && !thread::panicking() {
                 let text = format!("a call has not ended after {MAX_OPERATIONS} file operations");
@@ -214,7 +220,8 @@ struct Handle {
 }
 
 impl Handle {
-    /// Changes the file up to the offset `end`. On a full disk the effect gets a lower offset, and the operation fails.
+    /// Changes the file up to the offset `end`. On a full disk the effect gets a lower offset, and the
+    /// operation fails.
     fn change(
         &self,
         what: fmt::Arguments<'_>,

@@ -1,7 +1,7 @@
 //! Runs a workload from one crash to the next, and checks what each recovery finds.
 //!
-//! The `Subject` is the storage code under test, and its `Model` is the expected contents. A *process* is one lifetime of the store, from
-//! opening it to the next crash.
+//! The `Subject` is the storage code under test, and its `Model` is the expected contents. A *process* is one
+//! lifetime of the store, from opening it to the next crash.
 use std::{
     panic::{self, AssertUnwindSafe},
     rc::Rc,
@@ -65,8 +65,8 @@ impl<'a, S: Subject> Run<'a, S> {
         self.ops = &self.ops[..self.next];
     }
 
-    /// Runs one process: it recovers, and goes on with the workload. The power fails after its last operation, unless the fault has ended
-    /// it before. An error says which guarantee the store has violated.
+    /// Runs one process: it recovers, and goes on with the workload. The power fails after its last
+    /// operation, unless the fault has ended it before. An error says which guarantee the store has violated.
     pub(crate) fn process(&mut self, event: Option<Event>, rng: &mut Rng) -> Result<Trace, String> {
         let folder = SimFolder::with(std::mem::take(&mut self.disk));
         match event {
@@ -83,7 +83,8 @@ impl<'a, S: Subject> Run<'a, S> {
             recovery = folder.state().changes.len();
             self.work(store, &folder, &mut current_op)
         }));
-        // A crash runs no destructor, so the store's destructor must not reach the disk, and its panic does not count.
+        // A crash runs no destructor, so the store's destructor must not reach the disk, and its panic does
+        // not count.
         folder.state().is_dead = true;
         let _ = panic::catch_unwind(AssertUnwindSafe(|| drop(store)));
         let ended = ended.unwrap_or_else(|panic| {
@@ -92,7 +93,8 @@ impl<'a, S: Subject> Run<'a, S> {
         });
         let state = std::mem::take(&mut *folder.state());
         self.disk = state.disk;
-        // `hit` describes the file operation that a fault has hit. Without it, the process ended before the planned fault.
+        // `hit` describes the file operation that a fault has hit. Without it, the process ended before the
+        // planned fault.
         let planned = state.plan.filter(|_| state.hit.is_some()).map(|(fault, ..)| fault);
         let fault = planned.or(state.is_full.then_some(Fault::IoError));
         if let (Some(fault), Some(hit)) = (fault, state.hit) {
@@ -125,7 +127,8 @@ impl<'a, S: Subject> Run<'a, S> {
         }
     }
 
-    /// Checks the recovered store, and runs the rest of the workload. `current_op` follows the operations until the fault has hit one.
+    /// Checks the recovered store, and runs the rest of the workload. `current_op` follows the operations
+    /// until the fault has hit one.
     fn work(
         &mut self,
         store: &mut S::Store,
@@ -142,7 +145,8 @@ impl<'a, S: Subject> Run<'a, S> {
         };
         let mut model = self.allowed[index].clone();
         self.allowed.truncate(index + 1);
-        // A store that syncs when it opens has made this state durable, so no later recovery may find an earlier one.
+        // A store that syncs when it opens has made this state durable, so no later recovery may find an
+        // earlier one.
         if S::SYNCS_ON_OPEN {
             self.superseded.extend(self.allowed.drain(..index));
         }

@@ -12,8 +12,8 @@ pub trait Subject {
     /// The contents of the store as plain data. The default is an empty store.
     type Model: Clone + Debug + Default + PartialEq;
 
-    /// Whether [`open`](Subject::open) makes all that it has recovered durable. After a killed process, recovery may read data that
-    /// is only in the cache of the operating system.
+    /// Whether [`open`](Subject::open) makes all that it has recovered durable. After a killed process,
+    /// recovery may read data that is only in the cache of the operating system.
     const SYNCS_ON_OPEN: bool = true;
 
     /// Draws one call, from `rng` alone. Shrinking removes calls, so each must be valid in any state.
@@ -28,7 +28,8 @@ pub trait Subject {
     /// The store has reported an error.
     fn open(&self, folder: SimFolder) -> Result<Self::Store, Error>;
 
-    /// Applies an operation to the store. `model` already includes the operation, so that answers can be compared with it.
+    /// Applies an operation to the store. `model` already includes the operation, so that answers can be
+    /// compared with it.
     ///
     /// # Errors
     /// The store has reported an error, or has given a wrong answer.

@@ -1,8 +1,8 @@
 //! Tries each fault at each file operation of a workload, and shrinks a workload that fails.
 //!
-//! A *place* is one file operation, and a *loss* is a choice of the unsynced changes that a power failure drops there. Systematic losses
-//! keep everything, nothing, only one change, or all but one change or sector. A *process* opens the store and continues the workload
-//! until the next crash.
+//! A *place* is one file operation, and a *loss* is a choice of the unsynced changes that a power failure
+//! drops there. Systematic losses keep everything, nothing, only one change, or all but one change or sector.
+//! A *process* opens the store and continues the workload until the next crash.
 use std::{fmt, ops::Range};
 
 use crate::{
@@ -11,7 +11,8 @@ use crate::{
     run::{Event, Run, Trace},
 };
 
-/// A shorter workload draws other losses, so shrinking gives it several tries to fail: about as many as make up this many operations.
+/// A shorter workload draws other losses, so shrinking gives it several tries to fail: about as many as make
+/// up this many operations.
 const SHRINK_OPS: usize = 40;
 
 const NO_SEEDS: &str = "the range of seeds is empty, so nothing would be tested: give one such as 0..10";
@@ -37,11 +38,13 @@ impl Default for Tester {
 pub struct CrashTest {
     /// The workloads, and the kinds of faults to try in them.
     pub tester: Tester,
-    /// At each place, the tester tries at most this number of losses of whole changes, and as many of one sector. The default is 32.
+    /// At each place, the tester tries at most this number of losses of whole changes, and as many of one
+    /// sector. The default is 32.
     pub losses: usize,
     /// Whether to try a disk that stays full. By default it comes with [`Fault::IoError`].
     pub full_disk: bool,
-    /// Whether a lost append may leave garbage instead of zeros. The default is false, because many file systems rule that out.
+    /// Whether a lost append may leave garbage instead of zeros. The default is false, because many file
+    /// systems rule that out.
     pub garbage: bool,
 }
 
@@ -51,7 +54,8 @@ impl From<Tester> for CrashTest {
     }
 }
 
-/// The places at which a store has survived a fault. A place counts once, however many losses were tried there, and full disks do not count.
+/// The places at which a store has survived a fault. A place counts once, however many losses were tried
+/// there, and full disks do not count.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Report {
     /// The places with a [`Fault::PowerFailure`], other than those in a recovery.
@@ -96,7 +100,8 @@ impl Tester {
         CrashTest::from(self.clone()).check(subject, seeds).map_err(|found| *found.failure)
     }
 
-    /// Tests one given workload, with other losses for each seed. This keeps a [`Failure`] as a regression test.
+    /// Tests one given workload, with other losses for each seed. This keeps a [`Failure`] as a regression
+    /// test.
     ///
     /// # Errors
     /// Fails if the store violates a guarantee.
@@ -158,8 +163,8 @@ impl CrashTest {
                 Counterexample { failure, image: SimFolder::with(found) }
             })
         };
-        // Runs a process with the fault `event`, if any. After a power failure with `tries_all`, each systematic loss is recovered in a
-        // fork. The run itself goes on with one drawn loss.
+        // Runs a process with the fault `event`, if any. After a power failure with `tries_all`, each
+        // systematic loss is recovered in a fork. The run itself goes on with one drawn loss.
         let crash = |run: &mut Run<'_, S>, event, tries_all: bool, rng: &mut Rng| {
             let trace: Trace = start(run, event, rng)?;
             if trace.has_lost_power {
@@ -199,7 +204,8 @@ impl CrashTest {
                 let second = process(&mut resumed, None, rng)?;
                 process(&mut resumed, None, rng)?;
 
-                // Recovery from a power failure is cut at each change, and recovery from another fault at a random one.
+                // Recovery from a power failure is cut at each change, and recovery from another fault at a
+                // random one.
                 let mut cuts: Vec<_> = (0..second.recovery).filter(|&at| second.changes[at]).collect();
                 if fault != Fault::PowerFailure && !cuts.is_empty() {
                     cuts = vec![cuts[rng.below(cuts.len())]];
@@ -215,7 +221,8 @@ impl CrashTest {
         }
         // The disk fills up at each operation that makes a file longer.
         for &at in trace.growths.iter().filter(|_| self.full_disk) {
-            // The second process finds the disk still full, and may refuse to start. The third one must recover.
+            // The second process finds the disk still full, and may refuse to start. The third one must
+            // recover.
             let mut run = Run::new(subject, ops);
             process(&mut run, Some(Event::FullDisk(at)), rng)?;
             process(&mut run, None, rng)?;

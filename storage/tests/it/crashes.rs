@@ -137,7 +137,8 @@ impl Subject for Lsm {
             Op::Flush => tree.flush()?,
             Op::Compact => tree.compact()?,
             Op::Reopen => {
-                // A destructor cannot report that it has lost the log's buffer, so a careful caller syncs first.
+                // A destructor cannot report that it has lost the log's buffer, so a careful caller syncs
+                // first.
                 tree.sync()?;
                 store.tree = None;
                 *store = self.open(store.folder.clone())?;

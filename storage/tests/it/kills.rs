@@ -32,7 +32,8 @@ fn count(tree: &Tree) -> Result<u64, Error> {
 /// Batch n sets the count and key n to n, and deletes the key of 50 batches before.
 fn write_batches(path: &Path) -> Result<(), Error> {
     let folder = OsFolder::open(path).expect("the folder is free");
-    // The operating system keeps the unsynced writes of a killed process. `Forgetful` loses them, as a power failure would.
+    // The operating system keeps the unsynced writes of a killed process. `Forgetful` loses them, as a power
+    // failure would.
     let mut tree = match env::var(FORGETS).as_deref() {
         Ok("true") => Tree::open_in(Forgetful { folder, pause: Duration::ZERO }, options())?,
         _ => Tree::open_in(folder, options())?,

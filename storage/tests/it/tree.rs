@@ -1,6 +1,7 @@
 //! The tree's interface, the shapes of its levels, and its refusals.
 //!
-//! `simulated` opens a tree in a folder in memory, and returns both. `tiny()` has memtables and tables of 100 bytes, and a size ratio of
+//! `simulated` opens a tree in a folder in memory, and returns both. `tiny()` has memtables and tables of 100
+//! bytes, and a size ratio of
 //! 3. Monkey filters give small runs more Bloom filter bits per key.
 use std::{fs, ops::Bound};
 

@@ -1,5 +1,6 @@
-//! Model-checks the replication of one Kafka partition with in-sync replicas (ISR), for `scripts/bench-detection`: `isr BUG`.
-//! Exit code 1 means a violation. This file has the types, and `bench/detection/isr.toml` describes the bugs.
+//! Model-checks the replication of one Kafka partition with in-sync replicas (ISR), for
+//! `scripts/bench-detection`: `isr BUG`. Exit code 1 means a violation. This file has the types, and
+//! `bench/detection/isr.toml` describes the bugs.
 use std::process::ExitCode;
 
 use synod::prelude::*;

@@ -1,4 +1,5 @@
-//! A short sweep and a small model check accept the template's register. The template's own tests are among the slow ones.
+//! A short sweep and a small model check accept the template's register. The template's own tests are among
+//! the slow ones.
 use synod::prelude::*;
 
 use crate::{Ask, Register};

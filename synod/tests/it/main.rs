@@ -1,4 +1,5 @@
-//! The project that `synod new register` writes, compiled and tested as it is written, and algorithms with something wrong.
+//! The project that `synod new register` writes, compiled and tested as it is written, and algorithms with
+//! something wrong.
 extern crate self as register;
 
 #[path = "../../../cli/verbs/template/src/lib.rs"]

@@ -1,4 +1,5 @@
-//! A register on the first node, which copies it to the others. It has planted bugs, and runs without injected faults.
+//! A register on the first node, which copies it to the others. It has planted bugs, and runs without
+//! injected faults.
 use std::{collections::HashMap, time::Duration};
 
 use serde::{Deserialize, Serialize};

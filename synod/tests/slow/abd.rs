@@ -1,10 +1,12 @@
 //! The ABD register (Attiya, Bar-Noy, Dolev 1995; many writers: Lynch, Shvartsman 1997).
 //!
-//! Every node holds a value and its tag. A write asks a majority for their tags and stores the value under a greater one;
-//! a read asks a majority for the greatest tag and stores what it found at a majority before it answers.
+//! Every node holds a value and its tag. A write asks a majority for their tags and stores the value under a
+//! greater one; a read asks a majority for the greatest tag and stores what it found at a majority before it
+//! answers.
 //!
-//! Model-checking tests use it as their subject. In `Simulated`, `promise` maps calls to operations for the linearizability check,
-//! `comes_back` rules out permanent failures of a node, and `unsettled` names work that must finish after the faults.
+//! Model-checking tests use it as their subject. In `Simulated`, `promise` maps calls to operations for the
+//! linearizability check, `comes_back` rules out permanent failures of a node, and `unsettled` names work
+//! that must finish after the faults.
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,
@@ -102,7 +104,8 @@ impl Server {
         (1..=self.config.nodes).map(NodeId)
     }
 
-    /// Each client has one node that carries out its writes, so that a call that is tried again is not carried out by two.
+    /// Each client has one node that carries out its writes, so that a call that is tried again is not
+    /// carried out by two.
     fn home(&self, client: ClientId) -> NodeId {
         NodeId(client.0 % self.config.nodes + 1)
     }

@@ -1,8 +1,9 @@
 //! Tests convergence with a set whose nodes send each element either once, or until all have it.
 //!
-//! After the faults, the simulator heals all nodes, and `disagreement` must then find no difference. A `Subject` is a table of
-//! type-erased functions for one algorithm. `draw` builds a seed's configuration, `drawn_config` and `drawn_node` give its node settings,
-//! `investigate` shrinks its failure, and `holds` replays the text of a counterexample.
+//! After the faults, the simulator heals all nodes, and `disagreement` must then find no difference. A
+//! `Subject` is a table of type-erased functions for one algorithm. `draw` builds a seed's configuration,
+//! `drawn_config` and `drawn_node` give its node settings, `investigate` shrinks its failure, and `holds`
+//! replays the text of a counterexample.
 use std::{collections::BTreeSet, sync::atomic::AtomicBool, time::Duration};
 
 use serde::{Deserialize, Serialize};

@@ -1,9 +1,11 @@
-//! Tests that diagrams have a row for each action, and show the cause of a violation. Sweeps wrote the replay files.
+//! Tests that diagrams have a row for each action, and show the cause of a violation. Sweeps wrote the replay
+//! files.
 //!
-//! `Fenced` has counters behind a leased lock with fencing tokens, and `Toy` is a register. Their parameter selects a planted bug, or
-//! none (`FENCED`, `NONE`): `ASSERTS` panics on a `Copied` message, and `MUTE` never answers. A `Subject` is a table of type-erased
-//! functions for one algorithm. A counterexample's `Schedule` is either a list of actions or a timed configuration, and
-//! `rows.significant_lines(n)` renders a diagram shortened to about n rows, after a header line.
+//! `Fenced` has counters behind a leased lock with fencing tokens, and `Toy` is a register. Their parameter
+//! selects a planted bug, or none (`FENCED`, `NONE`): `ASSERTS` panics on a `Copied` message, and `MUTE`
+//! never answers. A `Subject` is a table of type-erased functions for one algorithm. A counterexample's
+//! `Schedule` is either a list of actions or a timed configuration, and `rows.significant_lines(n)` renders a
+//! diagram shortened to about n rows, after a header line.
 use synod::{
     Counterexample, Simulated, Subject,
     counterexample::{MOST_ROWS, Schedule, no_violation, replay::Until},
@@ -32,7 +34,8 @@ fn render<A: Simulated>(found: &Counterexample) -> String {
 fn every_action_has_a_row() {
     let mut found = read::<Fenced<NO_FENCE>>(include_str!("fenced/no_fence.replay.jsonl"));
     let Schedule::Actions(actions) = &mut found.course else { panic!("it has no times") };
-    // Only the first 27 actions replay, because the file was written by a version of the algorithm that differs after them.
+    // Only the first 27 actions replay, because the file was written by a version of the algorithm that
+    // differs after them.
     actions.truncate(27);
     let replayed =
         (Subject::of::<Fenced<NO_FENCE>>().replay)(&found, Until::default()).expect("it can be played");
@@ -61,7 +64,8 @@ fn who_is_cut_off_and_what_is_owed_is_drawn() {
     );
 }
 
-/// In the recorded run, a crash makes the lock forget its holder. An expired lease does the same, so shrinking can do without the crash.
+/// In the recorded run, a crash makes the lock forget its holder. An expired lease does the same, so
+/// shrinking can do without the crash.
 #[test]
 fn a_crash_that_something_else_can_replace_is_shrunk_away() {
     let subject = Subject::of::<Fenced<READS_DO_NOT_FENCE>>();
@@ -72,8 +76,8 @@ fn a_crash_that_something_else_can_replace_is_shrunk_away() {
     assert!(shrunk.len() < found.len() && !text.contains("CRASHES"), "{text}");
 }
 
-/// If no call was ever answered, a shortened diagram shows the beginning of the run, because the end has only more unanswered requests.
-/// Otherwise it shows the end.
+/// If no call was ever answered, a shortened diagram shows the beginning of the run, because the end has only
+/// more unanswered requests. Otherwise it shows the end.
 #[test]
 fn a_cluster_that_never_served_is_shown_from_its_beginning() {
     fn first_row<A: Simulated>(seed: u64) -> String {
@@ -96,8 +100,8 @@ fn a_cluster_that_never_served_is_shown_from_its_beginning() {
     assert!(served.trim().starts_with('…'), "{served}");
 }
 
-/// The note on a lost record is for the author of an invariant. `Fenced` lacks the invariant of the first file, and the second file
-/// violates a built-in property.
+/// The note on a lost record is for the author of an invariant. `Fenced` lacks the invariant of the first
+/// file, and the second file violates a built-in property.
 #[test]
 fn a_lost_record_has_no_note_unless_the_replay_violates_an_invariant() {
     let found = read::<Fenced<FENCED>>(include_str!("fenced/falling_fence.replay.jsonl"));

@@ -1,8 +1,8 @@
 //! Runs that would go on for ever end as failures that say so.
 //!
-//! `Toy` is a register with a planted bug. With `ECHOES` a node sends itself a message for ever, and with `SWELLS` two for each one.
-//! `FLOODS` sends without end within one step, `TICKS` keeps setting a timer of no length, and `HANGS` blocks in a handler. `draw` builds
-//! a seed's configuration, which `subject.seed` runs.
+//! `Toy` is a register with a planted bug. With `ECHOES` a node sends itself a message for ever, and with
+//! `SWELLS` two for each one. `FLOODS` sends without end within one step, `TICKS` keeps setting a timer of no
+//! length, and `HANGS` blocks in a handler. `draw` builds a seed's configuration, which `subject.seed` runs.
 use std::time::Duration;
 
 use insta::assert_snapshot;
@@ -35,8 +35,8 @@ fn endless_messages_timers_and_effects_are_named() {
     assert_snapshot!(error, @"Time goes on violated: 100000 events in a row happened at 0.010s, and this one comes next: Tick fires at n1");
 }
 
-/// No counter can detect a handler that never returns. A watchdog, which polls at the interval of `looking_every`, abandons the sweep and
-/// reports the seed with its last steps.
+/// No counter can detect a handler that never returns. A watchdog, which polls at the interval of
+/// `looking_every`, abandons the sweep and reports the seed with its last steps.
 #[test]
 fn a_step_that_does_not_end() {
     let sweep = Sweep::of::<Toy<HANGS>>(crate::test("hangs")).looking_every(Duration::from_millis(5));

@@ -1,8 +1,9 @@
 //! Tests exhaustive model checks, and the report of an incomplete one.
 //!
-//! `explored` takes a fault budget, each client's requests, the test's name and the search limits. It returns `Ok(None)` after a complete
-//! check, `Ok` with a note on what was not covered, or `Err` with a report. `Abd` is the ABD register. `Toy` is a register whose first
-//! node sends a `Copy` of each write to the others, and which never answers if it is `MUTE`.
+//! `explored` takes a fault budget, each client's requests, the test's name and the search limits. It returns
+//! `Ok(None)` after a complete check, `Ok` with a note on what was not covered, or `Err` with a report. `Abd`
+//! is the ABD register. `Toy` is a register whose first node sends a `Copy` of each write to the others, and
+//! which never answers if it is `MUTE`.
 use insta::assert_snapshot;
 use synod::{
     Algorithm, Draws, Invariants, Promise, Simulated,
@@ -59,7 +60,8 @@ fn a_cluster_that_answers_nobody_breaks_no_promise_and_fails() {
     assert_snapshot!(idle.unwrap_err(), @"the clients have 1 call to make, and the budget has no `requests`, so none would be sent: add requests=1");
 }
 
-/// The register with an invariant that remembers earlier steps, and so must be checked on paths instead of states.
+/// The register with an invariant that remembers earlier steps, and so must be checked on paths instead of
+/// states.
 struct Watched<const INVARIANT: u8>;
 
 /// n3 gets no copy before n2 has one.
@@ -104,7 +106,8 @@ fn put<const INVARIANT: u8>(name: &str, budget: &str) -> Result<Option<String>, 
     )
 }
 
-/// Checks that copies arrive in the order of node ids. A `last` of n9, which is no node of the cluster, turns the check off.
+/// Checks that copies arrive in the order of node ids. A `last` of n9, which is no node of the cluster, turns
+/// the check off.
 #[derive(Clone, Debug)]
 struct Copies {
     last: NodeId,

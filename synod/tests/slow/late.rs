@@ -1,13 +1,16 @@
-//! A roll call that numbers its rounds. Sweeps show whether the number can repeat, so that an old reply counts for a new round.
+//! A roll call that numbers its rounds. Sweeps show whether the number can repeat, so that an old reply
+//! counts for a new round.
 //!
-//! `out.disk()` counts how often the node's disk was replaced, and `losing_disks` gives the settings for runs that wipe disks. A
-//! `Subject` is a table of type-erased functions for one algorithm. Its `shrink_moves` runs a seed's clockless schedules, which include
-//! very late replies, and shrinks their failure. Its `resized` adapts settings from one cluster size to another.
+//! `out.disk()` counts how often the node's disk was replaced, and `losing_disks` gives the settings for runs
+//! that wipe disks. A `Subject` is a table of type-erased functions for one algorithm. Its `shrink_moves`
+//! runs a seed's clockless schedules, which include very late replies, and shrinks their failure. Its
+//! `resized` adapts settings from one cluster size to another.
 use serde::{Deserialize, Serialize};
 use synod::{Draws, Fault, Simulated, protocol::*};
 use synod_lab::{Subject, counterexample::Counterexample, counterexample::replay::Until, draw::draw};
 
-/// The three variants differ in what a round's number stays unique across: nothing, restarts, or also lost disks.
+/// The three variants differ in what a round's number stays unique across: nothing, restarts, or also lost
+/// disks.
 const NOTHING: u8 = 0;
 const RESTARTS: u8 = 1;
 const LOST_DISKS: u8 = 2;
@@ -23,7 +26,8 @@ impl Durable for Rounds {
     }
 }
 
-/// A request or its reply. The server matches them by `round` alone, and `caller` lets an assertion detect a wrong match.
+/// A request or its reply. The server matches them by `round` alone, and `caller` lets an assertion detect a
+/// wrong match.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 struct Roll {
     is_reply: bool,
@@ -93,7 +97,8 @@ impl Algorithm for RollCall {
     const LEAST_NODES: u32 = 2;
 
     fn config(nodes: u32) -> (u32, u8) {
-        // Only `losing_disks` turns on `LOST_DISKS`, so the tests fail if a run with wipes does not use those settings.
+        // Only `losing_disks` turns on `LOST_DISKS`, so the tests fail if a run with wipes does not use those
+        // settings.
         (nodes, SURVIVES.get().min(RESTARTS))
     }
 }

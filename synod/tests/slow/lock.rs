@@ -1,7 +1,9 @@
-//! A lock that its owner may take twice: clients whose calls make sense only in their order, and a timer that must not fire early.
+//! A lock that its owner may take twice: clients whose calls make sense only in their order, and a timer that
+//! must not fire early.
 //!
-//! `ASKS_IN_ORDER` makes the shrinker keep a prefix of each client's calls. `TRUSTS_TIMERS` keeps a sweep from firing timers at arbitrary
-//! moments. `rows.significant_lines(n)` renders a sequence diagram, shortened to about n rows.
+//! `ASKS_IN_ORDER` makes the shrinker keep a prefix of each client's calls. `TRUSTS_TIMERS` keeps a sweep
+//! from firing timers at arbitrary moments. `rows.significant_lines(n)` renders a sequence diagram, shortened
+//! to about n rows.
 use std::{borrow::Cow, collections::BTreeMap, time::Duration};
 
 use insta::assert_snapshot;
@@ -121,7 +123,8 @@ impl Node for Server {
     fn view(&self) {}
 }
 
-/// The lock. `LOOSE` plants the bug that any client can release it, and `TIMER` adds a timer that panics if it ever fires.
+/// The lock. `LOOSE` plants the bug that any client can release it, and `TIMER` adds a timer that panics if
+/// it ever fires.
 struct Locks<const LOOSE: bool, const TIMER: bool>;
 
 impl<const LOOSE: bool, const TIMER: bool> Algorithm for Locks<LOOSE, TIMER> {

@@ -1,8 +1,8 @@
 //! Simulated steps as `tracing` events.
 //!
-//! For each seed, a sweep makes one timed run and a few untimed ones, which follow random schedules without a clock. It keeps a failure as
-//! a replay file: `run` replays those first, `seeds` does not, and `holds` replays one text. `Register` and `Toy<NONE>` are correct, and
-//! `Toy<STALE>` has stale reads.
+//! For each seed, a sweep makes one timed run and a few untimed ones, which follow random schedules without a
+//! clock. It keeps a failure as a replay file: `run` replays those first, `seeds` does not, and `holds`
+//! replays one text. `Register` and `Toy<NONE>` are correct, and `Toy<STALE>` has stale reads.
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt,
@@ -99,7 +99,8 @@ fn shrinking_is_not_logged_and_a_replay_is() {
     assert_eq!(runs(&events(Level::DEBUG, Duration::ZERO, replay)), replayed);
 }
 
-/// The sweep's watchdog reports a hang after 60 polls. The subscriber blocks for 80, as it would behind a pager.
+/// The sweep's watchdog reports a hang after 60 polls. The subscriber blocks for 80, as it would behind a
+/// pager.
 #[test]
 fn a_subscriber_that_blocks_is_not_a_node_that_hangs() {
     let poll_interval = Duration::from_millis(25);

@@ -1,4 +1,5 @@
-//! Sweeps and model checks of many small algorithms, most with planted bugs. Each compiles the harnesses once more.
+//! Sweeps and model checks of many small algorithms, most with planted bugs. Each compiles the harnesses once
+//! more.
 extern crate self as register;
 
 #[path = "../../../cli/verbs/template/src/lib.rs"]

@@ -1,6 +1,8 @@
-//! Sweeps give nodes different values of their free settings. The algorithm here is a lease, which n1 grants to one other node at a time.
+//! Sweeps give nodes different values of their free settings. The algorithm here is a lease, which n1 grants
+//! to one other node at a time.
 //!
-//! With the bug, a holder takes the length of its lease from its own settings. That is safe as long as all nodes have the same ones.
+//! With the bug, a holder takes the length of its lease from its own settings. That is safe as long as all
+//! nodes have the same ones.
 use insta::assert_snapshot;
 use synod::{Subject, harness::Deployment, prelude::*, simulator::Config};
 use synod_lab::{

@@ -1,4 +1,5 @@
-//! The walks, the races and the guided search find deep bugs without code from the user, and keep to the declared fault model.
+//! The walks, the races and the guided search find deep bugs without code from the user, and keep to the
+//! declared fault model.
 use std::{ops::Range, sync::atomic::AtomicBool};
 
 use insta::assert_snapshot;
@@ -236,7 +237,8 @@ fn sweep<A: Simulated>(bug: &'static str, seeds: Range<u64>) -> Result<(), Strin
     with_bug(bug, || Sweep::of::<A>(test(A::NAME)).shrinking_for(Duration::ZERO).run(seeds))
 }
 
-/// Two replicas lose their state in turn, while their messages of a view change are in flight (Michael et al. 2017).
+/// Two replicas lose their state in turn, while their messages of a view change are in flight (Michael et al.
+/// 2017).
 #[test]
 fn the_published_recovery_bug_is_found() {
     assert!(sweep::<Vr>("paper", 0..1000).is_err());

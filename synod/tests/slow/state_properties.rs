@@ -51,7 +51,8 @@ fn a_call_beyond_the_budget_is_reported() {
     assert_says(&note.expect("it has a note"), &["not checked: call 2 of client 2 (Put(8)): never made"]);
 }
 
-/// Returns whether stateright's breadth-first search, its depth-first search and its random walks each violate the property.
+/// Returns whether stateright's breadth-first search, its depth-first search and its random walks each
+/// violate the property.
 #[cfg(feature = "stateright")]
 pub(crate) fn violated_in_stateright<A: Simulated>(check: &ModelCheck<A>, name: &'static str) -> [bool; 3] {
     use synod::stateright::{Checker, Model, UniformChooser};

@@ -1,8 +1,9 @@
-//! A lock with tokens that clients name in their writes, such as clients of a lease do: their calls repeat earlier answers.
+//! A lock with tokens that clients name in their writes, such as clients of a lease do: their calls repeat
+//! earlier answers.
 //!
-//! The workload generates writes with the placeholder token 0, and `repeats` fills in the token of an earlier response. `Promise::own`
-//! installs a custom history check, whose result is `Kept` or `Broken`. `ASKS_IN_ORDER` makes the shrinker keep a prefix of each client's
-//! calls.
+//! The workload generates writes with the placeholder token 0, and `repeats` fills in the token of an earlier
+//! response. `Promise::own` installs a custom history check, whose result is `Kept` or `Broken`.
+//! `ASKS_IN_ORDER` makes the shrinker keep a prefix of each client's calls.
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
@@ -164,7 +165,8 @@ fn clients_name_the_tokens_that_they_were_given() {
     assert_eq!(sweep::<true>(), Ok(()));
 }
 
-/// The tokens of a shrunk failure are those that are given out in it, although the run had given out others before.
+/// The tokens of a shrunk failure are those that are given out in it, although the run had given out others
+/// before.
 #[test]
 fn a_lock_that_takes_old_tokens_is_found() {
     let report = sweep::<false>().expect_err("somebody writes with an old token");

@@ -2,10 +2,11 @@
 //!
 //! Each public function checks one graded part of the student's code.
 //!
-//! `script(nodes, config, ..)` drives a cluster by single actions, such as `call(client, node, request)` and `deliver(from, to, kind)`.
-//! To *settle* is to deliver messages until none is in flight. `crash(node, 9)` loses up to 9 of the last records, except those that a
-//! delivered message waited for. `sweep(n)` simulates n seeds with faults. `RECORDED` compares results in generated states with the
-//! reference solution's: safety or progress depends on its *rules*, but not on its *details*.
+//! `script(nodes, config, ..)` drives a cluster by single actions, such as `call(client, node, request)` and
+//! `deliver(from, to, kind)`. To *settle* is to deliver messages until none is in flight. `crash(node, 9)`
+//! loses up to 9 of the last records, except those that a delivered message waited for. `sweep(n)` simulates
+//! n seeds with faults. `RECORDED` compares results in generated states with the reference solution's: safety
+//! or progress depends on its *rules*, but not on its *details*.
 use synod_byzantine::bracha::{self, BrachaEvent, BrachaMessage, Config, Name, Values, Watch, watch};
 use synod_lab::{
     Byzantine, Disagreement, Draws, Invariants, Simulated, Tolerance,
@@ -92,7 +93,8 @@ pub fn nobody_is_left_out(_: &Trial) -> Verdict {
                 let has_delivered = server.0.log().delivered.get(FIRST).is_some();
                 let flaw = match (ready_at, has_delivered) {
                     (Some(_), _) if count <= f => "it must not be ready yet, because they may all lie",
-                    // The others can rely on n2 and on `count - f` more, and this code needs `at` to become ready.
+                    // The others can rely on n2 and on `count - f` more, and this code needs `at` to become
+                    // ready.
                     (at, true) if at.is_none_or(|at| count + 1 < at + f) => {
                         "it must not deliver yet. If f of them lie, too few are left to make your other servers ready"
                     }
@@ -178,8 +180,8 @@ impl Algorithm for Bracha {
     }
 }
 
-/// Connects the lab to the simulator. `counted` also fails a run at the given number of messages. `holds` shows a node's state in the
-/// timeline.
+/// Connects the lab to the simulator. `counted` also fails a run at the given number of messages. `holds`
+/// shows a node's state in the timeline.
 impl Simulated for Bracha {
     const KINDS: &'static [&'static str] = &["Send", "Echo", "Ready", "Has"];
 
@@ -219,7 +221,8 @@ impl Simulated for Bracha {
         event.describe()
     }
 
-    /// A liar's second vote comes again with each `Has`, and its captions would push the votes that count out of a diagram.
+    /// A liar's second vote comes again with each `Has`, and its captions would push the votes that count out
+    /// of a diagram.
     fn caption(event: &BrachaEvent<u64>) -> Option<String> {
         event.describe().caption().filter(|_| !matches!(event, BrachaEvent::Ignored { .. }))
     }

@@ -1,9 +1,11 @@
-//! Generated states for the lab `bracha`. At most f servers lie in each, and all correct ones but n2 vote for one value.
+//! Generated states for the lab `bracha`. At most f servers lie in each, and all correct ones but n2 vote for
+//! one value.
 //!
-//! Each function in `RECORDED` builds a random state, describes it with `case.given`, runs the student's code, and notes named facts. A
-//! fact is not an assertion: it must equal what the reference solution gave, as stored in `recorded.json`. Safety or progress depends on
-//! a `case.rule`, whereas a different `case.detail` harms no client. `durable_at` returns what is on the disk when a chosen output
-//! leaves. The feedback puts backticks around the names in `RECORDED`.
+//! Each function in `RECORDED` builds a random state, describes it with `case.given`, runs the student's
+//! code, and notes named facts. A fact is not an assertion: it must equal what the reference solution gave,
+//! as stored in `recorded.json`. Safety or progress depends on a `case.rule`, whereas a different
+//! `case.detail` harms no client. `durable_at` returns what is on the disk when a chosen output leaves. The
+//! feedback puts backticks around the names in `RECORDED`.
 use std::collections::BTreeSet;
 
 use synod_byzantine::bracha::{Config, Log, Name, Record};
@@ -115,7 +117,8 @@ fn broadcast(draws: &mut Draws, case: &mut Case) {
     let reaches_all =
         |it: &&Round| it.sent.is_empty() || others(nodes).all(|id| it.sent.iter().any(|(to, _)| *to == id));
     case.rule("each vote goes to all other servers", rounds.iter().all(reaches_all));
-    // The paper also echoes a value when it becomes ready for it, and a server that has delivered need not echo any more.
+    // The paper also echoes a value when it becomes ready for it, and a server that has delivered need not
+    // echo any more.
     let is_before_send = |(_, nth): (u64, usize)| announced.is_none_or(|(_, sent)| nth < sent);
     let is_right = match echo.first {
         _ if name.sender == N2 => echo.first.is_none_or(|(value, _)| value == TRUE),
@@ -124,7 +127,8 @@ fn broadcast(draws: &mut Draws, case: &mut Case) {
         None => delivered.is_some_and(is_before_send),
     };
     case.rule("it echoes the first Send, unless it has echoed already what it is ready for", is_right);
-    // Only n = 3f + 1 leaves no choice of thresholds. With more servers, waiting for a further vote harms nobody.
+    // Only n = 3f + 1 leaves no choice of thresholds. With more servers, waiting for a further vote harms
+    // nobody.
     let note = if nodes as usize == 3 * f + 1 { Case::rule } else { Case::detail };
     note(case, "it becomes ready for", shown(ready.first));
     note(case, "it delivers", shown(delivered));

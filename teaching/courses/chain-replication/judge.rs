@@ -1,11 +1,13 @@
 //! The parts of the lab `chain-replication`. In the scripts, the chain is n1, n2, n3, and n4 is the master.
 //!
-//! Each public function checks one graded part of the student's code. Section numbers refer to van Renesse and Schneider (2004).
+//! Each public function checks one graded part of the student's code. Section numbers refer to van Renesse
+//! and Schneider (2004).
 //!
-//! `script(nodes, config, ..)` drives a cluster by single actions, such as `call(client, node, request)` and `deliver(from, to, kind)`.
-//! To *settle* is to deliver messages until none is in flight. `crash(node, 9)` loses up to 9 of the last records, except those that a
-//! delivered message waited for. `sweep(n)` simulates n seeds with faults. A `Scope` is a small cluster for the model checker. `RECORDED`
-//! compares results in generated states with the reference solution's: safety or progress depends on its *rules*, but not on its
+//! `script(nodes, config, ..)` drives a cluster by single actions, such as `call(client, node, request)` and
+//! `deliver(from, to, kind)`. To *settle* is to deliver messages until none is in flight. `crash(node, 9)`
+//! loses up to 9 of the last records, except those that a delivered message waited for. `sweep(n)` simulates
+//! n seeds with faults. A `Scope` is a small cluster for the model checker. `RECORDED` compares results in
+//! generated states with the reference solution's: safety or progress depends on its *rules*, but not on its
 //! *details*.
 use std::collections::BTreeSet;
 
@@ -160,7 +162,8 @@ pub fn the_chain_is_repaired(_: &Trial) -> Verdict {
             have_finished(cluster, &others, 1)
         })?;
     }
-    // One server hears of the new chain first. Its neighbour drops what it sends, so the second repair has to do all the work.
+    // One server hears of the new chain first. Its neighbour drops what it sends, so the second repair has to
+    // do all the work.
     for order in [[1, 3], [3, 1]] {
         of_three(|cluster| {
             under_way(cluster, 1)?;
@@ -172,7 +175,8 @@ pub fn the_chain_is_repaired(_: &Trial) -> Verdict {
             have_finished(cluster, &others, 1)
         })?;
     }
-    // The messages of the repair are lost, so n1 has not heard how far its new successor is when it times out.
+    // The messages of the repair are lost, so n1 has not heard how far its new successor is when it times
+    // out.
     of_three(|cluster| {
         under_way(cluster, WAY.len())?;
         cluster.call(2, 1, put(2))?;
@@ -194,7 +198,8 @@ fn fail(cluster: &mut Cluster<'_>, failed: u32) -> Done<Vec<u32>> {
 fn take_out(cluster: &mut Cluster<'_>, failed: u32) -> Done<Vec<u32>> {
     let others: Vec<u32> = SERVERS.into_iter().filter(|server| *server != failed).collect();
     cluster.crash(failed, 0)?;
-    // Between two checks, the master gets heartbeats from the others only, and declares the silent server dead.
+    // Between two checks, the master gets heartbeats from the others only, and declares the silent server
+    // dead.
     cluster.fire(MASTER, Timer::Detect)?;
     others.iter().try_for_each(|server| cluster.deliver(*server, MASTER, "Heartbeat"))?;
     cluster.forget_messages();
@@ -256,7 +261,8 @@ fn under_way(cluster: &mut Cluster<'_>, steps: usize) -> Done {
     WAY[..steps].iter().try_for_each(|(from, to, kind)| cluster.deliver_all(*from, *to, kind))
 }
 
-/// Each server that waits for an acknowledgement times out twice. A server that has heard of progress lets the first timeout pass.
+/// Each server that waits for an acknowledgement times out twice. A server that has heard of progress lets
+/// the first timeout pass.
 fn time_out(cluster: &mut Cluster<'_>, servers: &[u32]) -> Done {
     for server in servers[..servers.len() - 1].repeat(2) {
         if cluster.node(server).sent().len() > 0 {
@@ -304,9 +310,9 @@ impl Algorithm for Chain {
     }
 }
 
-/// Connects the lab to the simulator. `counted` also fails a run at the given number of messages. `is_favourite` selects the nodes that
-/// faults prefer. `holds` shows a node's state in the timeline. `typed` parses a request in the debugger, with examples as its error.
-/// `promise` checks the clients' history.
+/// Connects the lab to the simulator. `counted` also fails a run at the given number of messages.
+/// `is_favourite` selects the nodes that faults prefer. `holds` shows a node's state in the timeline. `typed`
+/// parses a request in the debugger, with examples as its error. `promise` checks the clients' history.
 impl Simulated for Chain {
     forward! {
         request: key_value::command,

@@ -1,9 +1,11 @@
-//! Generated states for the lab `chain-replication`. The server under test is n3, and the nth update of the history is that of client n.
+//! Generated states for the lab `chain-replication`. The server under test is n3, and the nth update of the
+//! history is that of client n.
 //!
-//! Each function in `RECORDED` builds a random state, describes it with `case.given`, runs the student's code, and notes named facts. A
-//! fact is not an assertion: it must equal what the reference solution gave, as stored in `recorded.json`. Safety or progress depends on
-//! a `case.rule`, whereas a different `case.detail` harms no client. `durable_at` returns what is on the disk when a chosen output
-//! leaves. The feedback puts backticks around the names in `RECORDED`.
+//! Each function in `RECORDED` builds a random state, describes it with `case.given`, runs the student's
+//! code, and notes named facts. A fact is not an assertion: it must equal what the reference solution gave,
+//! as stored in `recorded.json`. Safety or progress depends on a `case.rule`, whereas a different
+//! `case.detail` harms no client. `durable_at` returns what is on the disk when a chosen output leaves. The
+//! feedback puts backticks around the names in `RECORDED`.
 use synod_chain_replication::{
     Body, ChainMessage, Config, Configuration, Entry, Epoch, Index, Persistent, Record, Timer,
 };
@@ -26,7 +28,8 @@ fn update(place: u64) -> Entry<Command> {
     Entry { caller, command: Shared::new(put(place as i64)) }
 }
 
-/// Draws the chain of the next epoch, which lacks at least one server other than n3. A chain answers if it has `least` servers.
+/// Draws the chain of the next epoch, which lacks at least one server other than n3. A chain answers if it
+/// has `least` servers.
 fn shortened(old: &Configuration, least: usize, draws: &mut Draws) -> Configuration {
     let others: Vec<NodeId> = old.chain.iter().copied().filter(|it| *it != N3).collect();
     let failed = draws.pick(&others).copied();
@@ -50,8 +53,8 @@ fn serving(draws: &mut Draws, case: &mut Case) {
     disk.apply(&Record::Updated { entries: history.clone().into() });
     disk.apply(&Record::Committed { index: Index(acked) });
     let mut server: ChainNode = Effects::default().boot(Time::ZERO, N3, &config, disk);
-    // A solution may keep an update that arrives out of order, or drop it. Every correct one has the updates up to `fits`, which arrived
-    // without a gap. Once one `was_early`, the exact indexes are not compared.
+    // A solution may keep an update that arrives out of order, or drop it. Every correct one has the updates
+    // up to `fits`, which arrived without a gap. Once one `was_early`, the exact indexes are not compared.
     let (mut fits, mut was_early, steps) = (last, false, 1 + draws.below(6));
     for step in 1..=steps {
         // `repeats` becomes the index of the last update in the message, if the input is an `Update`.

@@ -1,9 +1,10 @@
-//! The parts of the lab `clocks`. The judge keeps the past of each event as a set, and needs no clock for that.
+//! The parts of the lab `clocks`. The judge keeps the past of each event as a set, and needs no clock for
+//! that.
 //!
 //! Each public function checks one graded part of the student's code.
 //!
-//! `script(nodes, config, ..)` drives a cluster by single actions, such as `call(client, node, request)` and `deliver(from, to, kind)`.
-//! `sweep(n)` simulates n seeds with faults.
+//! `script(nodes, config, ..)` drives a cluster by single actions, such as `call(client, node, request)` and
+//! `deliver(from, to, kind)`. `sweep(n)` simulates n seeds with faults.
 use std::{cmp::Ordering, collections::BTreeSet, fmt::Display};
 
 use synod_broadcast::{BroadcastEvent, BroadcastMessage, Config, Guarantee, View, Watch};
@@ -87,8 +88,8 @@ struct Happening {
     past: BTreeSet<usize>,
 }
 
-/// A run in which messages come from ahead, from behind, and by way of a third process. Each event is its process, and the event whose
-/// message it receives.
+/// A run in which messages come from ahead, from behind, and by way of a third process. Each event is its
+/// process, and the event whose message it receives.
 const EXAMPLE: [(usize, Option<usize>); 11] = [
     (0, None),
     (0, None),
@@ -103,7 +104,8 @@ const EXAMPLE: [(usize, Option<usize>); 11] = [
     (1, Some(5)),
 ];
 
-/// Checks each prefix of the example, and then 300 drawn runs. Runs grow, so the first one that fails is short.
+/// Checks each prefix of the example, and then 300 drawn runs. Runs grow, so the first one that fails is
+/// short.
 fn for_runs(trial: &Trial, judge: impl Fn(&[Happening]) -> Result<(), String>) -> Verdict {
     let mut events = Vec::new();
     for (at, receives) in EXAMPLE {
@@ -171,7 +173,8 @@ pub fn an_answer_waits_for_its_question(_: &Trial) -> Verdict {
 }
 
 pub fn causes_are_delivered_first(trial: &Trial) -> Verdict {
-    // p3 gets an answer and a later message before the first one. Its own next message then has causes from all three.
+    // p3 gets an answer and a later message before the first one. Its own next message then has causes from
+    // all three.
     let to_p3 = [Post(0), Arrive(1, 0), Post(1), Post(2), Arrive(2, 1), Post(0), Arrive(2, 3), Arrive(2, 0)];
     let from_p3 =
         [Post(2), Arrive(0, 4), Arrive(0, 2), Arrive(0, 1), Arrive(1, 3), Arrive(1, 4), Arrive(1, 2)];
@@ -221,7 +224,8 @@ impl Group {
         Ok(())
     }
 
-    /// In each step, one of the first `senders` processes broadcasts, or any message of another process arrives somewhere.
+    /// In each step, one of the first `senders` processes broadcasts, or any message of another process
+    /// arrives somewhere.
     fn run(senders: usize, steps: u64, draws: &mut Draws) -> Result<(), String> {
         let (mut group, mut buffers) = (Group::default(), vec![CausalBuffer::new(100); PROCESSES]);
         for _ in 0..steps {
@@ -302,8 +306,8 @@ impl Algorithm for Broadcast {
     }
 }
 
-/// Connects the lab to the simulator. `counted` also fails a run at the given number of messages. `holds` shows a node's state in the
-/// timeline.
+/// Connects the lab to the simulator. `counted` also fails a run at the given number of messages. `holds`
+/// shows a node's state in the timeline.
 impl Simulated for Broadcast {
     fn request(client: ClientId, nth: u64, _: &mut Draws) -> u64 {
         u64::from(client.0) << 32 | nth

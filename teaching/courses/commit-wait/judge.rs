@@ -1,16 +1,18 @@
 //! The parts of the lab `commit-wait`.
 //!
-//! n1 holds x, and n2 holds y. In scripts and in the model checker, the clock of n1 is ahead by ε, and that of n2 is behind by ε.
+//! n1 holds x, and n2 holds y. In scripts and in the model checker, the clock of n1 is ahead by ε, and that
+//! of n2 is behind by ε.
 //!
 //! Each public function checks one graded part of the student's code.
 //!
-//! `script(nodes, config, ..)` drives a cluster by single actions, such as `call(client, node, request)` and `retry(client, node)`. To
-//! *settle* is to deliver messages until none is in flight. `sweep(n)` simulates n seeds with faults. A `Scope` is a small cluster for
-//! the model checker. `RECORDED` compares results in generated states with the reference solution's: safety or progress depends on its
-//! *rules*, but not on its *details*.
+//! `script(nodes, config, ..)` drives a cluster by single actions, such as `call(client, node, request)` and
+//! `retry(client, node)`. To *settle* is to deliver messages until none is in flight. `sweep(n)` simulates n
+//! seeds with faults. A `Scope` is a small cluster for the model checker. `RECORDED` compares results in
+//! generated states with the reference solution's: safety or progress depends on its *rules*, but not on its
+//! *details*.
 //!
-//! The algorithm is Spanner's (Corbett et al., 2012). ε is the uncertainty of a clock, `earliest` is its reading minus ε, and timestamps
-//! count microseconds.
+//! The algorithm is Spanner's (Corbett et al., 2012). ε is the uncertainty of a clock, `earliest` is its
+//! reading minus ε, and timestamps count microseconds.
 //!
 //! A server's *floor* is the greatest timestamp that it has given, applied or served a read at.
 use std::{ops::Range, time::Duration};
@@ -198,7 +200,8 @@ fn node(uncertainty: Duration, records: &[Record]) -> Spanner {
     node
 }
 
-/// Calls the student's function when the clock gives this `earliest`, and returns the transaction's timer, if that was set.
+/// Calls the student's function when the clock gives this `earliest`, and returns the transaction's timer, if
+/// that was set.
 fn wait_out(node: &mut Spanner, txn: TxnId, earliest: Timestamp) -> Option<Range<Duration>> {
     let mut out = Effects::default();
     out.begin(Time(earliest.0 * 1_000).after(node.config().uncertainty));
@@ -212,7 +215,8 @@ fn wait_out(node: &mut Spanner, txn: TxnId, earliest: Timestamp) -> Option<Range
 
 /// Each group has one server, so no message of a replicated log appears in a diagram.
 ///
-/// The model checker cannot run the invariants of nodes that read clocks. With `Wait<false>`, it checks only strict serializability.
+/// The model checker cannot run the invariants of nodes that read clocks. With `Wait<false>`, it checks only
+/// strict serializability.
 struct Wait<const HAS_INVARIANTS: bool = true>;
 
 impl<const HAS_INVARIANTS: bool> Algorithm for Wait<HAS_INVARIANTS> {
@@ -224,8 +228,9 @@ impl<const HAS_INVARIANTS: bool> Algorithm for Wait<HAS_INVARIANTS> {
     }
 }
 
-/// Connects the lab to the simulator. `counted` also fails a run at the given number of messages. `holds` shows a node's state in the
-/// timeline. `typed` parses a request in the debugger, with examples as its error. `promise` checks the clients' history.
+/// Connects the lab to the simulator. `counted` also fails a run at the given number of messages. `holds`
+/// shows a node's state in the timeline. `typed` parses a request in the debugger, with examples as its
+/// error. `promise` checks the clients' history.
 impl<const HAS_INVARIANTS: bool> Simulated for Wait<HAS_INVARIANTS> {
     fn request(client: ClientId, nth: u64, draws: &mut Draws) -> Request {
         clients::Mix::USUAL.request(client, nth, draws)

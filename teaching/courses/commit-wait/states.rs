@@ -1,11 +1,12 @@
 //! Generated states for the lab `commit-wait`. The server is n1, which has the keys 0, 2, 4 and 6.
 //!
-//! Each function in `RECORDED` builds a random state, describes it with `case.given`, runs the student's code, and notes named facts. A
-//! fact is not an assertion: it must equal what the reference solution gave, as stored in `recorded.json`. Safety or progress depends on
-//! a `case.rule`, whereas a different `case.detail` harms no client.
+//! Each function in `RECORDED` builds a random state, describes it with `case.given`, runs the student's
+//! code, and notes named facts. A fact is not an assertion: it must equal what the reference solution gave,
+//! as stored in `recorded.json`. Safety or progress depends on a `case.rule`, whereas a different
+//! `case.detail` harms no client.
 //!
-//! The algorithm is Spanner's (Corbett et al., 2012). ε is the uncertainty of a clock, `earliest` is its reading minus ε, and timestamps
-//! count microseconds.
+//! The algorithm is Spanner's (Corbett et al., 2012). ε is the uncertainty of a clock, `earliest` is its
+//! reading minus ε, and timestamps count microseconds.
 //!
 //! A server's *floor* is the greatest timestamp that it has given, applied or served a read at.
 use std::time::Duration;
@@ -124,7 +125,8 @@ fn reading(draws: &mut Draws, case: &mut Case) {
     keys.truncate(1 + draws.below(3) as usize);
     keys.sort_unstable();
     case.given(format!("a read asks for the keys {keys:?} {at}"));
-    // A read that waits for a transaction without a conflict is only slow. §4.1.3 does that, and §4.2.4 refines it.
+    // A read that waits for a transaction without a conflict is only slow. §4.1.3 does that, and §4.2.4
+    // refines it.
     let has_no_conflict = !node.group.prepared.is_empty() && node.prepared_writer(&keys, at).is_none();
     let note = if has_no_conflict && at <= node.group.floor { Case::detail } else { Case::rule };
     note(case, "the read can be served", node.is_safe(&Snapshot { keys, at, limit: at }));

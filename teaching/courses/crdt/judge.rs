@@ -1,8 +1,9 @@
-//! The parts of the lab `crdt`. The judge keeps a list of all updates, and works out from it what each replica should read.
+//! The parts of the lab `crdt`. The judge keeps a list of all updates, and works out from it what each
+//! replica should read.
 //!
-//! Each public function checks one graded part of the student's code. `holds` turns an error or a panic into feedback, and
-//! `trial.cases(n, ..)` does so for n random cases, which grow with `nth`. `run.join(replica, step)` merges into a replica the state that
-//! an earlier step produced.
+//! Each public function checks one graded part of the student's code. `holds` turns an error or a panic into
+//! feedback, and `trial.cases(n, ..)` does so for n random cases, which grow with `nth`.
+//! `run.join(replica, step)` merges into a replica the state that an earlier step produced.
 use std::{collections::BTreeSet, fmt::Debug};
 
 use crdt::{Counter, Register, Replica, Set};

@@ -1,12 +1,12 @@
 //! The parts of the lab `exactly-once`.
 //!
-//! Each public function checks one graded part of the student's code. n1 is the server, which sells numbered tickets. The other nodes are
-//! stubs, which carry calls to it.
+//! Each public function checks one graded part of the student's code. n1 is the server, which sells numbered
+//! tickets. The other nodes are stubs, which carry calls to it.
 //!
-//! `script(nodes, config, ..)` drives a cluster by single actions, such as `call(client, node, request)`, `deliver(from, to, kind)` and
-//! `retry(client, node)`. To *settle* is to deliver messages until none is in flight. `crash(node, 9)` loses up to 9 of the last records,
-//! except those that a delivered message waited for. `sweep(n)` simulates n seeds with faults. A `Scope` is a small cluster for the model
-//! checker.
+//! `script(nodes, config, ..)` drives a cluster by single actions, such as `call(client, node, request)`,
+//! `deliver(from, to, kind)` and `retry(client, node)`. To *settle* is to deliver messages until none is in
+//! flight. `crash(node, 9)` loses up to 9 of the last records, except those that a delivered message waited
+//! for. `sweep(n)` simulates n seeds with faults. A `Scope` is a small cluster for the model checker.
 use exactly_once::{Buy, MOST_SESSIONS, Msg, Outcome, Peer, SERVER, Timeout};
 use synod_lab::{Draws, Invariants, Simulated, Tolerance, protocol::*};
 use synod_model_check::{Budget, Scope};
@@ -96,7 +96,8 @@ pub fn the_table_stays_small(_: &Trial) -> Verdict {
         let is_told = cluster.answer(1) == Some(&Outcome::Forgotten);
         cluster.expect(is_told, "the session of c1 was evicted, so c1 should get `Forgotten`")
     })?;
-    // The request of c1 is slow, so the session of c2 is dropped before that of c1. The invariants ensure that c2 buys nothing more.
+    // The request of c1 is slow, so the session of c2 is dropped before that of c1. The invariants ensure
+    // that c2 buys nothing more.
     script::<Tickets>(3, (), |cluster| {
         let last = MOST_SESSIONS as u32 + 1;
         cluster.call(1, 3, Buy)?;
@@ -175,8 +176,8 @@ impl Algorithm for Tickets {
     fn config(_: u32) {}
 }
 
-/// Connects the lab to the simulator. `counted` also fails a run at the given number of messages. `typed` parses a request in the
-/// debugger, with examples as its error.
+/// Connects the lab to the simulator. `counted` also fails a run at the given number of messages. `typed`
+/// parses a request in the debugger, with examples as its error.
 impl Simulated for Tickets {
     fn request(_: ClientId, _: u64, _: &mut Draws) -> Buy {
         Buy

@@ -43,8 +43,8 @@ pub fn check_next() -> Result<(), String> {
 
 /// Takes one step of each call from each state of the graph. The call `None` is `Next`.
 ///
-/// An initial state of the model has a state `from` of the graph, a `call`, and a result `to` that the call must allow. If the call has
-/// no result, `to` is `from`.
+/// An initial state of the model has a state `from` of the graph, a `call`, and a result `to` that the call
+/// must allow. If the call has no result, `to` is `from`.
 fn compare(name: &str, graph: &Graph, calls: &[Option<Action>]) -> Result<(), String> {
     let results = |call: Option<Action>, from: usize| {
         // A specification always allows steps that change nothing, so `Next` need not.

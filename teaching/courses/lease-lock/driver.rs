@@ -1,4 +1,5 @@
-//! Tests the program against the student's spec: `SpecTest` takes every step of the model, and this driver takes it on the program.
+//! Tests the program against the student's spec: `SpecTest` takes every step of the model, and this driver
+//! takes it on the program.
 use std::collections::BTreeMap;
 
 use lease_lock::{LEASE_MS, LockServer, Store};
@@ -7,8 +8,8 @@ use synod_tla::{Driver, DriverError, SpecTest, Step};
 
 use crate::{actions::SIZES, model::Model, protocol::NAMES};
 
-/// The steps get these names, whichever definitions the student's actions use. A test takes only steps that the spec allows, so `Retry` adds
-/// the request that the server must refuse.
+/// The steps get these names, whichever definitions the student's actions use. A test takes only steps that
+/// the spec allows, so `Retry` adds the request that the server must refuse.
 const ACTIONS: &str = r"
 Acquire(c) == Yours!Acquire(c)
 Expire == Yours!Expire
@@ -29,7 +30,8 @@ pub fn test_program() -> Result<(), String> {
     if coverage.is_complete() { Ok(()) } else { Err(format!("the test took only {coverage}")) }
 }
 
-/// In the spec, a client always writes the same value. A fix could therefore lose a second value, and still follow the spec.
+/// In the spec, a client always writes the same value. A fix could therefore lose a second value, and still
+/// follow the spec.
 pub fn test_two_values() -> Result<(), String> {
     let mut store = Store::default();
     let is_accepted = store.write(1, "old") && store.write(1, "new");
@@ -66,7 +68,8 @@ impl Driver for System {
             "Acquire" | "Retry" => {
                 if let Some(token) = self.server.acquire(&client, self.now_ms) {
                     self.tokens.insert(client, token);
-                    // The spec has no clock, so the following steps happen in the last millisecond of the lease.
+                    // The spec has no clock, so the following steps happen in the last millisecond of the
+                    // lease.
                     self.wait(LEASE_MS - 1);
                 }
             }

@@ -1,4 +1,5 @@
-//! The parts of the lab `lease-lock`. They check the actions of `src/Lease.tla`, its properties, and then the program against it.
+//! The parts of the lab `lease-lock`. They check the actions of `src/Lease.tla`, its properties, and then the
+//! program against it.
 use synod_teaching_judge::{Trial, Verdict, holds};
 
 use crate::{

@@ -63,9 +63,11 @@ Yours == INSTANCE Lease
         write().map_err(|error| format!("{YOURS} cannot be copied to target/: {error}"))
     }
 
-    /// Adds the states of a graph. `Is(n)` says that the variables are as in the state with that index, and `Becomes(n)` that they will be.
+    /// Adds the states of a graph. `Is(n)` says that the variables are as in the state with that index, and
+    /// `Becomes(n)` that they will be.
     pub fn with_states(graph: &Graph, definitions: &str, cfg: &str) -> Result<Model, String> {
-        // Parsing takes most of a check's time, so each value is spelled once, and a state is a number with a digit for each variable.
+        // Parsing takes most of a check's time, so each value is spelled once, and a state is a number with a
+        // digit for each variable.
         let rows: Vec<_> = graph.states.iter().map(State::values).collect();
         let mut codes = vec![0; rows.len()];
         let mut fields = Vec::new();
@@ -97,7 +99,8 @@ Becomes(n) == {becomes}
         Model::new(graph.size, &text, cfg)
     }
 
-    /// Returns a counterexample to one of these formulas, if there is one. A failed `Assert` is an error, so that it catches no variant.
+    /// Returns a counterexample to one of these formulas, if there is one. A failed `Assert` is an error, so
+    /// that it catches no variant.
     pub fn check(&self, formulas: &[&str]) -> Result<Option<Counterexample>, String> {
         let options = Options::default().engine(Some(Engine::TlaChecker)).threads(1).memory(64 << 20);
         let report = self.module.check_with(&options).map_err(|error| match error {

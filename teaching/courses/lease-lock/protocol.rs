@@ -1,4 +1,5 @@
-//! The state graph of the handout's protocol, and those of its variants. The judge compares the student's module with these graphs.
+//! The state graph of the handout's protocol, and those of its variants. The judge compares the student's
+//! module with these graphs.
 use std::{collections::BTreeMap, fmt};
 
 use crate::variants::Variant;

@@ -1,7 +1,7 @@
 //! Variants of the protocol. A property must fail in those that list it, and hold in all others.
 //!
-//! Each property has variants that keep it although they break the rules or other properties. A formula that quotes `Next`, or joins all
-//! properties, therefore fails.
+//! Each property has variants that keep it although they break the rules or other properties. A formula that
+//! quotes `Next`, or joins all properties, therefore fails.
 use crate::protocol::{
     Action::{self, Acquire, Expire, Release, Write},
     Size, State,
@@ -16,7 +16,8 @@ pub struct Variant {
     /// This text completes "a protocol in which …".
     pub change: &'static str,
     pub breaks: &'static [&'static str],
-    /// Returns the result of an action, if that is enabled. The last argument is the result in the handout's protocol.
+    /// Returns the result of an action, if that is enabled. The last argument is the result in the handout's
+    /// protocol.
     pub step: fn(&State, Action, Size, Option<State>) -> Option<State>,
 }
 

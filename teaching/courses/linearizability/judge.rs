@@ -1,8 +1,9 @@
 //! The parts of the lab `linearizability`. Synod's own checker says which answers are right.
 //!
-//! Each public function checks one graded part of the student's code. The student writes `can_be_next`, `explains`, `linearize` and
-//! `broken_keys`. An order *explains* a history if it is a linearization of it. `holds` turns an error or a panic into feedback, and
-//! `trial.cases(n, ..)` does so for n random cases, which grow with `nth`.
+//! Each public function checks one graded part of the student's code. The student writes `can_be_next`,
+//! `explains`, `linearize` and `broken_keys`. An order *explains* a history if it is a linearization of it.
+//! `holds` turns an error or a panic into feedback, and `trial.cases(n, ..)` does so for n random cases,
+//! which grow with `nth`.
 use std::collections::BTreeSet;
 
 use linearizability::{Call, INITIAL, Model, Op, Output, broken_keys, can_be_next, explains, linearize};
@@ -138,7 +139,8 @@ fn read(value: u64, called: u64, returned: u64) -> Call {
     Call { key: 'x', op: Op::Read, called, returned: Some((returned, Output::Value(value))) }
 }
 
-/// Checks small histories that are the same with every secret. Each lists its calls in the order in which they began.
+/// Checks small histories that are the same with every secret. Each lists its calls in the order in which
+/// they began.
 fn for_examples(judge: impl Fn(&[Call]) -> Done) -> Verdict {
     let unanswered = |call| Call { returned: None, ..call };
     let examples: [&[Call]; 10] = [
@@ -180,7 +182,8 @@ fn an_order(history: &[Call]) -> Done<Option<Vec<usize>>> {
     }
 }
 
-/// Returns the history as the library reads it. There, a register holds nothing at first, and each call has a client of its own.
+/// Returns the history as the library reads it. There, a register holds nothing at first, and each call has a
+/// client of its own.
 fn translated(history: &[Call]) -> Done<library::History> {
     let number = |value: u64| library::Value::from(value as i64);
     let mut operations = (0..).zip(history).map(|(client, call)| {
@@ -204,8 +207,9 @@ fn translated(history: &[Call]) -> Done<library::History> {
     pushed.and_then(|()| builder.finish()).map_err(|error| error.to_string())
 }
 
-/// Records this many calls of a correct register, of which at most three are open at a time. `lost` is the chance that a request is lost,
-/// and also that an answer is. Returns the history, and the order in which calls took effect.
+/// Records this many calls of a correct register, of which at most three are open at a time. `lost` is the
+/// chance that a request is lost, and also that an answer is. Returns the history, and the order in which
+/// calls took effect.
 fn recorded(calls: u64, lost: f64, draws: &mut Draws) -> (Vec<Call>, Vec<usize>) {
     let mut history = vec![Call { key: 'x', op: Op::Read, called: 0, returned: None }; calls as usize];
     let mut unborn: Vec<usize> = (0..history.len()).collect();

@@ -1,12 +1,14 @@
-//! The parts of the lab `mapreduce`. n1 is the coordinator. The scripts leave it to the solution which worker gets which task.
+//! The parts of the lab `mapreduce`. n1 is the coordinator. The scripts leave it to the solution which worker
+//! gets which task.
 //!
-//! Each public function checks one graded part of the student's code. A *region* is the output of one map task for one reduce task.
-//! Section numbers refer to Dean & Ghemawat (2004).
+//! Each public function checks one graded part of the student's code. A *region* is the output of one map
+//! task for one reduce task. Section numbers refer to Dean & Ghemawat (2004).
 //!
-//! `script(nodes, config, ..)` drives a cluster by single actions, such as `call(client, node, request)` and `deliver(from, to, kind)`.
-//! To *settle* is to deliver messages until none is in flight. `crash(node, 9)` loses up to 9 of the last records, except those that a
-//! delivered message waited for. `sweep(n)` simulates n seeds with faults. `RECORDED` compares results in generated states with the
-//! reference solution's: safety or progress depends on its *rules*, but not on its *details*.
+//! `script(nodes, config, ..)` drives a cluster by single actions, such as `call(client, node, request)` and
+//! `deliver(from, to, kind)`. To *settle* is to deliver messages until none is in flight. `crash(node, 9)`
+//! loses up to 9 of the last records, except those that a delivered message waited for. `sweep(n)` simulates
+//! n seeds with faults. `RECORDED` compares results in generated states with the reference solution's: safety
+//! or progress depends on its *rules*, but not on its *details*.
 use std::collections::BTreeMap;
 
 use synod_mapreduce::{
@@ -207,7 +209,8 @@ pub fn a_slow_task_gets_a_backup(_: &Trial) -> Verdict {
             format!("n{slow} is slow and all regions are there, so the reduce task should get a backup");
         cluster.expect(busy(cluster, Phase::Reduce).len() == 2, &claim)
     })?;
-    // A region is lost while the reduce task runs. The last worker is free, and must not get a backup that cannot begin.
+    // A region is lost while the reduce task runs. The last worker is free, and must not get a backup that
+    // cannot begin.
     begun(4, job(1, 1), Some(2), |cluster| {
         let mapper = only_mapper(cluster)?;
         work(cluster, mapper)?;
@@ -278,7 +281,8 @@ fn dies(cluster: &mut Cluster<'_>, worker: u32) -> Done {
     settle(cluster)
 }
 
-/// Delivers all messages. While tasks are left over, free workers send a heartbeat: waiting for it costs only the part about details.
+/// Delivers all messages. While tasks are left over, free workers send a heartbeat: waiting for it costs only
+/// the part about details.
 fn settle(cluster: &mut Cluster<'_>) -> Done {
     cluster.settle()?;
     let workers: Vec<_> = cluster.node(1).coordinator().into_iter().flat_map(|it| it.workers()).collect();
@@ -329,9 +333,9 @@ impl Algorithm for MapReduce {
     }
 }
 
-/// Connects the lab to the simulator. `counted` also fails a run at the given number of messages. `is_favourite` selects the nodes that
-/// faults prefer. `holds` shows a node's state in the timeline. `typed` parses a request in the debugger, with examples as its error.
-/// `promise` checks the clients' history.
+/// Connects the lab to the simulator. `counted` also fails a run at the given number of messages.
+/// `is_favourite` selects the nodes that faults prefer. `holds` shows a node's state in the timeline. `typed`
+/// parses a request in the debugger, with examples as its error. `promise` checks the clients' history.
 impl Simulated for MapReduce {
     forward! {
         promise: clients::promise(),

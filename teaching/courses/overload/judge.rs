@@ -2,9 +2,9 @@
 //!
 //! Each public function checks one graded part of the student's code.
 //!
-//! `script(nodes, config, ..)` drives a cluster by single actions, such as `call(client, node, request)`. To *settle* is to deliver
-//! messages until none is in flight. `RECORDED` compares results in generated states with the reference solution's: safety or progress
-//! depends on its *rules*, but not on its *details*.
+//! `script(nodes, config, ..)` drives a cluster by single actions, such as `call(client, node, request)`. To
+//! *settle* is to deliver messages until none is in flight. `RECORDED` compares results in generated states
+//! with the reference solution's: safety or progress depends on its *rules*, but not on its *details*.
 use std::time::Duration;
 
 use synod_rpc::{
@@ -193,8 +193,9 @@ impl Algorithm for Service {
     }
 }
 
-/// Connects the lab to the simulator. `counted` also fails a run at the given number of messages. `holds` shows a node's state in the
-/// timeline. `typed` parses a request in the debugger, with examples as its error.
+/// Connects the lab to the simulator. `counted` also fails a run at the given number of messages. `holds`
+/// shows a node's state in the timeline. `typed` parses a request in the debugger, with examples as its
+/// error.
 impl Simulated for Service {
     fn request(_: ClientId, _: u64, _: &mut Draws) -> Work {
         Work

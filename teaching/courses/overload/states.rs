@@ -1,8 +1,9 @@
 //! Generated states for the lab `overload`.
 //!
-//! Each function in `RECORDED` builds a random state, describes it with `case.given`, runs the student's code, and notes named facts. A
-//! fact is not an assertion: it must equal what the reference solution gave, as stored in `recorded.json`. Safety or progress depends on
-//! a `case.rule`, whereas a different `case.detail` harms no client. The feedback puts backticks around the names in `RECORDED`.
+//! Each function in `RECORDED` builds a random state, describes it with `case.given`, runs the student's
+//! code, and notes named facts. A fact is not an assertion: it must equal what the reference solution gave,
+//! as stored in `recorded.json`. Safety or progress depends on a `case.rule`, whereas a different
+//! `case.detail` harms no client. The feedback puts backticks around the names in `RECORDED`.
 use std::time::Duration;
 
 use synod_lab::{Draws, protocol::*};
@@ -61,7 +62,8 @@ fn serving(draws: &mut Draws, case: &mut Case) {
     let node = Effects::default().boot(Time::ZERO, NodeId(2), &config, Ledger::default());
     let (mut server, mut first_deadline) = (Server { node, now: 5_000, fates: Vec::new() }, u64::MAX);
     for serial in 1..=2 + draws.below(JOBS.len() as u64 - 1) {
-        // A full queue may make room by refusing expired jobs, so nothing arrives at a bounded queue that may have one.
+        // A full queue may make room by refusing expired jobs, so nothing arrives at a bounded queue that may
+        // have one.
         if draws.chance(0.3) && (queue.is_none() || server.now + 100 < first_deadline) {
             server.now += 100;
             if draws.chance(0.5) {

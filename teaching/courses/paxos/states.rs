@@ -1,9 +1,11 @@
-//! Generated states for the lab `paxos`. Each is reached through the student's own handlers, which may store what they like.
+//! Generated states for the lab `paxos`. Each is reached through the student's own handlers, which may store
+//! what they like.
 //!
-//! Each function in `RECORDED` builds a random state, describes it with `case.given`, runs the student's code, and notes named facts. A
-//! fact is not an assertion: it must equal what the reference solution gave, as stored in `recorded.json`. Safety or progress depends on
-//! a `case.rule`, whereas a different `case.detail` harms no client. `durable_at` returns what is on the disk when a chosen output
-//! leaves. The feedback puts backticks around the names in `RECORDED`.
+//! Each function in `RECORDED` builds a random state, describes it with `case.given`, runs the student's
+//! code, and notes named facts. A fact is not an assertion: it must equal what the reference solution gave,
+//! as stored in `recorded.json`. Safety or progress depends on a `case.rule`, whereas a different
+//! `case.detail` harms no client. `durable_at` returns what is on the disk when a chosen output leaves. The
+//! feedback puts backticks around the names in `RECORDED`.
 use std::collections::{BTreeMap, BTreeSet};
 
 use synod_lab::{Draws, protocol::*};
@@ -113,14 +115,15 @@ fn voting(draws: &mut Draws, case: &mut Case) {
     // c1 has asked for 77 and waits, so that a step may also answer a client.
     server.node.waiting.push((caller(1), 77));
     let (nodes, mut current) = (server.nodes, ballot(server.nodes, draws));
-    // `heard` has the voters that n1 has heard of, by ballot. Correct learners may differ in the old votes that they keep, so n1 is
-    // required to learn only if the votes came in order (`is_in_order`).
+    // `heard` has the voters that n1 has heard of, by ballot. Correct learners may differ in the old votes
+    // that they keep, so n1 is required to learn only if the votes came in order (`is_in_order`).
     let (mut heard, mut is_in_order, mut learned) = (BTreeMap::<Ballot, BTreeSet<NodeId>>::new(), true, 0);
     let chosen = |heard: &BTreeMap<Ballot, BTreeSet<NodeId>>| {
         heard.iter().find(|(_, voters)| 2 * voters.len() > nodes as usize).map(|(ballot, _)| *ballot)
     };
     let (mut last, mut may_refuse, first_vote) = (None, false, server.node.vote().map(|vote| vote.ballot));
-    // A learner may also count the vote that it found on its disk. Once a value is chosen, no later ballot has another.
+    // A learner may also count the vote that it found on its disk. Once a value is chosen, no later ballot
+    // has another.
     let may_be_chosen = |heard: &BTreeMap<Ballot, BTreeSet<NodeId>>| {
         let mut all = heard.clone();
         all.entry(first_vote.unwrap_or(Ballot::ZERO)).or_default().insert(N1);
@@ -159,7 +162,8 @@ fn voting(draws: &mut Draws, case: &mut Case) {
         learned += server.out.as_slice().iter().filter(learns).count();
         last = Some(message);
     }
-    // An acceptor that knows of a later ballot may refuse without harm. Other states check that it keeps its promises.
+    // An acceptor that knows of a later ballot may refuse without harm. Other states check that it keeps its
+    // promises.
     let note: fn(&mut Case, _, String) = if may_refuse { Case::detail } else { Case::rule };
     note(case, "its promise", server.node.promised().to_string());
     note(case, "its vote", shown(&server.node.persistent.vote));
@@ -207,7 +211,8 @@ fn voting(draws: &mut Draws, case: &mut Case) {
 
 fn proposing(draws: &mut Draws, case: &mut Case) {
     let mut server = Server::drawn(draws, case);
-    // No drawn ballot exceeds 3.3. A server that has heard of it must begin a ballot above all votes that the promises below report.
+    // No drawn ballot exceeds 3.3. A server that has heard of it must begin a ballot above all votes that the
+    // promises below report.
     server.node.highest = Ballot { round: 3, proposer: NodeId(3) };
     let (nodes, mut ballots, mut values) = (server.nodes, Vec::<Ballot>::new(), BTreeSet::new());
     let attempts = 1 + draws.below(3);
@@ -229,7 +234,8 @@ fn proposing(draws: &mut Draws, case: &mut Case) {
             case.rule("the ballot is on the disk before its Prepare leaves", is_durable);
         }
         ballots.push(ballot);
-        // Earlier attempts get too few promises. These have no votes, which a proposer would be free to remember.
+        // Earlier attempts get too few promises. These have no votes, which a proposer would be free to
+        // remember.
         for _ in 0..if attempt < attempts { nodes / 2 - 1 } else { 0 } {
             server.receive(other(nodes, draws), Promise { ballot, vote: None }, case);
         }

@@ -1,6 +1,7 @@
 //! Code that all Raft labs share: the simulation of a cluster, and the building blocks of their scripts.
 //!
-//! Figure 2 is the summary of basic Raft in Ongaro and Ousterhout (2014). A script drives a `Cluster` one message or timer at a time.
+//! Figure 2 is the summary of basic Raft in Ongaro and Ousterhout (2014). A script drives a `Cluster` one
+//! message or timer at a time.
 use std::{marker::PhantomData, time::Duration};
 
 use synod_kv::{Command, Output, Store, Value};
@@ -17,8 +18,8 @@ use synod_teaching_judge::{Done, Script, counted};
 
 use crate::{clients, state_view};
 
-// `captions.rs` is copied here from Raft's harness (`borrows` in lab.toml). It is generic over a trait `EitherNode` of its parent module.
-// The labs have only one node type that implements it.
+// `captions.rs` is copied here from Raft's harness (`borrows` in lab.toml). It is generic over a trait
+// `EitherNode` of its parent module. The labs have only one node type that implements it.
 #[rustfmt::skip]
 #[path = "captions.rs"]
 mod captions;
@@ -31,7 +32,8 @@ pub type Cluster<'a> = Script<'a, FullNode>;
 
 /// The settings that differ between the Raft labs.
 pub trait Lab: 'static {
-    /// Whether sweeps and the debugger have snapshots and changes of members. Otherwise they have Figure 2 alone.
+    /// Whether sweeps and the debugger have snapshots and changes of members. Otherwise they have Figure 2
+    /// alone.
     const GOES_BEYOND_FIGURE_2: bool = false;
 
     fn invariants() -> Box<dyn Invariants<FullNode>> {
@@ -69,8 +71,9 @@ impl<L: Lab> Algorithm for Raft<L> {
     }
 }
 
-/// Connects the labs to the simulator. The `drawn_` methods choose a seed's workload and settings, `promise` checks the clients' history,
-/// and `is_favourite` selects the nodes that faults prefer. `holds` shows a node's state, and `typed` parses a request in the debugger.
+/// Connects the labs to the simulator. The `drawn_` methods choose a seed's workload and settings, `promise`
+/// checks the clients' history, and `is_favourite` selects the nodes that faults prefer. `holds` shows a
+/// node's state, and `typed` parses a request in the debugger.
 impl<L: Lab> Simulated for Raft<L> {
     fn request(client: ClientId, nth: u64, draws: &mut Draws) -> Request<Command> {
         key_value::command(client, nth, draws).into()
@@ -111,8 +114,8 @@ impl<L: Lab> Simulated for Raft<L> {
     }
 
     fn invariants() -> Box<dyn Invariants<FullNode>> {
-        // Besides the lab's invariants, a run fails once its nodes have handled 200,000 messages, which stops code that floods the
-        // network.
+        // Besides the lab's invariants, a run fails once its nodes have handled 200,000 messages, which stops
+        // code that floods the network.
         counted::<Self>(200_000, L::invariants())
     }
 
@@ -159,8 +162,8 @@ impl<L: Lab> Simulated for Raft<L> {
         }))
     }
 
-    /// Returns pairs of an event name and the name to show for it in this step. A server notes `GotVote` for pre-votes too, so only the
-    /// handled message tells the two apart.
+    /// Returns pairs of an event name and the name to show for it in this step. A server notes `GotVote` for
+    /// pre-votes too, so only the handled message tells the two apart.
     fn renamed(what: &StepKind<'_, FullNode>) -> &'static [(&'static str, &'static str)] {
         let StepKind::Handled { input, .. } = what else { return &[] };
         let Input::Message(_, message) = &**input else { return &[] };
@@ -170,7 +173,8 @@ impl<L: Lab> Simulated for Raft<L> {
 
     fn typed(_: ClientId, text: &str) -> Result<Request<Command>, String> {
         let more = if L::GOES_BEYOND_FIGURE_2 { ", members n1 n2" } else { "" };
-        // The text is a change of members, such as `members n1 n2`, or a key-value command. An error lists examples of valid input.
+        // The text is a change of members, such as `members n1 n2`, or a key-value command. An error lists
+        // examples of valid input.
         let change =
             text.trim().strip_prefix("members ").filter(|_| L::GOES_BEYOND_FIGURE_2).and_then(|voters| {
                 let voters =
@@ -198,7 +202,8 @@ pub fn put(value: i64) -> Request<Command> {
     Command::Put { key: 1, value: Value::Number(value) }.into()
 }
 
-/// Fires a server's election timer, and delivers its requests to these voters only. Earlier messages are dropped.
+/// Fires a server's election timer, and delivers its requests to these voters only. Earlier messages are
+/// dropped.
 pub fn campaign(cluster: &mut Cluster<'_>, candidate: u32, voters: &[u32]) -> Done {
     cluster.forget_messages();
     stop_following(cluster, candidate)?;
@@ -218,8 +223,8 @@ pub fn campaign(cluster: &mut Cluster<'_>, candidate: u32, voters: &[u32]) -> Do
     Ok(())
 }
 
-/// Runs `campaign` for a candidate that must win. It gets two attempts: if it has missed a term, the voters refuse the first, and their
-/// replies bring its term up to date.
+/// Runs `campaign` for a candidate that must win. It gets two attempts: if it has missed a term, the voters
+/// refuse the first, and their replies bring its term up to date.
 pub fn elect(cluster: &mut Cluster<'_>, candidate: u32, voters: &[u32]) -> Done {
     for _ in 0..2 {
         campaign(cluster, candidate, voters)?;

@@ -1,12 +1,14 @@
 //! The parts of the lab `raft-election`.
 //!
-//! Each public function checks one graded part of the student's code. Section numbers refer to Ongaro and Ousterhout (2014).
+//! Each public function checks one graded part of the student's code. Section numbers refer to Ongaro and
+//! Ousterhout (2014).
 //!
-//! `script(nodes, config, ..)` drives a cluster by single actions, such as `call(client, node, request)`, `deliver(from, to, kind)` and
-//! `elect(cluster, candidate, voters)`. To *settle* is to deliver messages until none is in flight. `crash(node, 9)` loses up to 9 of the
-//! last records, except those that a delivered message waited for. `sweep(n)` simulates n seeds with faults. A `Scope` is a small cluster
-//! for the model checker. `RECORDED` compares results in generated states with the reference solution's: safety or progress depends on
-//! its *rules*, but not on its *details*.
+//! `script(nodes, config, ..)` drives a cluster by single actions, such as `call(client, node, request)`,
+//! `deliver(from, to, kind)` and `elect(cluster, candidate, voters)`. To *settle* is to deliver messages
+//! until none is in flight. `crash(node, 9)` loses up to 9 of the last records, except those that a delivered
+//! message waited for. `sweep(n)` simulates n seeds with faults. A `Scope` is a small cluster for the model
+//! checker. `RECORDED` compares results in generated states with the reference solution's: safety or progress
+//! depends on its *rules*, but not on its *details*.
 use std::time::Duration;
 
 use synod_model_check::{Budget, Scope};
@@ -175,7 +177,8 @@ pub fn only_an_up_to_date_log_wins(_: &Trial) -> Verdict {
     })
 }
 
-/// The oldest request of a candidate arrives, with any copies of it, and must get a vote or not, as `granted` says.
+/// The oldest request of a candidate arrives, with any copies of it, and must get a vote or not, as `granted`
+/// says.
 fn ask(cluster: &mut Cluster<'_>, candidate: u32, voter: u32, granted: bool, claim: &str) -> Done {
     let before = cluster.on_the_way(voter, candidate).len();
     cluster.deliver_with_repeats(candidate, voter, "RequestVote")?;

@@ -1,9 +1,9 @@
 //! Generated states for the lab `raft-election`. A log is shown as the terms of its entries.
 //!
-//! Each function in `RECORDED` builds a random state, describes it with `case.given`, runs the student's code, and notes named facts. A
-//! fact is not an assertion: it must equal what the reference solution gave, as stored in `recorded.json`. Safety or progress depends on
-//! a `case.rule`, whereas a different `case.detail` harms no client. `durable_at` returns what is on the disk when a chosen output
-//! leaves.
+//! Each function in `RECORDED` builds a random state, describes it with `case.given`, runs the student's
+//! code, and notes named facts. A fact is not an assertion: it must equal what the reference solution gave,
+//! as stored in `recorded.json`. Safety or progress depends on a `case.rule`, whereas a different
+//! `case.detail` harms no client. `durable_at` returns what is on the disk when a chosen output leaves.
 use std::collections::BTreeSet;
 
 use synod_kv::Command;
@@ -29,7 +29,8 @@ enum Kind {
     Leader,
 }
 
-/// Draws the state of n1. It becomes a candidate through the student's code, which decides how votes are kept.
+/// Draws the state of n1. It becomes a candidate through the student's code, which decides how votes are
+/// kept.
 fn drawn(nodes: u32, kind: Kind, draws: &mut Draws, case: &mut Case) -> FullNode {
     let mut log: Vec<u64> = (0..draws.below(4)).map(|_| 1 + draws.below(TERM - 1)).collect();
     log.sort_unstable();
@@ -193,8 +194,8 @@ fn voting(draws: &mut Draws, case: &mut Case) {
 fn counting(draws: &mut Draws, case: &mut Case) {
     let nodes = 3 + draws.below(4) as u32;
     let (mut server, mut term) = (drawn(nodes, Kind::Candidate, draws, case), TERM);
-    // Each pair of term and voter has one bit, so a voter gives the same answer whenever it is asked in a term. A quarter of the bits are
-    // refusals.
+    // Each pair of term and voter has one bit, so a voter gives the same answer whenever it is asked in a
+    // term. A quarter of the bits are refusals.
     let refusals = draws.bits() & draws.bits();
     let mut inputs = Vec::new();
     for nth in 1..=1 + draws.below(10) {

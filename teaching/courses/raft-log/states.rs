@@ -1,9 +1,9 @@
 //! Generated states for the lab `raft-log`. A log is shown as the terms of its entries.
 //!
-//! Each function in `RECORDED` builds a random state, describes it with `case.given`, runs the student's code, and notes named facts. A
-//! fact is not an assertion: it must equal what the reference solution gave, as stored in `recorded.json`. Safety or progress depends on
-//! a `case.rule`, whereas a different `case.detail` harms no client. `durable_at` returns what is on the disk when a chosen output
-//! leaves.
+//! Each function in `RECORDED` builds a random state, describes it with `case.given`, runs the student's
+//! code, and notes named facts. A fact is not an assertion: it must equal what the reference solution gave,
+//! as stored in `recorded.json`. Safety or progress depends on a `case.rule`, whereas a different
+//! `case.detail` harms no client. `durable_at` returns what is on the disk when a chosen output leaves.
 use synod_kv::Command;
 use synod_lab::{Draws, protocol::*};
 use synod_raft::{
@@ -49,7 +49,8 @@ fn receive(server: &mut FullNode, from: u32, term: u64, body: Body<Command>) -> 
 }
 
 fn follower(draws: &mut Draws, case: &mut Case) {
-    // `leaders` is the leader's log. The follower's `log` is a prefix of it, followed by entries that the leader lacks.
+    // `leaders` is the leader's log. The follower's `log` is a prefix of it, followed by entries that the
+    // leader lacks.
     let leaders = [sorted_terms(5, &[2, 4, TERM], draws), vec![TERM]].concat();
     let shared = |log: &[u64]| log.iter().zip(&leaders).take_while(|(own, theirs)| own == theirs).count();
     let mut log = leaders[..draws.below(leaders.len() as u64 + 1) as usize].to_vec();
@@ -133,7 +134,8 @@ fn follower(draws: &mut Draws, case: &mut Case) {
     case.rule("the entries that it shares with n2", shared(&after));
     let commit_index = server.commit_index().0;
     let is_safe = commit_index <= committed.max(leader_commit.min(shared(&after) as u64));
-    // Correct solutions may differ above `is_known_up_to`, so a safe commit index is capped there before the comparison.
+    // Correct solutions may differ above `is_known_up_to`, so a safe commit index is capped there before the
+    // comparison.
     case.rule("its commit index", if is_safe { commit_index.min(is_known_up_to) } else { commit_index });
     let (mut disk, mut is_stored) = (before, true);
     for effect in out.as_slice() {

@@ -1,7 +1,8 @@
 //! Checks that the answer to a read depends on a majority, at whichever server it is given.
 //!
-//! Unless a chain of messages leads to the answer from a step of each server of a majority, and those steps came after the read began, the
-//! others may have elected a leader and overwritten the key meanwhile. Vector clocks (Mattern 1989) follow these chains.
+//! Unless a chain of messages leads to the answer from a step of each server of a majority, and those steps
+//! came after the read began, the others may have elected a leader and overwritten the key meanwhile. Vector
+//! clocks (Mattern 1989) follow these chains.
 use std::collections::BTreeMap;
 
 use synod_kv::Command;
@@ -12,7 +13,8 @@ use crate::{
     invariants::{Checked, FRESH_READS},
 };
 
-/// The latest step of each server that an event depends on. A cluster has at most seven, and n1 has the index 1.
+/// The latest step of each server that an event depends on. A cluster has at most seven, and n1 has the
+/// index 1.
 type Clock = [u64; 8];
 
 #[derive(Default)]

@@ -1,4 +1,5 @@
-//! The node that the simulator and real clusters run. It passes each input to the student's server, and each effect back.
+//! The node that the simulator and real clusters run. It passes each input to the student's server, and each
+//! effect back.
 use std::{
     any::Any,
     fmt::{self, Debug},
@@ -88,7 +89,8 @@ pub(crate) fn boot<S: Raft>(
     Hosted { view: server.view(), server: Box::new(server), config: config.clone(), has_voted_early: false }
 }
 
-/// Runs a handler with the clock and the random choices of `out`. Returns its effects, each with whether it is an early send.
+/// Runs a handler with the clock and the random choices of `out`. Returns its effects, each with whether it
+/// is an early send.
 fn nested<S: Raft, T>(
     out: &mut Effects<Hosted>,
     handler: impl FnOnce(&mut Effects<S>) -> T,
@@ -116,7 +118,8 @@ fn pass_on<S: Raft>(effects: Vec<(Effect<S>, bool)>, out: &mut Effects<Hosted>) 
     }
 }
 
-/// The events of diagrams, timelines and spans. All but the last follow from the view, so the student need not report any.
+/// The events of diagrams, timelines and spans. All but the last follow from the view, so the student need
+/// not report any.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, synod_lab::macros::Event)]
 pub enum Change {
     EntersTerm { term: Term },
@@ -159,7 +162,8 @@ impl Hosted {
         held.contains(&index).then(|| self.server.entry_term(index))
     }
 
-    /// Returns whether the log has this entry. A snapshot has only committed entries, so it counts for all that it covers.
+    /// Returns whether the log has this entry. A snapshot has only committed entries, so it counts for all
+    /// that it covers.
     pub(crate) fn has(&self, index: Index, term: Term) -> bool {
         index == 0 || index < self.view.snapshot_index || self.term_at(index) == Some(term)
     }
@@ -211,7 +215,8 @@ impl Node for Hosted {
         self.handle(Input::Timer(timer), out);
     }
 
-    /// In the first milestone, the judge answers for any leader. The simulator's liveness check then asks for a leader.
+    /// In the first milestone, the judge answers for any leader. The simulator's liveness check then asks for
+    /// a leader.
     fn on_request(&mut self, caller: Caller, command: &Command, out: &mut Effects<Self>) {
         match Milestone::current() {
             Milestone::Elections if self.is_leader() => out.reply(caller, Output::Value(None)),

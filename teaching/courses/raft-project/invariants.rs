@@ -1,7 +1,9 @@
-//! Checks the handout's rules after each step. It sees only each server's view, the terms of its entries, its store and its effects.
+//! Checks the handout's rules after each step. It sees only each server's view, the terms of its entries, its
+//! store and its effects.
 //!
-//! The checks do not wait for a bug to reach a client. A commit fails as soon as a server without the entry could still be elected, and a
-//! missing write fails as soon as a copy that is booted from the disk knows too little.
+//! The checks do not wait for a bug to reach a client. A commit fails as soon as a server without the entry
+//! could still be elected, and a missing write fails as soon as a copy that is booted from the disk knows too
+//! little.
 use std::{
     collections::BTreeMap,
     panic::{self, AssertUnwindSafe},
@@ -89,7 +91,8 @@ impl Observer<Hosted> for History {
 }
 
 impl History {
-    /// Fails if a write gets two different answers. Its client hears only the first that arrives, so a history seldom shows this.
+    /// Fails if a write gets two different answers. Its client hears only the first that arrives, so a
+    /// history seldom shows this.
     fn check_results(&mut self, id: NodeId, effects: &[Effect<Hosted>]) -> Checked {
         for effect in effects {
             if let Effect::Reply(caller, Answer::Done(output)) = effect

@@ -1,7 +1,9 @@
-//! The parts of the lab `raft-project`. Each public function checks one, and its name begins with its milestone.
+//! The parts of the lab `raft-project`. Each public function checks one, and its name begins with its
+//! milestone.
 //!
-//! The judge knows none of the student's types. `erased` and `hosted` hide them, `invariants` checks the handout's rules after each step of
-//! every run, and `timed` and `rare` play scripted faults. Each part asks for progress, so code that does nothing passes none.
+//! The judge knows none of the student's types. `erased` and `hosted` hide them, `invariants` checks the
+//! handout's rules after each step of every run, and `timed` and `rare` play scripted faults. Each part asks
+//! for progress, so code that does nothing passes none.
 use synod_simulator::Fault;
 use synod_teaching_judge::{Trial, Verdict};
 
@@ -28,7 +30,8 @@ pub use simulated::MyRaft;
 pub use synod_teaching_judge::install;
 use timed::{IDLE, Record, Script, call};
 
-/// Sweeps many seeds with faults, and then gives a few a guided search. Both check safety, and progress after the faults.
+/// Sweeps many seeds with faults, and then gives a few a guided search. Both check safety, and progress after
+/// the faults.
 fn survives_faults(trial: &Trial, milestone: Milestone) -> Verdict {
     const STEPS_OF_A_SEARCH: &str = "40000";
     let (seeds, searches) = if milestone == Milestone::Elections { (60, 2) } else { (100, 4) };
@@ -145,7 +148,8 @@ fn recovers(trial: &Trial, script: Script<'_>) -> Verdict {
     })
 }
 
-/// A follower misses entries. Then the leader is cut off with entries that it cannot commit, so that the next leader must repair both logs.
+/// A follower misses entries. Then the leader is cut off with entries that it cannot commit, so that the next
+/// leader must repair both logs.
 const LOGS_DIVERGE: &str = r#"
 [[rule]]
 at = "3s"
@@ -246,7 +250,8 @@ pub fn snapshots_survive_faults(trial: &Trial) -> Verdict {
 pub fn store_a_retried_call_takes_effect_once(trial: &Trial) -> Verdict {
     Milestone::Store.begin();
     trial.sweep::<MyRaft>(40).faults(BAD_LINKS).run().map_err(cite)?;
-    // With one key and two values, half of the compare-and-sets succeed, so a second execution often has another result.
+    // With one key and two values, half of the compare-and-sets succeed, so a second execution often has
+    // another result.
     let sweep = trial.sweep::<MyRaft>(30).faults(BAD_LINKS).set("clients", "2").set("client.try_for", "10ms");
     sweep
         .set("load.keys", "1")

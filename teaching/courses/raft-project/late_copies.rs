@@ -1,8 +1,8 @@
 //! Gives a copy of a leader the messages of its earlier term again, after each of its steps.
 //!
-//! An acknowledgement of an earlier term does harm only if the server has lost entries in between, leads again, and gets it at the right
-//! moment. Random runs reach the first two conditions, and hardly ever all three. The network may delay a duplicate for any time, so the
-//! judge tries every moment.
+//! An acknowledgement of an earlier term does harm only if the server has lost entries in between, leads
+//! again, and gets it at the right moment. Random runs reach the first two conditions, and hardly ever all
+//! three. The network may delay a duplicate for any time, so the judge tries every moment.
 use std::collections::{BTreeMap, VecDeque};
 
 use raft_project::{Index, Term};

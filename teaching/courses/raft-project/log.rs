@@ -22,7 +22,8 @@ pub(crate) struct Committed {
     stores: BTreeMap<Index, (u64, NodeId)>,
 }
 
-/// The last committed entry. A log that has it has all earlier ones too, or `check_server` fails when that server commits them.
+/// The last committed entry. A log that has it has all earlier ones too, or `check_server` fails when that
+/// server commits them.
 #[derive(Clone, Copy)]
 struct Last {
     index: Index,
@@ -32,7 +33,8 @@ struct Last {
     since: Term,
 }
 
-/// Returns the index up to which a server takes its log for committed. A design may leave `commit_index` at 0 after a restart.
+/// Returns the index up to which a server takes its log for committed. A design may leave `commit_index` at 0
+/// after a restart.
 fn claimed(view: &View) -> Index {
     view.commit_index.max(view.last_applied).max(view.snapshot_index)
 }
@@ -46,7 +48,8 @@ impl Committed {
         self.terms.get(&index).copied()
     }
 
-    /// Compares what a server has newly committed and applied with what others did. It has no view `before` a boot.
+    /// Compares what a server has newly committed and applied with what others did. It has no view `before` a
+    /// boot.
     pub(crate) fn check_server(&mut self, id: NodeId, before: Option<&View>, server: &Hosted) -> Checked {
         let view = &server.view;
         check_indexes(id, before, view)?;
@@ -79,8 +82,8 @@ impl Committed {
         Err(Violation::new(MACHINE_SAFETY, message))
     }
 
-    /// Checks that no server without the last committed entry leads, or could be elected. A server that is down counts as having it.
-    /// `is_new` says that this step has committed the entry.
+    /// Checks that no server without the last committed entry leads, or could be elected. A server that is
+    /// down counts as having it. `is_new` says that this step has committed the entry.
     pub(crate) fn check_cluster(&self, nodes: Nodes<'_, Hosted>, members: usize, is_new: bool) -> Checked {
         let Some(last) = self.last else { return Ok(()) };
         self.check_majority(nodes.iter(), members, "lack it")?;

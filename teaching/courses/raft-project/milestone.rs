@@ -10,8 +10,9 @@ pub(crate) enum Milestone {
     Store,
 }
 
-/// The members of `Simulated` have no `self`, and a type for each milestone would compile the simulator five times. A process tests one
-/// part at a time, so one variable is enough. `cargo synod` leaves it at the last milestone.
+/// The members of `Simulated` have no `self`, and a type for each milestone would compile the simulator five
+/// times. A process tests one part at a time, so one variable is enough. `cargo synod` leaves it at the last
+/// milestone.
 static CURRENT: AtomicUsize = AtomicUsize::new(Milestone::Store as usize);
 
 impl Milestone {

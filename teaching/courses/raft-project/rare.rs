@@ -1,4 +1,5 @@
-//! Runs that reach situations which random faults seldom do. The rules judge them, so they make no claim of their own.
+//! Runs that reach situations which random faults seldom do. The rules judge them, so they make no claim of
+//! their own.
 use std::time::Duration;
 
 use synod_simulator::{Delay, Fault};
@@ -20,8 +21,8 @@ at = "4s"
 pick = [{ do = "one-way", who = ["leader"], lasts = "2s" }]
 "#;
 
-/// The old leader commits its last entries, and cannot tell the others. The new one can commit nothing until it has repaired a log entry by
-/// entry, and meanwhile it gets reads, and replies from a majority.
+/// The old leader commits its last entries, and cannot tell the others. The new one can commit nothing until
+/// it has repaired a log entry by entry, and meanwhile it gets reads, and replies from a majority.
 pub(crate) fn a_leader_needs_a_lagging_follower(trial: &Trial) -> Verdict {
     let script = Script {
         sizes: &[3],
@@ -39,8 +40,8 @@ pub(crate) fn a_leader_needs_a_lagging_follower(trial: &Trial) -> Verdict {
     script.play(trial, 6, |_| Ok(()))
 }
 
-/// A leader and a follower are cut off, and take many entries that the next leader overwrites. Then the leaders are cut off one after the
-/// other, so that the first one often leads again.
+/// A leader and a follower are cut off, and take many entries that the next leader overwrites. Then the
+/// leaders are cut off one after the other, so that the first one often leads again.
 pub(crate) fn a_leader_returns(trial: &Trial) -> Verdict {
     let cut = |at, who| {
         format!("[[rule]]\nat = '{at}s'\npick = [{{ do = 'partition', who = {who}, lasts = '900ms' }}]\n")
@@ -56,7 +57,8 @@ pub(crate) fn a_leader_returns(trial: &Trial) -> Verdict {
         scenario: &scenario,
         end: 10,
         adjust: |run, settings| {
-            // Each retry adds an entry. Disks of unequal speed let a follower store an entry before its leader does.
+            // Each retry adds an entry. Disks of unequal speed let a follower store an entry before its
+            // leader does.
             run.client.try_for = Duration::from_millis(50);
             run.disk.sync = Duration::from_millis(1)..Duration::from_millis(20);
             settings.snapshot_after = settings.snapshot_after.map(|_| 1);
@@ -80,7 +82,8 @@ pub(crate) fn a_bare_majority_serves(trial: &Trial) -> Verdict {
         .map_err(cite)
 }
 
-/// The leader discards entries whose acknowledgements are under way, so its snapshots reach followers that have got further meanwhile.
+/// The leader discards entries whose acknowledgements are under way, so its snapshots reach followers that
+/// have got further meanwhile.
 pub(crate) fn snapshots_are_overtaken(trial: &Trial) -> Verdict {
     let script = Script {
         sizes: &[5],
@@ -105,8 +108,9 @@ at = "3900ms"
 pick = [{ do = "crash", who = "all", lasts = "200ms" }]
 "#;
 
-/// A leader and a follower are cut off with entries that they cannot commit, and then all servers restart. The next leader backs up to
-/// what these two know to be committed. So it may send them a snapshot whose last entry they have, with their stale entries after it.
+/// A leader and a follower are cut off with entries that they cannot commit, and then all servers restart.
+/// The next leader backs up to what these two know to be committed. So it may send them a snapshot whose last
+/// entry they have, with their stale entries after it.
 pub(crate) fn a_snapshot_meets_stale_entries(trial: &Trial) -> Verdict {
     let mut scenario = CUT_THEN_ALL_RESTART.to_owned();
     // Bursts are committed in batches, so the servers take their snapshots at different indexes.

@@ -1,4 +1,5 @@
-//! Tries a crash after each record and each message: it boots a copy of the server from the disk, and checks what that copy knows.
+//! Tries a crash after each record and each message: it boots a copy of the server from the disk, and checks
+//! what that copy knows.
 use std::{collections::BTreeMap, sync::Arc};
 
 use raft_project::{Index, Term, View};
@@ -105,10 +106,11 @@ impl Restarts {
     }
 }
 
-/// Returns the place among a step's effects by which the term and the vote must be written, if the step sends to another server.
+/// Returns the place among a step's effects by which the term and the vote must be written, if the step sends
+/// to another server.
 ///
-/// A vote is due before the first message that is like the last one, which is taken to cast it. A server may send before it enters a term,
-/// so a term alone is due only at the end.
+/// A vote is due before the first message that is like the last one, which is taken to cast it. A server may
+/// send before it enters a term, so a term alone is due only at the end.
 fn promise_is_due(id: NodeId, view: &View, effects: &[Effect<Hosted>]) -> Option<usize> {
     let sent = |effect: &Effect<Hosted>| match effect {
         Effect::Send(to, packet) if *to != id => Some((*to, packet.kind())),
@@ -128,7 +130,8 @@ fn last_answer(step: &StepKind<'_, Hosted>) -> Option<usize> {
     effects.iter().rposition(|effect| matches!(effect, Effect::Send(to, _) if *to == from))
 }
 
-/// Returns the last entry that is in both logs. The server may have acknowledged it, so no crash within the step may lose it.
+/// Returns the last entry that is in both logs. The server may have acknowledged it, so no crash within the
+/// step may lose it.
 fn last_kept(before: &Hosted, after: &Hosted, committed: &Committed) -> Option<(Index, Term)> {
     let indexes = before.view.snapshot_index..=before.view.last_log_index;
     let mut entries = indexes.rev().filter_map(|index| Some((index, before.term_at(index)?)));

@@ -1,4 +1,5 @@
-//! Names the rule of the handout that a failure breaks. A test of `synod-teaching` looks for each constant's words in the handout.
+//! Names the rule of the handout that a failure breaks. A test of `synod-teaching` looks for each constant's
+//! words in the handout.
 use synod_lab::{
     Violation,
     verdict::{CONFIRMED_READS, LIVENESS, TERMINATION},
@@ -26,7 +27,8 @@ const RULE_8: &str = "8. The election timer";
 const RULE_9: &str = "9. Progress";
 const RULE_10: &str = "10. The interface";
 
-/// Puts the rule before the feedback. A part's own limit has no number, and the feedback of every lab ends with that.
+/// Puts the rule before the feedback. A part's own limit has no number, and the feedback of every lab ends
+/// with that.
 pub(crate) fn cite(feedback: Story) -> Story {
     let rule = match feedback.property().unwrap_or_default() {
         TERMS => RULE_1,

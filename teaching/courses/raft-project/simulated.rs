@@ -1,4 +1,5 @@
-//! Tells the simulator how to configure the servers in each milestone, what clients request, and how to show a run.
+//! Tells the simulator how to configure the servers in each milestone, what clients request, and how to show
+//! a run.
 use std::time::Duration;
 
 use raft_project::{Config, View};
@@ -60,8 +61,8 @@ impl Algorithm for MyRaft {
     }
 }
 
-/// Before the milestone `store`, a key is only ever set to one value, so a call that is executed twice does no harm. Later calls use
-/// more keys, so that some writes are still the first of their key.
+/// Before the milestone `store`, a key is only ever set to one value, so a call that is executed twice does
+/// no harm. Later calls use more keys, so that some writes are still the first of their key.
 fn harmless_twice(nth: u64, draws: &mut Draws) -> Command {
     let key = draws.below((nth + 2).min(20));
     if draws.chance(0.5) {
@@ -132,15 +133,17 @@ impl Simulated for MyRaft {
         key_value::promise()
     }
 
-    /// A follower may answer a read that its leader has confirmed, so only a leader's answers are checked this way.
+    /// A follower may answer a read that its leader has confirmed, so only a leader's answers are checked
+    /// this way.
     fn confirmed_reads() -> Option<ConfirmedReads<Hosted>> {
         let by = |server: &Hosted| server.is_leader().then(|| Quorum::majority_of(&server.config.members));
         let is_read = |command: &Command| matches!(command, Command::Get { .. });
         Milestone::Replication.is_reached().then(|| ConfirmedReads::new(is_read, by))
     }
 
-    /// Logs are compared and not stores, because a leader without an entry of its own term may not know what is committed.
-    /// Long logs are not compared, because a correct server may send one entry with each heartbeat, and miss the deadline.
+    /// Logs are compared and not stores, because a leader without an entry of its own term may not know what
+    /// is committed. Long logs are not compared, because a correct server may send one entry with each
+    /// heartbeat, and miss the deadline.
     fn disagreement() -> Option<Disagreement<Hosted>> {
         Some(|nodes| {
             let Some((id, leader)) =

@@ -1,4 +1,5 @@
-//! Runs with scripted faults, whose outcome is judged at the end. No script names a message or a timer, so each suits any design.
+//! Runs with scripted faults, whose outcome is judged at the end. No script names a message or a timer, so
+//! each suits any design.
 use std::{cell::Cell, collections::BTreeMap, ops::Range, rc::Rc, time::Duration};
 
 use raft_project::{Index, RoleName, Term, View};
@@ -28,14 +29,16 @@ const NO_LEADER: &str = "the script could not inject its first fault, because no
 pub(crate) struct Script<'a> {
     /// The seeds take these sizes in turn.
     pub(crate) sizes: &'a [u32],
-    /// The rules and calls of a scenario. `MINORITY` stands for the leader and as many followers as leave a majority.
+    /// The rules and calls of a scenario. `MINORITY` stands for the leader and as many followers as leave a
+    /// majority.
     pub(crate) scenario: &'a str,
     /// The pause between a client's calls, in milliseconds. With `None`, only the scenario makes calls.
     pub(crate) think: Option<Range<u64>>,
     /// The run's [`Record`] compares the time up to here with the time after it.
     pub(crate) mark: u64,
     pub(crate) end: u64,
-    /// Whether the rule for the election timer is checked. Few scripts do that, so that a mistake in it costs few points.
+    /// Whether the rule for the election timer is checked. Few scripts do that, so that a mistake in it costs
+    /// few points.
     pub(crate) checks_timers: bool,
     /// Changes the settings of the simulator and of the servers.
     pub(crate) adjust: fn(&mut Config, &mut raft_project::Config),
@@ -125,7 +128,8 @@ impl Script<'_> {
                 })
             };
             let mut verdict = play(run.clone());
-            // A diagram replays the run without the record's checks, so only a limit makes it end where they have failed.
+            // A diagram replays the run without the record's checks, so only a limit makes it end where they
+            // have failed.
             if verdict.as_ref().is_err_and(|it| matches!(it.property(), Some(ELECTION_TIMER | FRESH_READS))) {
                 run.set_knob("max_steps", &last_step.get().to_string()).map_err(|error| error.to_string())?;
                 verdict = play(run).and(verdict);

@@ -1,7 +1,9 @@
-//! Checks when a server resets its election timer (Figure 2 of the Raft paper, the rules for followers), in runs whose timers are on time.
+//! Checks when a server resets its election timer (Figure 2 of the Raft paper, the rules for followers), in
+//! runs whose timers are on time.
 //!
-//! The judge does not know which timer that is, and a server may count ticks or read the clock instead. So it looks for the harm. A missing
-//! reset makes a server depose a leader that it has just heard or voted for. A reset too many lets a useless message prevent an election.
+//! The judge does not know which timer that is, and a server may count ticks or read the clock instead. So it
+//! looks for the harm. A missing reset makes a server depose a leader that it has just heard or voted for. A
+//! reset too many lets a useless message prevent an election.
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,
@@ -20,7 +22,8 @@ pub(crate) const ELECTION_TIMER: &str = "Rules for the Election Timer";
 
 /// No election timeout is this short, because a round trip alone may take as long.
 const JUST_NOW: Duration = Duration::from_millis(10);
-/// A copy of a server gets a duplicate at this interval, and has this long to stand. The parts allow 3 s for a whole election.
+/// A copy of a server gets a duplicate at this interval, and has this long to stand. The parts allow 3 s for
+/// a whole election.
 const REPEAT_EVERY: Duration = Duration::from_millis(40);
 const REPEAT_FOR: Duration = Duration::from_secs(10);
 
@@ -32,7 +35,8 @@ pub(crate) struct Timers {
     packets: BTreeMap<PacketId, Origin>,
     /// Each term that has had a leader, with that leader.
     leaders: BTreeSet<(Term, NodeId)>,
-    /// The feedback on a server that stood too soon. It applies only if this term has this leader, which may be elected a moment later.
+    /// The feedback on a server that stood too soon. It applies only if this term has this leader, which may
+    /// be elected a moment later.
     deposed: BTreeMap<(Term, NodeId), String>,
 }
 
@@ -107,7 +111,8 @@ impl Timers {
             {
                 return Err(held_back(id, *from, message, what));
             }
-            // These runs delay no request until its term is over, so the copy gets one that the server has had before.
+            // These runs delay no request until its term is over, so the copy gets one that the server has
+            // had before.
             if let Some((_, from, request)) = watched.request.take_if(|(asked_in, ..)| *asked_in < term)
                 && watched.is_held_back(server, now, from, &request)
             {
@@ -132,7 +137,8 @@ fn held_back(id: NodeId, from: NodeId, message: &Packet, what: &str) -> String {
 }
 
 impl Watched {
-    /// Notes a message that must reset the election timer. Of one that must not, it returns a description of the sender.
+    /// Notes a message that must reset the election timer. Of one that must not, it returns a description of
+    /// the sender.
     fn receive(&mut self, at: Duration, before: &View, by: NodeId, origin: Origin) -> Option<&'static str> {
         let View { current_term, voted_for, role, .. } = self.view;
         let is_new_vote = (current_term, voted_for) != (before.current_term, before.voted_for);
@@ -151,13 +157,15 @@ impl Watched {
         None
     }
 
-    /// Returns whether duplicates of a message keep a copy of the server from an election that it would begin without them.
+    /// Returns whether duplicates of a message keep a copy of the server from an election that it would begin
+    /// without them.
     fn is_held_back(&self, server: &Hosted, now: Duration, from: NodeId, message: &Packet) -> bool {
         let acts = |duplicate| caught(|| self.copy_acts(server.clone(), now, from, duplicate));
         acts(Some(message)) == Ok(false) && acts(None) == Ok(true)
     }
 
-    /// Runs the timers of a copy. Returns whether it changes its term or its vote, or sends to a third server, as it does for a pre-vote.
+    /// Runs the timers of a copy. Returns whether it changes its term or its vote, or sends to a third
+    /// server, as it does for a pre-vote.
     fn copy_acts(
         &self,
         mut copy: Hosted,

@@ -1,11 +1,13 @@
 //! The parts of the lab `raft-snapshots`.
 //!
-//! Each public function checks one graded part of the student's code. Section numbers refer to Ongaro and Ousterhout (2014).
+//! Each public function checks one graded part of the student's code. Section numbers refer to Ongaro and
+//! Ousterhout (2014).
 //!
-//! `script(nodes, config, ..)` drives a cluster by single actions, such as `call(client, node, request)`, `deliver(from, to, kind)` and
-//! `elect(cluster, candidate, voters)`. To *settle* is to deliver messages until none is in flight. `crash(node, 9)` loses up to 9 of the
-//! last records, except those that a delivered message waited for. `sweep(n)` simulates n seeds with faults. `RECORDED` compares results
-//! in generated states with the reference solution's: safety or progress depends on its *rules*, but not on its *details*.
+//! `script(nodes, config, ..)` drives a cluster by single actions, such as `call(client, node, request)`,
+//! `deliver(from, to, kind)` and `elect(cluster, candidate, voters)`. To *settle* is to deliver messages
+//! until none is in flight. `crash(node, 9)` loses up to 9 of the last records, except those that a delivered
+//! message waited for. `sweep(n)` simulates n seeds with faults. `RECORDED` compares results in generated
+//! states with the reference solution's: safety or progress depends on its *rules*, but not on its *details*.
 use synod_kv::{Command, Value};
 use synod_raft::{Body, Index, Members, Request, Response, Settings, Timer};
 use synod_teaching_judge::{Done, Trial, Verdict, holds, library::*, script};
@@ -143,8 +145,8 @@ pub fn a_snapshot_survives_a_crash(_: &Trial) -> Verdict {
     })
 }
 
-/// n2 gets the log of the leader n1, compacts it into a snapshot, and is elected. n3 lacks those entries, so an `InstallSnapshot` that
-/// asks how much of the snapshot it has is then in flight.
+/// n2 gets the log of the leader n1, compacts it into a snapshot, and is elected. n3 lacks those entries, so
+/// an `InstallSnapshot` that asks how much of the snapshot it has is then in flight.
 fn leave_n3_behind(cluster: &mut Cluster<'_>) -> Done {
     cluster.settle_among(&[1, 2])?;
     cluster.fire(1, Timer::Heartbeat)?;
@@ -210,7 +212,8 @@ pub fn a_follower_gets_a_snapshot(_: &Trial) -> Verdict {
     })
 }
 
-/// A copy of the first chunk arrives just before the last one. n3 may ignore it, or start over as in rule 2 of Figure 13.
+/// A copy of the first chunk arrives just before the last one. n3 may ignore it, or start over as in rule 2
+/// of Figure 13.
 fn the_first_chunk_comes_late(cluster: &mut Cluster<'_>) -> Done {
     elect(cluster, 1, &[2])?;
     cluster.call(1, 1, put(7))?;

@@ -1,9 +1,9 @@
 //! Generated states for the lab `raft-snapshots`.
 //!
-//! Each function in `RECORDED` builds a random state, describes it with `case.given`, runs the student's code, and notes named facts. A
-//! fact is not an assertion: it must equal what the reference solution gave, as stored in `recorded.json`. Safety or progress depends on
-//! a `case.rule`, whereas a different `case.detail` harms no client. `durable_at` returns what is on the disk when a chosen output
-//! leaves.
+//! Each function in `RECORDED` builds a random state, describes it with `case.given`, runs the student's
+//! code, and notes named facts. A fact is not an assertion: it must equal what the reference solution gave,
+//! as stored in `recorded.json`. Safety or progress depends on a `case.rule`, whereas a different
+//! `case.detail` harms no client. `durable_at` returns what is on the disk when a chosen output leaves.
 use std::sync::Arc;
 
 use synod_kv::{Command, Value};
@@ -206,8 +206,8 @@ fn rebooting(draws: &mut Draws, case: &mut Case) {
     case.rule("its members, from `adopt_members`", after.members());
 }
 
-/// A follower may start over at the first chunk, and may install a snapshot whose entries it has but has not committed. So the facts are
-/// about each answer by itself, and about the end of the transfer.
+/// A follower may start over at the first chunk, and may install a snapshot whose entries it has but has not
+/// committed. So the facts are about each answer by itself, and about the end of the transfer.
 fn installing(draws: &mut Draws, case: &mut Case) {
     let leaders = drawn_log(draws);
     let (index, shared) = (2 + draws.below(leaders.len() as u64 - 1), draws.below(leaders.len() as u64 + 1));
@@ -238,7 +238,8 @@ fn installing(draws: &mut Draws, case: &mut Case) {
             case,
         );
     }
-    // n2 asks how much has arrived, and goes on from each answer. It asks again after a chunk that was not acknowledged.
+    // n2 asks how much has arrived, and goes on from each answer. It asks again after a chunk that was not
+    // acknowledged.
     let (mut offset, mut has_data, mut is_done) = (0, false, false);
     for _ in 0..if term > TERM { 0 } else { 8 } {
         match transfer.deliver(&snapshots[0], offset, has_data, case) {
@@ -259,7 +260,8 @@ fn installing(draws: &mut Draws, case: &mut Case) {
     let (last, applied) = (follower.log().last(), follower.last_applied.0);
     case.rule("the last entry of its log", format!("{} of t{}", last.last_log_index, last.last_log_term));
     case.rule("its members", follower.members());
-    // A follower that already has the entries may install the snapshot or not, so both results are noted as `committed`.
+    // A follower that already has the entries may install the snapshot or not, so both results are noted as
+    // `committed`.
     let is_optional = term <= TERM && shared >= index && (committed..=index).contains(&applied);
     case.rule("its last applied entry", if is_optional { committed } else { applied });
     case.rule("its commit index is its last applied entry", follower.commit_index.0 == applied);
@@ -327,7 +329,8 @@ impl Transfer<'_> {
                     {
                         self.false_claim.get_or_insert(format!("up to {claimed}, for {name}"));
                     }
-                    // The answer counts only with round 0, because the leader could take any other round as the confirmation of a read.
+                    // The answer counts only with round 0, because the leader could take any other round as
+                    // the confirmation of a read.
                     reply = (round == 0 && claimed >= index).then_some(Reply::Matched).or(reply);
                 }
                 Body::InstallSnapshotReply { index: of, end: after, received }

@@ -1,4 +1,5 @@
-//! Pairs of servers that each property must accept or reject. A run of one wrong Raft shows only one way to violate a property.
+//! Pairs of servers that each property must accept or reject. A run of one wrong Raft shows only one way to
+//! violate a property.
 use synod_raft::{Entry, Index, Payload, Record, Term};
 use synod_teaching_judge::library::{Effects, Node, NodeId};
 

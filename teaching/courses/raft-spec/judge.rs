@@ -1,11 +1,11 @@
-//! The parts of the lab `raft-spec`. Each checks one property: the correct Raft keeps it, and one with a bug of `raft/mutants/raft.toml`
-//! does not.
+//! The parts of the lab `raft-spec`. Each checks one property: the correct Raft keeps it, and one with a bug
+//! of `raft/mutants/raft.toml` does not.
 //!
 //! Each public function checks one graded part of the student's code. `plant` turns such a bug on.
 //!
-//! `script(nodes, config, ..)` drives a cluster by single actions, such as `call(client, node, request)`, `deliver(from, to, kind)` and
-//! `elect(cluster, candidate, voters)`. To *settle* is to deliver messages until none is in flight. `sweep(n)` simulates n seeds with
-//! faults.
+//! `script(nodes, config, ..)` drives a cluster by single actions, such as `call(client, node, request)`,
+//! `deliver(from, to, kind)` and `elect(cluster, candidate, voters)`. To *settle* is to deliver messages
+//! until none is in flight. `sweep(n)` simulates n seeds with faults.
 use std::{
     collections::BTreeMap,
     sync::{
@@ -93,7 +93,8 @@ fn elect_an_empty_log(cluster: &mut Cluster<'_>) -> Done {
     if cluster.node(3).is_leader() { Ok(()) } else { campaign(cluster, 3, &[2]) }
 }
 
-/// This run looks wrong and is not. It has two leaders at once, one that lacks committed entries, logs and states that differ, and a log that is cut.
+/// This run looks wrong and is not. It has two leaders at once, one that lacks committed entries, logs and
+/// states that differ, and a log that is cut.
 fn depose_a_leader(cluster: &mut Cluster<'_>) -> Done {
     elect(cluster, 1, &[3])?;
     cluster.call(1, 1, put(1))?;

@@ -1,4 +1,5 @@
-//! The parts of the lab `raft-tests`. Each runs one test twice: on the correct Raft, and on one with a bug of `raft/mutants/raft.toml`.
+//! The parts of the lab `raft-tests`. Each runs one test twice: on the correct Raft, and on one with a bug of
+//! `raft/mutants/raft.toml`.
 use synod_teaching_judge::{Trial, Verdict, holds, plant};
 
 pub fn only_a_majority_elects(_: &Trial) -> Verdict {
@@ -25,8 +26,9 @@ pub fn old_entries_are_not_committed_by_counting(_: &Trial) -> Verdict {
     catches(raft_tests::old_entries_are_not_committed_by_counting, "old-term-committed")
 }
 
-/// Requires the student's test to pass on the correct Raft, and to panic once `plant` has turned this bug on. `holds` turns a panic into
-/// an error. A test that misses the bug runs once more, so that the feedback has what it prints.
+/// Requires the student's test to pass on the correct Raft, and to panic once `plant` has turned this bug on.
+/// `holds` turns a panic into an error. A test that misses the bug runs once more, so that the feedback has
+/// what it prints.
 fn catches(test: fn(), bug: &'static str) -> Verdict {
     let passes = || {
         test();

@@ -1,10 +1,12 @@
 //! The parts of the lab `swim`.
 //!
-//! Each public function checks one graded part of the student's code. Section numbers refer to Das, Gupta and Motivala (2002).
+//! Each public function checks one graded part of the student's code. Section numbers refer to Das, Gupta and
+//! Motivala (2002).
 //!
-//! `script(nodes, config, ..)` drives a cluster by single actions, such as `deliver(from, to, kind)`. To *settle* is to deliver messages
-//! until none is in flight. `sweep(n)` simulates n seeds with faults. `RECORDED` compares results in generated states with the reference
-//! solution's: safety or progress depends on its *rules*, but not on its *details*.
+//! `script(nodes, config, ..)` drives a cluster by single actions, such as `deliver(from, to, kind)`. To
+//! *settle* is to deliver messages until none is in flight. `sweep(n)` simulates n seeds with faults.
+//! `RECORDED` compares results in generated states with the reference solution's: safety or progress depends
+//! on its *rules*, but not on its *details*.
 use synod_gossip::swim::{
     Config, Request,
     State::{self, Alive, Failed, Suspect},
@@ -203,8 +205,9 @@ impl Algorithm for Group {
     }
 }
 
-/// Connects the lab to the simulator. `counted` also fails a run at the given number of messages. `holds` shows a node's state in the
-/// timeline. `typed` parses a request in the debugger, with examples as its error.
+/// Connects the lab to the simulator. `counted` also fails a run at the given number of messages. `holds`
+/// shows a node's state in the timeline. `typed` parses a request in the debugger, with examples as its
+/// error.
 impl Simulated for Group {
     fn request(_: ClientId, _: u64, _: &mut Draws) -> Request {
         Request::Members

@@ -1,8 +1,9 @@
 //! Generated states for the lab `swim`.
 //!
-//! Each function in `RECORDED` builds a random state, describes it with `case.given`, runs the student's code, and notes named facts. A
-//! fact is not an assertion: it must equal what the reference solution gave, as stored in `recorded.json`. Safety or progress depends on
-//! a `case.rule`, whereas a different `case.detail` harms no client.
+//! Each function in `RECORDED` builds a random state, describes it with `case.given`, runs the student's
+//! code, and notes named facts. A fact is not an assertion: it must equal what the reference solution gave,
+//! as stored in `recorded.json`. Safety or progress depends on a `case.rule`, whereas a different
+//! `case.detail` harms no client.
 use std::collections::BTreeSet;
 
 use synod_gossip::swim::{
@@ -28,7 +29,8 @@ pub const RECORDED: Recorded = Recorded(
 
 const N1: NodeId = NodeId(1);
 
-/// The size of the group. Only n2 to n4 fail, so that no timeout depends on the order in which they do. n1 has not heard of n9.
+/// The size of the group. Only n2 to n4 fail, so that no timeout depends on the order in which they do. n1
+/// has not heard of n9.
 const MEMBERS: u32 = 9;
 
 fn member(draws: &mut Draws) -> NodeId {
@@ -93,7 +95,8 @@ fn list<T: ToString>(items: impl IntoIterator<Item = T>) -> String {
     if items.is_empty() { "none".into() } else { items.join(", ") }
 }
 
-/// Calls a function, notes how the lists change, and returns the messages. `is_rule` is false where the function's main result is a detail.
+/// Calls a function, notes how the lists change, and returns the messages. `is_rule` is false where the
+/// function's main result is a detail.
 fn call(
     swim: &mut Swim,
     case: &mut Case,
@@ -153,7 +156,8 @@ fn on_update(draws: &mut Draws, case: &mut Case) {
 fn refute(draws: &mut Draws, case: &mut Case) {
     let (mut swim, status) = (drawn(draws.chance(0.3), draws, case), status(draws));
     case.given(format!("n5 has said that n1 is {status}"));
-    // Others can know more than a member itself only if it has lost its disk, which does not happen in this lab.
+    // Others can know more than a member itself only if it has lost its disk, which does not happen in this
+    // lab.
     let can_happen =
         status <= swim.own.status() || (status.incarnation == swim.own.incarnation && status.state != Left);
     if swim.own.has_left && !can_happen {
@@ -173,8 +177,8 @@ fn on_ack(draws: &mut Draws, case: &mut Case) {
     }
     let from = if probe.prober == N1 && draws.chance(0.5) { NodeId(6) } else { probe.target };
     case.given(format!("{from} sends an Ack for {}", shown(probe)));
-    // An `Ack` for another member's probe also shows that its sender is alive. If n1 is probing that sender too, the effect on its own
-    // probe is only a detail.
+    // An `Ack` for another member's probe also shows that its sender is alive. If n1 is probing that sender
+    // too, the effect on its own probe is only a detail.
     let is_of_its_target = probe.prober != N1 && swim.unanswered.is_some_and(|it| it.probe.target == from);
     let sent = call(&mut swim, case, !is_of_its_target, |swim, out| swim.on_ack(from, probe, out));
     let relayed = sent.iter().filter(|(_, body)| *body == Body::Ack(probe)).map(|(to, _)| *to);

@@ -1,13 +1,15 @@
 //! The parts of the lab `two-phase-commit`.
 //!
-//! In the scripts, n2 coordinates the transaction of c1, whose participants are n1 and n3. n3 coordinates that of c2.
+//! In the scripts, n2 coordinates the transaction of c1, whose participants are n1 and n3. n3 coordinates
+//! that of c2.
 //!
 //! Each public function checks one graded part of the student's code.
 //!
-//! `script(nodes, config, ..)` drives a cluster by single actions, such as `call(client, node, request)` and `deliver(from, to, kind)`.
-//! To *settle* is to deliver messages until none is in flight. `crash(node, 9)` loses up to 9 of the last records, except those that a
-//! delivered message waited for. `sweep(n)` simulates n seeds with faults. A `Scope` is a small cluster for the model checker. `RECORDED`
-//! compares results in generated states with the reference solution's: safety or progress depends on its *rules*, but not on its
+//! `script(nodes, config, ..)` drives a cluster by single actions, such as `call(client, node, request)` and
+//! `deliver(from, to, kind)`. To *settle* is to deliver messages until none is in flight. `crash(node, 9)`
+//! loses up to 9 of the last records, except those that a delivered message waited for. `sweep(n)` simulates
+//! n seeds with faults. A `Scope` is a small cluster for the model checker. `RECORDED` compares results in
+//! generated states with the reference solution's: safety or progress depends on its *rules*, but not on its
 //! *details*.
 use std::{fmt::Display, marker::PhantomData, time::Duration};
 
@@ -338,9 +340,9 @@ impl<P: CommitProtocol> Algorithm for Commit<P> {
     }
 }
 
-/// Connects the lab to the simulator. `counted` also fails a run at the given number of messages. `is_favourite` selects the nodes that
-/// faults prefer. `holds` shows a node's state in the timeline. `typed` parses a request in the debugger, with examples as its error.
-/// `promise` checks the clients' history.
+/// Connects the lab to the simulator. `counted` also fails a run at the given number of messages.
+/// `is_favourite` selects the nodes that faults prefer. `holds` shows a node's state in the timeline. `typed`
+/// parses a request in the debugger, with examples as its error. `promise` checks the clients' history.
 impl<P: CommitProtocol> Simulated for Commit<P> {
     forward! {
         request: clients::request,

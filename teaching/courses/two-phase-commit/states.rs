@@ -1,9 +1,10 @@
 //! Generated states for the lab `two-phase-commit`. The node under test is n1.
 //!
-//! Each function in `RECORDED` builds a random state, describes it with `case.given`, runs the student's code, and notes named facts. A
-//! fact is not an assertion: it must equal what the reference solution gave, as stored in `recorded.json`. Safety or progress depends on
-//! a `case.rule`, whereas a different `case.detail` harms no client. `durable_at` returns what is on the disk when a chosen output
-//! leaves. The feedback puts backticks around the names in `RECORDED`.
+//! Each function in `RECORDED` builds a random state, describes it with `case.given`, runs the student's
+//! code, and notes named facts. A fact is not an assertion: it must equal what the reference solution gave,
+//! as stored in `recorded.json`. Safety or progress depends on a `case.rule`, whereas a different
+//! `case.detail` harms no client. `durable_at` returns what is on the disk when a chosen output leaves. The
+//! feedback puts backticks around the names in `RECORDED`.
 use std::{collections::BTreeSet, sync::Arc};
 
 use synod_atomic_commit::{
@@ -23,7 +24,8 @@ pub const RECORDED: Recorded = Recorded(
 
 const N1: NodeId = NodeId(1);
 
-/// n1 of five nodes, with the timers that are set, its disk before its latest step, and the effects of that step.
+/// n1 of five nodes, with the timers that are set, its disk before its latest step, and the effects of that
+/// step.
 struct Tested {
     node: TwoPhase,
     timers: BTreeSet<Timer>,
@@ -205,7 +207,8 @@ fn taking_part(draws: &mut Draws, case: &mut Case) {
             }
         }
         2 => {
-            // After the last `Ack`, a coordinator answers a late `Inquire` with `Abort`, although the transaction has committed.
+            // After the last `Ack`, a coordinator answers a late `Inquire` with `Abort`, although the
+            // transaction has committed.
             let commits = matches!(drawn, IN_DOUBT | COMMITTED) && draws.chance(0.6);
             let from = if draws.chance(0.7) || drawn == COMMITTED { coordinator } else { peer };
             tested.receive(from, txn, if commits { Body::Commit } else { Body::Abort }, case);

@@ -1,7 +1,8 @@
 //! Reduces a run whose messages do not end to a few rounds of the loop that causes them.
 //!
-//! A *chain* is a sequence of messages, each of which was sent in the step that received the one before. A loop shows as a chain that
-//! repeats itself. Correct code has long chains too, so a chain never decides a verdict: the search begins only after a run has failed.
+//! A *chain* is a sequence of messages, each of which was sent in the step that received the one before. A
+//! loop shows as a chain that repeats itself. Correct code has long chains too, so a chain never decides a
+//! verdict: the search begins only after a run has failed.
 use std::{
     cell::Cell,
     collections::BTreeMap,
@@ -44,7 +45,8 @@ struct Pattern {
 
 const SAME_MESSAGE: Pattern = Pattern { rounds: 3, compares_content: true };
 
-/// The messages of some loops differ, because they carry a counter. It takes more rounds to tell those from a follower that catches up.
+/// The messages of some loops differ, because they carry a counter. It takes more rounds to tell those from a
+/// follower that catches up.
 const SAME_KIND: Pattern = Pattern { rounds: 25, compares_content: false };
 
 /// The search finds loops of at most this many messages.
@@ -91,7 +93,8 @@ impl<'a> Run<'a> {
     }
 }
 
-/// Returns a short list of actions that leads to a loop and shows three rounds of it, if one of these runs has a loop.
+/// Returns a short list of actions that leads to a loop and shows three rounds of it, if one of these runs
+/// has a loop.
 pub(crate) fn shortest_loop(subject: &Subject, runs: &[Run<'_>]) -> Option<Counterexample> {
     let first = |pattern| runs.iter().find_map(|run| shrunk_to(pattern, subject, *run));
     first(SAME_MESSAGE).or_else(|| {
@@ -109,7 +112,8 @@ fn shrunk_to(pattern: Pattern, subject: &Subject, run: Run<'_>) -> Option<Counte
 }
 
 thread_local! {
-    /// The pattern at which the runs of this thread end. The shrinker builds its own observers, so it cannot be passed to them.
+    /// The pattern at which the runs of this thread end. The shrinker builds its own observers, so it cannot
+    /// be passed to them.
     static SEARCHED: Cell<Option<Pattern>> = const { Cell::new(None) };
 }
 

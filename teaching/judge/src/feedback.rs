@@ -1,7 +1,7 @@
 //! The feedback that explains to a student why a part fails.
 //!
-//! A *part* is one graded check of a course lab. A `Subject` is the algorithm with its types erased, and a `Counterexample` is a
-//! replayable run of it. `recording` captures what the student's code prints.
+//! A *part* is one graded check of a course lab. A `Subject` is the algorithm with its types erased, and a
+//! `Counterexample` is a replayable run of it. `recording` captures what the student's code prints.
 use std::{
     panic::{self, AssertUnwindSafe},
     sync::{Mutex, Once, PoisonError},
@@ -15,7 +15,8 @@ use crate::endless::{LOOP, Run, is_flood, shortest_loop};
 /// The result of a part: a pass, or feedback on the failure.
 pub type Verdict = Result<(), Story>;
 
-/// The feedback on a failure. It names no seed, so that it can be shown to a student whose submission was graded with secret seeds.
+/// The feedback on a failure. It names no seed, so that it can be shown to a student whose submission was
+/// graded with secret seeds.
 #[derive(Debug)]
 pub struct Story {
     pub text: String,
@@ -38,8 +39,8 @@ impl Story {
         Story::drawn(subject, found, true)
     }
 
-    /// Draws a run, with or without the line that gives its size and its classes of faults. Of a flood of messages, it draws only
-    /// the loop.
+    /// Draws a run, with or without the line that gives its size and its classes of faults. Of a flood of
+    /// messages, it draws only the loop.
     pub(crate) fn drawn(subject: &'static Subject, found: Counterexample, describes_run: bool) -> Story {
         let in_short =
             is_flood(&found.violation.property).then(|| shortest_loop(subject, &[Run::of(&found)])).flatten();

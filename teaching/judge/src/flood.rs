@@ -1,4 +1,5 @@
-//! Limits the work of a sweep by counts, so that a solution that floods the network gets feedback and not a timeout.
+//! Limits the work of a sweep by counts, so that a solution that floods the network gets feedback and not a
+//! timeout.
 use std::{
     cell::Cell,
     collections::BTreeMap,
@@ -19,8 +20,8 @@ pub(crate) const FLOOD: &str = "No flood of messages";
 const DESCRIBED: u64 = 1_000;
 const QUOTED: u64 = 8;
 
-/// Adds a limit to a lab's invariants: a run fails when its nodes have handled `most_messages`. If they answer each other
-/// without end, the feedback draws that loop.
+/// Adds a limit to a lab's invariants: a run fails when its nodes have handled `most_messages`. If they
+/// answer each other without end, the feedback draws that loop.
 ///
 /// Choose at least five times the most that the reference needs for any seed.
 pub fn counted<A: Simulated>(
@@ -114,15 +115,16 @@ struct Spent;
 
 fn spend_a_step() {
     match BUDGET.get() {
-        // A violation would end only this run, and the shrinker would still set up each of its remaining candidates.
+        // A violation would end only this run, and the shrinker would still set up each of its remaining
+        // candidates.
         Some(0) => panic::resume_unwind(Box::new(Spent)),
         Some(left) => BUDGET.set(Some(left - 1)),
         None => {}
     }
 }
 
-/// Lets all counted runs of `work` take `steps` together, and subtracts what they took. If they need more, `work` is abandoned, and the
-/// result is `None`.
+/// Lets all counted runs of `work` take `steps` together, and subtracts what they took. If they need more,
+/// `work` is abandoned, and the result is `None`.
 pub(crate) fn within<T>(steps: &mut u64, work: impl FnOnce() -> T) -> Option<T> {
     BUDGET.set(Some(*steps));
     let result = panic::catch_unwind(AssertUnwindSafe(work));

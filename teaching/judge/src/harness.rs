@@ -1,7 +1,7 @@
 //! The program that `cargo test` runs in a student's project, and that the grader runs for each part.
 //!
-//! A *part* is one graded check of a course lab. It *holds* if it passes, and otherwise returns a `Story`, which is the feedback for the
-//! student.
+//! A *part* is one graded check of a course lab. It *holds* if it passes, and otherwise returns a `Story`,
+//! which is the feedback for the student.
 use std::{
     collections::BTreeMap,
     env, fs, io,
@@ -205,8 +205,9 @@ fn grade(part: Option<&Part>) -> Option<()> {
     Some(())
 }
 
-/// Finds the first part that a mutated solution fails. Prints `script PART` or `seeds PART` before each attempt, so that the last line
-/// names that part even if the process is killed. A failure with feedback adds `why` and the first line of that feedback.
+/// Finds the first part that a mutated solution fails. Prints `script PART` or `seeds PART` before each
+/// attempt, so that the last line names that part even if the process is killed. A failure with feedback adds
+/// `why` and the first line of that feedback.
 fn first_loss(parts: &[Part], first_seeds: &[&str]) -> bool {
     let holds = |part: &Part, first_seed: Option<u64>| {
         println!("{} {}", if first_seed.is_some() { "seeds" } else { "script" }, part.name);
@@ -237,13 +238,14 @@ fn record(parts: &[Part]) -> Verdict {
 }
 
 fn check_part(part: &Part, trial: &Trial) -> Verdict {
-    // Some parts turn on a bug in the given code, and leave it on so that the timeline of a failure can replay the run. So each part
-    // begins by turning it off.
+    // Some parts turn on a bug in the given code, and leave it on so that the timeline of a failure can
+    // replay the run. So each part begins by turning it off.
     plant(None);
     caught(|| (part.judge)(trial))?
 }
 
-/// A part takes seconds. A function that never returns cannot be counted or stopped, so the process ends after this time.
+/// A part takes seconds. A function that never returns cannot be counted or stopped, so the process ends
+/// after this time.
 const PART_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Checks a part with the public seeds, and ends the process if that does not end.

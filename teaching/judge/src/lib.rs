@@ -1,6 +1,7 @@
 //! Checks the parts of a course lab, and explains why one fails.
 //!
-//! A lab's `judge.rs` has one function for each of its parts, which takes a [`Trial`] and returns a [`Verdict`]:
+//! A lab's `judge.rs` has one function for each of its parts, which takes a [`Trial`] and returns
+//! a [`Verdict`]:
 //!
 //! | to check | use |
 //! |---|---|
@@ -11,7 +12,8 @@
 //! | a limit in virtual time, or a count | [`timed`] |
 //! | a plain function or a data type | [`holds`], [`Trial::cases`] |
 //!
-//! No verdict depends on the wall clock or on the number of cores. [`main`] is the program that `cargo test` runs in a student's project.
+//! No verdict depends on the wall clock or on the number of cores. [`main`] is the program that `cargo test`
+//! runs in a student's project.
 mod feedback;
 pub use feedback::{CLAIM, Story, Verdict, holds};
 
@@ -34,8 +36,8 @@ pub use harness::{Part, main};
 
 pub use synod_teaching_pointer::{install, plant, yours};
 
-/// `synod-lab` as its own files name it. A judge that borrows a file of `lab/src` begins with `use synod_teaching_judge::library::*`, and
-/// the file's `crate::…` paths resolve.
+/// `synod-lab` as its own files name it. A judge that borrows a file of `lab/src` begins with
+/// `use synod_teaching_judge::library::*`, and the file's `crate::…` paths resolve.
 pub mod library {
     pub use synod_lab::*;
 

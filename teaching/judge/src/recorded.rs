@@ -1,7 +1,8 @@
 //! Compares the student's functions with what the reference did in the same generated states.
 //!
-//! A scenario draws a state, calls one function, and notes facts about the result. `cargo lab record` runs the scenarios on the reference,
-//! and stores the facts in `recorded.json`, so that a project needs no copy of the reference's code.
+//! A scenario draws a state, calls one function, and notes facts about the result. `cargo lab record` runs
+//! the scenarios on the reference, and stores the facts in `recorded.json`, so that a project needs no copy
+//! of the reference's code.
 use std::{
     collections::BTreeMap,
     fmt::Display,
@@ -19,7 +20,8 @@ use crate::{Verdict, feedback::caught, holds};
 /// The number of states for each scenario. They depend on no seed, because the recording is fixed.
 const STATES: usize = 1_000;
 
-/// For each fact: its values, and rows of numbers of equal width. The nth number says which value the nth state gave, and 0 means none.
+/// For each fact: its values, and rows of numbers of equal width. The nth number says which value the nth
+/// state gave, and 0 means none.
 type Recording = BTreeMap<String, (Vec<String>, Vec<String>)>;
 
 /// While this is `Some`, a comparison stores the facts here and checks nothing.
@@ -34,7 +36,8 @@ pub struct Recorded(pub &'static [(&'static str, Scenario)], pub &'static str);
 
 /// One generated state, and the facts that the student's code gave in it.
 ///
-/// A fact must have the same value for every correct solution. Where the paper leaves a choice, note only what all choices share.
+/// A fact must have the same value for every correct solution. Where the paper leaves a choice, note only
+/// what all choices share.
 #[derive(Debug, Default)]
 pub struct Case {
     given: Vec<String>,
@@ -43,7 +46,8 @@ pub struct Case {
 }
 
 impl Case {
-    /// Adds a line to the description of the state and the call. Describe them before the call, which may panic.
+    /// Adds a line to the description of the state and the call. Describe them before the call, which may
+    /// panic.
     pub fn given(&mut self, line: String) {
         self.given.push(line);
     }
@@ -144,8 +148,8 @@ fn value_in((values, rows): &(Vec<String>, Vec<String>), nth: usize) -> Option<&
     values.get(number.checked_sub(1)?)
 }
 
-/// Returns what is certainly on the disk when the first output that `is_chosen` accepts leaves, or `None` if there is no such output.
-/// `disk` is the durable state before the step.
+/// Returns what is certainly on the disk when the first output that `is_chosen` accepts leaves, or `None` if
+/// there is no such output. `disk` is the durable state before the step.
 pub fn durable_at<N: Node>(
     mut disk: N::Durable,
     out: &Effects<N>,

@@ -1,8 +1,9 @@
 //! A small cluster that a test drives action by action. If a claim fails, the feedback shows those actions.
 //!
-//! Correct solutions differ in how many messages they send. A script for students' code therefore moves all messages of a kind
-//! ([`Script::deliver_all`], [`Script::lose_all`]) and claims outcomes ([`Script::run_until`]). It picks a single message only where the
-//! claim is about that one, such as the first that leaves before a crash.
+//! Correct solutions differ in how many messages they send. A script for students' code therefore moves all
+//! messages of a kind ([`Script::deliver_all`], [`Script::lose_all`]) and claims outcomes
+//! ([`Script::run_until`]). It picks a single message only where the claim is about that one, such as the
+//! first that leaves before a crash.
 use std::{cell::RefCell, collections::BTreeMap};
 
 use synod_lab::{
@@ -21,7 +22,8 @@ use crate::{CLAIM, Story, Verdict, flood::FLOOD, trial::subject};
 /// The result of an action of a script. The error says what was expected.
 pub type Done<T = ()> = Result<T, String>;
 
-/// Runs a script on a cluster of `nodes` nodes. The invariants are checked after each action, and the consistency guarantee at the end.
+/// Runs a script on a cluster of `nodes` nodes. The invariants are checked after each action, and the
+/// consistency guarantee at the end.
 ///
 /// # Errors
 /// Feedback that shows all actions, up to the first violation or the first error of `direct`.
@@ -42,7 +44,8 @@ pub fn script<A: Simulated>(
     let mut script = Script { world, outputs: &outputs, lines: Vec::new(), is_flooded: false };
     let failure = direct(&mut script).err();
     let expected = failure.map(|why| Violation::new(if script.is_flooded { FLOOD } else { CLAIM }, why));
-    // Replay the actions to check the consistency guarantee. `no_violation` is a placeholder for the violation.
+    // Replay the actions to check the consistency guarantee. `no_violation` is a placeholder for the
+    // violation.
     let course = Schedule::Actions(script.lines);
     let played = Counterexample { seed: None, nodes, node, violation: no_violation("a script"), course };
     let replayed = (subject::<A>().replay)(&played, Until::default()).map_err(|error| error.to_string())?;
@@ -52,8 +55,8 @@ pub fn script<A: Simulated>(
     }
 }
 
-/// A cluster in which nothing happens unless the script says so. Nodes are named by their numbers, and clients by theirs, from 1 on in the
-/// order of their first calls. An answer reaches its client at once.
+/// A cluster in which nothing happens unless the script says so. Nodes are named by their numbers, and
+/// clients by theirs, from 1 on in the order of their first calls. An answer reaches its client at once.
 pub struct Script<'a, N: Node> {
     world: UntimedCluster<N, DynObserver<'a, N>>,
     outputs: &'a RefCell<Outputs<N>>,
@@ -139,7 +142,8 @@ impl<N: Node> Script<'_, N> {
         self.arrive(to, address)
     }
 
-    /// Delivers all messages of this kind that are in flight on a link, the oldest first. There must be at least one.
+    /// Delivers all messages of this kind that are in flight on a link, the oldest first. There must be at
+    /// least one.
     pub fn deliver_all(&mut self, from: u32, to: u32, kind: &'static str) -> Done {
         let count = self.positions(from, to, kind).len();
         (0..count.max(1)).try_for_each(|_| self.deliver(from, to, kind))
@@ -151,7 +155,8 @@ impl<N: Node> Script<'_, N> {
         (0..count).try_for_each(|_| self.deliver(from, to, kind))
     }
 
-    /// Delivers the oldest message of this kind, and then each equal one that was in flight with it. The others stay in flight.
+    /// Delivers the oldest message of this kind, and then each equal one that was in flight with it. The
+    /// others stay in flight.
     pub fn deliver_with_repeats(&mut self, from: u32, to: u32, kind: &'static str) -> Done {
         let mut of_kind = self.on_the_way(from, to);
         of_kind.retain(|message| message.kind() == kind);
@@ -219,7 +224,8 @@ impl<N: Node> Script<'_, N> {
         Err(format!("the nodes should stop sending, but still do after {MAX_DELIVERIES} deliveries"))
     }
 
-    /// Settles, and then delivers a late copy of each message that has arrived, and whatever those cause. All nodes must be up.
+    /// Settles, and then delivers a late copy of each message that has arrived, and whatever those cause. All
+    /// nodes must be up.
     pub fn settle_twice(&mut self) -> Done {
         let mut arrived = Vec::new();
         while arrived.len() < MAX_COPIES {
@@ -234,8 +240,8 @@ impl<N: Node> Script<'_, N> {
         self.settle()
     }
 
-    /// Runs the cluster without faults until `holds` is true, and fails with `claim` if that does not happen. All messages arrive, and
-    /// whenever none is in flight, the timer that is due first fires.
+    /// Runs the cluster without faults until `holds` is true, and fails with `claim` if that does not happen.
+    /// All messages arrive, and whenever none is in flight, the timer that is due first fires.
     pub fn run_until(&mut self, holds: impl Fn(&Self) -> bool, claim: &str) -> Done {
         self.settle()?;
         for _ in 0..MAX_TIMEOUTS {
@@ -281,8 +287,8 @@ impl<N: Node> Script<'_, N> {
         self.nth_oldest(from, to, kind, 0, again)
     }
 
-    /// Takes a message of this kind off a link, and returns its address. `nth` counts from the oldest such message, and the address counts
-    /// back from the newest. With `again`, the message also stays in flight.
+    /// Takes a message of this kind off a link, and returns its address. `nth` counts from the oldest such
+    /// message, and the address counts back from the newest. With `again`, the message also stays in flight.
     fn nth_oldest(
         &mut self,
         from: u32,

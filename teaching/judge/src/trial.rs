@@ -1,7 +1,8 @@
 //! The checks that use seeds or a search: sweeps, random cases, timed runs and model checking.
 //!
-//! A *part* is one graded check of a course lab. A `Story` is the feedback on its failure, and a `Subject` is the algorithm with its
-//! types erased. `draw` and `drawn_node` derive the settings of a run and of its nodes from a seed.
+//! A *part* is one graded check of a course lab. A `Story` is the feedback on its failure, and a `Subject` is
+//! the algorithm with its types erased. `draw` and `drawn_node` derive the settings of a run and of its nodes
+//! from a seed.
 use std::{
     cell::Cell,
     ops::Range,
@@ -31,8 +32,8 @@ use crate::{
 /// The seeds and the threads with which a part is checked.
 #[derive(Clone, Copy, Debug)]
 pub struct Trial {
-    /// 0 in a student's project. The grader derives another one from its secret. With `None`, a part gets no seeds, and checks only what
-    /// does not depend on chance.
+    /// 0 in a student's project. The grader derives another one from its secret. With `None`, a part gets no
+    /// seeds, and checks only what does not depend on chance.
     pub(crate) first_seed: Option<u64>,
     /// `None`: one per core.
     pub(crate) jobs: Option<usize>,
@@ -63,8 +64,8 @@ impl Trial {
         Sweep { subject, options, ignored: &[], shrinks: self.shrinks }
     }
 
-    /// Checks this many random cases of plain functions. `case` also gets the number of the case, from 0 on: if cases grow with it, the
-    /// first one that fails is a small one.
+    /// Checks this many random cases of plain functions. `case` also gets the number of the case, from 0 on:
+    /// if cases grow with it, the first one that fails is a small one.
     ///
     /// # Errors
     /// The error or panic message of the first case that fails.
@@ -126,7 +127,8 @@ pub struct Sweep {
     shrinks: bool,
 }
 
-/// If a counterexample has more steps than this, the next seeds that fail are shrunk too, up to [`MAX_SHRUNK`] in all.
+/// If a counterexample has more steps than this, the next seeds that fail are shrunk too, up to
+/// [`MAX_SHRUNK`] in all.
 const SHORT: usize = 30;
 const MAX_SHRUNK: usize = 4;
 
@@ -143,7 +145,8 @@ impl Sweep {
         self
     }
 
-    /// Fixes a setting that the seed would choose, as `synod sweep --set` does. `search.steps` gives every seed a guided search.
+    /// Fixes a setting that the seed would choose, as `synod sweep --set` does. `search.steps` gives every
+    /// seed a guided search.
     pub fn set(mut self, name: &str, value: &str) -> Sweep {
         self.options.overrides.set.push((name.to_owned(), value.to_owned()));
         self
@@ -164,7 +167,8 @@ impl Sweep {
         let mut budget = SHRINKING_STEPS;
         while candidates.len() < MAX_SHRUNK && candidates.iter().all(|feedback| feedback.steps > SHORT) {
             let Some(violated) = self.first_violated(from..to)? else { break };
-            // A run that failed for flooding the network is too long to shrink. `within` gives `None` when the budget of steps runs out.
+            // A run that failed for flooding the network is too long to shrink. `within` gives `None` when
+            // the budget of steps runs out.
             let may_shrink = self.shrinks && !is_flood(&violated.property);
             match may_shrink
                 .then(|| within(&mut budget, || self.shrink_seed(violated.seed)))
@@ -199,8 +203,8 @@ impl Sweep {
         )
     }
 
-    /// Describes the violation, and draws the end of its run if `may_draw` is set and the run is short. Of a flood of messages, it draws
-    /// the loop.
+    /// Describes the violation, and draws the end of its run if `may_draw` is set and the run is short. Of a
+    /// flood of messages, it draws the loop.
     fn feedback_without_shrinking(
         &self,
         Violated { seed, property, story }: &Violated,
@@ -234,7 +238,8 @@ impl Sweep {
         if seeds.is_empty() {
             return Ok(None);
         }
-        // Which thread panics first is left to chance. So after a panic outside of a node, the seeds are run one by one.
+        // Which thread panics first is left to chance. So after a panic outside of a node, the seeds are run
+        // one by one.
         caught(|| self.swept(seeds.clone())).unwrap_or_else(|_| {
             seeds.find_map(|seed| caught(|| self.swept(seed..seed + 1)).flatten().transpose()).transpose()
         })
@@ -285,7 +290,8 @@ pub fn explore<A: Simulated>(scope: Scope<A::Node>) -> Verdict {
     .into())
 }
 
-/// Does the same, but passes a solution whose harmless extra messages take it past the limit. The part's claim must name that limit.
+/// Does the same, but passes a solution whose harmless extra messages take it past the limit. The part's
+/// claim must name that limit.
 ///
 /// # Errors
 /// A shortest counterexample.
@@ -302,8 +308,8 @@ fn is_exhausted<A: Simulated>(scope: Scope<A::Node>) -> Result<bool, Story> {
     }
 }
 
-/// Simulates one timed run under the algorithm's invariants. `judge` then gets `observer` and the outcome, and checks limits on times or
-/// counts. The feedback draws the end of the run, so a short run explains more.
+/// Simulates one timed run under the algorithm's invariants. `judge` then gets `observer` and the outcome,
+/// and checks limits on times or counts. The feedback draws the end of the run, so a short run explains more.
 ///
 /// # Errors
 /// An invariant is violated, or `judge` returns a violation.

@@ -1,7 +1,8 @@
 //! Lets the given code of a course lab call the functions that a student writes.
 //!
-//! The given code and its judge do not depend on the student's crate. They reach it through the table of function pointers that is
-//! kept here. So they are compiled once, and a change of the student's code compiles only that code.
+//! The given code and its judge do not depend on the student's crate. They reach it through the table of
+//! function pointers that is kept here. So they are compiled once, and a change of the student's code
+//! compiles only that code.
 //!
 //! A process tests one submission, and one part of its lab at a time, so the state of this crate is global.
 use std::{
@@ -27,7 +28,8 @@ pub fn install(functions: Functions) {
 /// Returns the student's function at this place of the table.
 ///
 /// # Panics
-/// No table is installed, or the given code uses a generic function with other types than `[types]` in `lab.toml` names.
+/// No table is installed, or the given code uses a generic function with other types than `[types]` in
+/// `lab.toml` names.
 #[track_caller]
 pub fn yours<F: Copy + 'static>(index: usize) -> F {
     let function: &dyn Any = FUNCTIONS.get().expect("tests/lab.rs installs the functions")[index];
@@ -58,7 +60,8 @@ static PRINTED: Mutex<VecDeque<String>> = Mutex::new(VecDeque::new());
 const MAX_LINES: usize = 40;
 const MAX_CHARACTERS: usize = 200;
 
-/// The student's `println!`. It does nothing outside of [`recording`], because a sweep would print millions of lines.
+/// The student's `println!`. It does nothing outside of [`recording`], because a sweep would print millions
+/// of lines.
 pub fn print(text: Arguments<'_>) {
     if !IS_RECORDING.load(Ordering::Relaxed) {
         return;

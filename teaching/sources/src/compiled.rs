@@ -1,12 +1,13 @@
 //! Chooses the files of a crate that its library is compiled from.
 //!
-//! This reads the text as rustfmt writes it, because a parser of Rust would be one more crate in every build. Tests in any other form stay.
+//! This reads the text as rustfmt writes it, because a parser of Rust would be one more crate in every build.
+//! Tests in any other form stay.
 use std::collections::BTreeSet;
 
 use crate::{library::Files, workspace::joined};
 
-/// Keeps `src/` without the program and the tests, the files that it includes, and the build script. Only a build script knows what it
-/// reads, so all other folders of its crate count as its inputs.
+/// Keeps `src/` without the program and the tests, the files that it includes, and the build script. Only a
+/// build script knows what it reads, so all other folders of its crate count as its inputs.
 pub(crate) fn keep_compiled(files: &mut Files, with_script_inputs: bool) {
     let tests: Vec<String> = sources(files).flat_map(|(path, text)| test_modules(path, text)).collect();
     let is_test = |path: &str| {
@@ -41,7 +42,8 @@ fn test_modules(path: &str, text: &str) -> Vec<String> {
     names.map(|name| format!("{folder}/{name}")).collect()
 }
 
-/// Cuts off a module of tests that ends the file. All other lines keep their numbers, so a panic names the same line as in a checkout.
+/// Cuts off a module of tests that ends the file. All other lines keep their numbers, so a panic names the
+/// same line as in a checkout.
 fn before_tests(text: &str) -> Option<&str> {
     let start = text.rfind("\n\n#[cfg(test)]\n").or_else(|| text.rfind("\n\n#[cfg(all(test, "))?;
     let module = text[start..].trim_start();

@@ -25,7 +25,8 @@ pub fn git_url(text: &str) -> Result<String, String> {
     })
 }
 
-/// Returns a URL without the parts that may hold a secret: the user, the password, and what follows the path. SSH keeps the user, which it needs.
+/// Returns a URL without the parts that may hold a secret: the user, the password, and what follows the path.
+/// SSH keeps the user, which it needs.
 pub fn without_credentials(url: &str) -> String {
     let Some((scheme, rest)) = url.split_once("://") else { return url.to_owned() };
     let (authority, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
@@ -39,7 +40,8 @@ pub fn without_credentials(url: &str) -> String {
     format!("{scheme}://{}", plain.split(['?', '#']).next().unwrap_or_default())
 }
 
-/// A project is a workspace of its own, and Cargo refuses an outer workspace whose `members` match it. Returns advice if one is around it.
+/// A project is a workspace of its own, and Cargo refuses an outer workspace whose `members` match it.
+/// Returns advice if one is around it.
 pub fn workspace_note(project: &Path) -> Option<String> {
     let project = dunce::canonicalize(project).ok()?;
     let is_root = |folder: &&Path| {

@@ -1,8 +1,9 @@
 //! Finds Synod's source tree, and copies its crates into the projects of `synod new` and `synod lab start`.
 //!
-//! No registry has Synod, and a path to a checkout holds on one machine only. So a project carries the crates that it needs, or names a
-//! Git repository. A [`Tree`] is the folder with the sources. Its [`Workspace`] resolves each [`Dependency`], and makes a [`Library`]: the
-//! files of the crates that these dependencies reach. A [`Revision`] says where others can fetch the same sources.
+//! No registry has Synod, and a path to a checkout holds on one machine only. So a project carries the crates
+//! that it needs, or names a Git repository. A [`Tree`] is the folder with the sources. Its [`Workspace`]
+//! resolves each [`Dependency`], and makes a [`Library`]: the files of the crates that these dependencies
+//! reach. A [`Revision`] says where others can fetch the same sources.
 //!
 //! Only Synod's own programs use this crate, and its items may change in any release.
 #![doc(hidden)]

@@ -1,7 +1,8 @@
 //! The copy of Synod's crates in a project.
 //!
-//! Projects may share a build folder, as all labs of a user do. Cargo then takes two crates for the same if their names, versions and paths
-//! within the project are equal, and builds again only if a file is newer than the build. Two rules make that right:
+//! Projects may share a build folder, as all labs of a user do. Cargo then takes two crates for the same if
+//! their names, versions and paths within the project are equal, and builds again only if a file is newer
+//! than the build. Two rules make that right:
 //!
 //! 1. A crate's version ends in a digest of its files, so different copies never share a build.
 //! 2. All files have one date in the past, so equal copies always do.
@@ -27,7 +28,8 @@ use crate::{
 /// Contents by their paths, which have forward slashes.
 pub(crate) type Files = BTreeMap<String, Vec<u8>>;
 
-/// These entries of a crate's folder are not copied. The manifest is generated, and the library builds without the others.
+/// These entries of a crate's folder are not copied. The manifest is generated, and the library builds
+/// without the others.
 const LEFT_OUT: [&str; 9] = [
     "Cargo.toml",
     "LICENSE-APACHE",
@@ -135,7 +137,8 @@ impl Library {
     }
 }
 
-/// Reads a crate's folder without the crates within it. Links are followed, because their targets may not be copied.
+/// Reads a crate's folder without the crates within it. Links are followed, because their targets may not be
+/// copied.
 fn read(folder: &Path, prefix: &str, files: &mut Files) -> Result {
     for entry in fs::read_dir(folder).map_err(Error::at(folder))? {
         let entry = entry.map_err(Error::at(folder))?;

@@ -1,6 +1,7 @@
 //! Finds the crates and features that some dependencies turn on, as Cargo does.
 //!
-//! Following every optional dependency would be simpler, but would put all algorithms, and so the solutions of the labs, into each project.
+//! Following every optional dependency would be simpler, but would put all algorithms, and so the solutions
+//! of the labs, into each project.
 use std::collections::{BTreeMap, BTreeSet, btree_map::Entry};
 
 use toml::Table;
@@ -15,7 +16,8 @@ pub(crate) struct Needed {
     pub(crate) manifest: Table,
     /// Each comes with the heading of its table. Those of tests are left out.
     dependencies: Vec<(String, Dependency)>,
-    /// The enabled features and dependencies, spelled as in a `[features]` table: `name`, `dep:name`, `name/feature` or `name?/feature`.
+    /// The enabled features and dependencies, spelled as in a `[features]` table: `name`, `dep:name`,
+    /// `name/feature` or `name?/feature`.
     enabled: BTreeSet<String>,
 }
 
@@ -34,7 +36,8 @@ pub(crate) fn needed(workspace: &Workspace, roots: &[Dependency]) -> Result<BTre
         }
         let implied = strings(&table(&it.manifest, "features"), &word);
         pending.extend(implied.into_iter().map(|word| (folder.clone(), word)));
-        // A weak feature may have been asked for before its dependency, so all dependencies are looked at again.
+        // A weak feature may have been asked for before its dependency, so all dependencies are looked at
+        // again.
         for (_, dependency) in it.dependencies() {
             let parts = it.enabled.iter().filter_map(|word| word.split_once('/'));
             let features = parts.filter(|(name, _)| name.trim_end_matches('?') == dependency.name);
@@ -44,7 +47,8 @@ pub(crate) fn needed(workspace: &Workspace, roots: &[Dependency]) -> Result<BTre
     Ok(crates)
 }
 
-/// Returns the folder of a crate of Synod with each feature that it is asked for. The empty name stands for the crate itself.
+/// Returns the folder of a crate of Synod with each feature that it is asked for. The empty name stands for
+/// the crate itself.
 fn requested_features<'a>(
     dependency: &Dependency,
     more: impl IntoIterator<Item = &'a str>,

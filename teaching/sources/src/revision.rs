@@ -1,4 +1,5 @@
-//! Finds a public repository that has the sources, from what Cargo and Git have recorded. No host is contacted.
+//! Finds a public repository that has the sources, from what Cargo and Git have recorded. No host is
+//! contacted.
 use std::{
     env, fs,
     path::Path,
@@ -20,7 +21,8 @@ pub struct Revision {
 }
 
 impl Revision {
-    /// Returns what `cargo install --git` built this program from, even if Cargo has deleted its checkout since.
+    /// Returns what `cargo install --git` built this program from, even if Cargo has deleted its checkout
+    /// since.
     pub fn installed() -> Option<Revision> {
         Revision::of_program(&env::current_exe().ok()?.canonicalize().ok()?, built_from())
     }
@@ -41,8 +43,8 @@ impl Revision {
         })
     }
 
-    /// Returns the commit of a clone once for each public remote that has it in a remote-tracking branch, with `origin` first.
-    /// The list is empty if a tracked file has changed, or if Git cannot tell.
+    /// Returns the commit of a clone once for each public remote that has it in a remote-tracking branch,
+    /// with `origin` first. The list is empty if a tracked file has changed, or if Git cannot tell.
     pub fn of_clone(root: &Path) -> Vec<Revision> {
         // Untracked files do not count, because earlier projects and traces often lie in the clone.
         let is_clean = |_: &String| {
@@ -69,7 +71,8 @@ impl Revision {
         ours == theirs
     }
 
-    /// A URL counts as public if it has `https`, no credentials, and a domain name that is not reserved for local networks.
+    /// A URL counts as public if it has `https`, no credentials, and a domain name that is not reserved for
+    /// local networks.
     fn public(url: &str, commit: &str) -> Option<Revision> {
         let host = url.strip_prefix("https://")?.split(['/', ':']).next()?.to_ascii_lowercase();
         let (_, top) = host.rsplit_once('.')?;
@@ -82,7 +85,8 @@ impl Revision {
 
 /// Returns the output of a command that succeeds.
 fn git(root: &Path, args: &[&str]) -> Option<String> {
-    // A release may lie within somebody else's repository. On macOS, starting a missing Git also opens a dialog.
+    // A release may lie within somebody else's repository. On macOS, starting a missing Git also opens a
+    // dialog.
     if !root.join(".git").exists() {
         return None;
     }

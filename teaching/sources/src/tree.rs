@@ -18,8 +18,9 @@ impl Tree {
     pub const MISSING: &str = "this program has no sources of Synod: there is no share/synod beside its own folder, and the \
                                checkout that this program was built from is gone";
 
-    /// Returns the tree in this folder. Without a folder, it returns the one that was installed with this program, or else the one that
-    /// the program was built from. Only a tree that has the path `needed` counts.
+    /// Returns the tree in this folder. Without a folder, it returns the one that was installed with this
+    /// program, or else the one that the program was built from. Only a tree that has the path `needed`
+    /// counts.
     pub fn find(folder: Option<&Path>, needed: &str) -> Option<Tree> {
         match folder {
             Some(folder) => Tree::at(folder, needed, false),

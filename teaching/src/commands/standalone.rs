@@ -1,4 +1,5 @@
-//! The program of an exported repository or an autograder: a `synod` that can only test and grade the labs that came with it.
+//! The program of an exported repository or an autograder: a `synod` that can only test and grade the labs
+//! that came with it.
 use std::{env, io, path::PathBuf, process::ExitCode};
 
 use clap::{Command, CommandFactory, FromArgMatches, Parser};

@@ -1,8 +1,8 @@
 //! The subcommands that a student runs in a project.
 //!
-//! In an *open* lab the student writes a whole node, in Python, Go or Rust. In the other labs the student fills in functions, which the
-//! project's `cargo test` checks. A *part* is one graded check. `has_judge` says whether this program has the checker of the open labs
-//! built in.
+//! In an *open* lab the student writes a whole node, in Python, Go or Rust. In the other labs the student
+//! fills in functions, which the project's `cargo test` checks. A *part* is one graded check. `has_judge`
+//! says whether this program has the checker of the open labs built in.
 use std::{
     fs,
     io::{self, Write},
@@ -50,7 +50,8 @@ pub(super) fn status(
         }
         return print(&Format::Text.write(std::slice::from_ref(&grade))).map(|()| grade.points == grade.of);
     }
-    // The grader refuses a solution with a forbidden word, such as `extern`, so the student gets the same verdict here.
+    // The grader refuses a solution with a forbidden word, such as `extern`, so the student gets the same
+    // verdict here.
     if let Err(why) = hand_in::text(&folder, SOLUTION).and_then(|solution| admitted(&solution)) {
         return print(&format!("{why}\n\n0 of {} points\n", chosen.points())).map(|()| false);
     }

@@ -1,4 +1,5 @@
-//! Writes a zip file (sections 4.3.7, 4.3.12 and 4.3.16 of PKWARE's APPNOTE). The same files give the same bytes.
+//! Writes a zip file (sections 4.3.7, 4.3.12 and 4.3.16 of PKWARE's APPNOTE). The same files give the same
+//! bytes.
 use std::{
     collections::BTreeMap,
     io::{self, Write},

@@ -1,4 +1,5 @@
-//! An autograder for Gradescope: a zip file with its two scripts, the sources of a grader, and the files that its lab is cut from.
+//! An autograder for Gradescope: a zip file with its two scripts, the sources of a grader, and the files that
+//! its lab is cut from.
 use std::{collections::BTreeMap, fs};
 
 use super::{archive, program, repository::root_manifest};
@@ -151,7 +152,8 @@ mod tests {
     #[ignore = "slow"]
     fn an_autograder_has_all_that_its_lab_is_cut_from() {
         let checkout = Checkout::open(None).unwrap();
-        // The first lab has planted bugs and borrowed files, the second a crate with blanked functions, and the third a TLA+ module.
+        // The first lab has planted bugs and borrowed files, the second a crate with blanked functions, and
+        // the third a TLA+ module.
         for name in ["raft-spec", "overload", "lease-lock"] {
             let cut = |checkout: &Checkout| Project::cut(checkout, &checkout.lab(name).unwrap()).unwrap();
             let project = cut(&checkout);

@@ -1,7 +1,8 @@
 //! Keeps the solutions of a repository's labs out of that repository.
 //!
-//! A lab that is *cut* from a crate gives the student the rest of that crate, which may solve another lab. That is found from the labs'
-//! descriptions. A copy of a solution in any other place is found by searching the files for its lines.
+//! A lab that is *cut* from a crate gives the student the rest of that crate, which may solve another lab.
+//! That is found from the labs' descriptions. A copy of a solution in any other place is found by searching
+//! the files for its lines.
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{plans::Plans, repository::Repository};
@@ -45,7 +46,8 @@ struct Piece {
     lines: BTreeSet<String>,
 }
 
-/// Fails if a file of the repository has two thirds of the lines of a piece, or comes from a folder that solves a lab.
+/// Fails if a file of the repository has two thirds of the lines of a piece, or comes from a folder that
+/// solves a lab.
 pub(super) fn check_files(checkout: &Checkout, repository: &Repository, giveaways: &Giveaways) -> Result {
     let refusal = |path: &str, what: &str| {
         Error::Usage(format!(

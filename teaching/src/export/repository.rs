@@ -1,6 +1,8 @@
-//! The repository that a class clones: one Cargo workspace, with a folder for each lab and one copy of Synod's library.
+//! The repository that a class clones: one Cargo workspace, with a folder for each lab and one copy of
+//! Synod's library.
 //!
-//! In an *open* lab the student writes a whole node, in Python, Go or Rust. The repository then has a program that tests it.
+//! In an *open* lab the student writes a whole node, in Python, Go or Rust. The repository then has a program
+//! that tests it.
 use std::path::Path;
 
 use synod_teaching_sources::Library;
@@ -108,7 +110,8 @@ impl Repository {
 pub(super) fn root_manifest(needs: &Needs, library: &Library, projects: &[Project]) -> String {
     let mut keys = "[workspace]\nresolver = \"3\"\n".to_owned();
     if !projects.is_empty() {
-        // With the programs among them, `cargo test` in the top folder would build the library again, with more features.
+        // With the programs among them, `cargo test` in the top folder would build the library again, with
+        // more features.
         let labs: Vec<&str> = projects.iter().map(|project| project.lab.name.as_str()).collect();
         keys += &format!("default-members = {labs:?}\n");
     }
@@ -122,7 +125,8 @@ fn alias(language: Language) -> String {
     format!("[alias]\nlab = \"run --quiet{manifest} --package {} -- lab\"\n", program::PACKAGE)
 }
 
-/// Makes the README of an open lab name the repository's program, and not a checkout of Synod, which has the solution.
+/// Makes the README of an open lab name the repository's program, and not a checkout of Synod, which has the
+/// solution.
 fn without_checkout(readme: &str, command: &str) -> String {
     let own = readme.split("\nIf `synod` is not installed").next().unwrap_or(readme);
     own.replace("synod lab ", &format!("{command} "))

@@ -53,7 +53,8 @@ pub(super) fn schedule(files: &Files, weeks: &[Week]) -> String {
     text
 }
 
-/// `is_wanted` gets the number and the text of each chapter. A link omits the title's "Week 8", since a plan counts its own weeks.
+/// `is_wanted` gets the number and the text of each chapter. A link omits the title's "Week 8", since a plan
+/// counts its own weeks.
 fn links(files: &Files, is_wanted: impl Fn(u32, &str) -> bool) -> String {
     let link = |(path, text): (&String, &String)| {
         let number = chapter_number(path.strip_prefix("weeks/")?)?;

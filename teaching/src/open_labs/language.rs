@@ -1,6 +1,7 @@
 //! The empty node, the library and the build of each language of an open lab.
 //!
-//! In an *open* lab the student writes a whole node, in Python, Go or Rust. The *empty node* is the starter code.
+//! In an *open* lab the student writes a whole node, in Python, Go or Rust. The *empty node* is the starter
+//! code.
 use std::{
     ffi::OsString,
     path::{Path, PathBuf},
@@ -90,8 +91,8 @@ impl Language {
         Ok(Some(sources))
     }
 
-    /// Builds the node in `folder`, with `target` for the output, and returns the command that starts it. Only a trusted build may
-    /// download anything.
+    /// Builds the node in `folder`, with `target` for the output, and returns the command that starts it.
+    /// Only a trusted build may download anything.
     pub(super) fn build(
         self,
         folder: &Path,

@@ -1,9 +1,12 @@
-//! `cargo lab mutate` for an open lab. A mutant takes seconds to judge, so the mutants are the written list in the lab's `mutants.toml`.
+//! `cargo lab mutate` for an open lab. A mutant takes seconds to judge, so the mutants are the written list
+//! in the lab's `mutants.toml`.
 //!
-//! A mutant must lose a part with the public seed, so that its grade does not depend on the secret. An equivalent one must keep all points.
+//! A mutant must lose a part with the public seed, so that its grade does not depend on the secret. An
+//! equivalent one must keep all points.
 //!
-//! In an *open* lab the student writes a whole node, in Python, Go or Rust. A *part* is one graded check, and a solution *loses* it by
-//! failing. The *secret* is an instructor's text from which hidden seeds are derived. The public seed is 0.
+//! In an *open* lab the student writes a whole node, in Python, Go or Rust. A *part* is one graded check, and
+//! a solution *loses* it by failing. The *secret* is an instructor's text from which hidden seeds are
+//! derived. The public seed is 0.
 use serde::Deserialize;
 
 use super::{FOLDER, Grader, is_a_crash};
@@ -28,7 +31,8 @@ pub(super) struct Mutant {
 }
 
 impl Grader<'_> {
-    /// Reads the mutants, and checks that they fit the solution. Returns them with the parts in the order in which they are tried.
+    /// Reads the mutants, and checks that they fit the solution. Returns them with the parts in the order in
+    /// which they are tried.
     pub(super) fn mutants(&self) -> Result<(Vec<Mutant>, Vec<&Part>)> {
         let path = format!("{FOLDER}/{}/mutants.toml", self.lab.name);
         // An instructor's own lab need not have mutants.
@@ -47,7 +51,8 @@ impl Grader<'_> {
         Ok((mutants, parts))
     }
 
-    /// Returns whether each mutant is caught or listed as equivalent. `print` gets the findings, and a line with the counts.
+    /// Returns whether each mutant is caught or listed as equivalent. `print` gets the findings, and a line
+    /// with the counts.
     pub(crate) fn mutate(&self, how: Mutation, print: &mut dyn FnMut(&str) -> Result) -> Result<bool> {
         let lab = &self.lab.name;
         let (mutants, parts) = self.mutants()?;

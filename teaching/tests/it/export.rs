@@ -97,7 +97,8 @@ fn bodies<'a>(text: &'a str, name: &str) -> Vec<&'a str> {
     starts.into_iter().filter_map(body).collect()
 }
 
-/// Checks that the chapters are whole, that their links lead to exported files, and that no page has an answer.
+/// Checks that the chapters are whole, that their links lead to exported files, and that no page has an
+/// answer.
 fn check_chapters(exported: &BTreeMap<String, String>) {
     let course = files(&Checkout::open(None).unwrap().root().join("docs/course"));
     for (name, original) in course.iter().filter(|(name, _)| name.starts_with(char::is_numeric)) {

@@ -1,8 +1,8 @@
 //! Submissions are built and graded: good ones, bad ones, and one in several ways. Most are of `ping`.
 //!
-//! The lab `ping` has 100 points in several *parts* (graded checks). The first one gives 10 and does not depend on `on_pong`, into which
-//! these tests insert their code. The last one gives 25, and is a *sweep* of random simulations. `lab(dir, arguments)` runs `cargo lab`,
-//! and returns its exit code, stdout and stderr.
+//! The lab `ping` has 100 points in several *parts* (graded checks). The first one gives 10 and does not
+//! depend on `on_pong`, into which these tests insert their code. The last one gives 25, and is a *sweep* of
+//! random simulations. `lab(dir, arguments)` runs `cargo lab`, and returns its exit code, stdout and stderr.
 use std::{
     env, fs,
     path::{Path, PathBuf},
@@ -48,7 +48,8 @@ fn hand_in(dir: &Path, name: &str, solution: &str) {
 
 fn grade(dir: &Path, line: &str) -> String {
     let mut grade = command(dir, &format!("grade --format json {line} --build-dir"));
-    // An optimised release build would take longer than all these tests. The default build has level 1, so the two still differ.
+    // An optimised release build would take longer than all these tests. The default build has level 1, so
+    // the two still differ.
     let (code, grades, error) = run_to_end(grade.arg(desk()).env("CARGO_PROFILE_RELEASE_OPT_LEVEL", "0"));
     assert_eq!(code, Some(1), "some points are lost: {error}");
     grades
@@ -132,7 +133,8 @@ fn a_submission_gets_the_same_bytes_in_a_release_build() {
 
 fn assert_same_grade(name: &str, options: &[&str]) {
     let dir = folder(name);
-    // Only the sweep has four calls at one server. The subtraction overflows, which a plain release build would let pass.
+    // Only the sweep has four calls at one server. The subtraction overflows, which a plain release build
+    // would let pass.
     hand_in(&dir, "a", &solution("core::hint::black_box(3 - server.waiting.len());"));
     let first = grade(&dir, "a --secret one --jobs 1");
     assert!(

@@ -1,7 +1,9 @@
-//! Every lab of `teaching/courses/` still fits the reference. Nothing is built here: `cargo lab check` does that.
+//! Every lab of `teaching/courses/` still fits the reference. Nothing is built here: `cargo lab check` does
+//! that.
 //!
-//! To *cut* a lab is to copy an algorithm's code (the *reference*) without the bodies of the functions that the student writes. A *part*
-//! is one graded check. The part `…in_detail` covers differences from the reference that harm no client.
+//! To *cut* a lab is to copy an algorithm's code (the *reference*) without the bodies of the functions that
+//! the student writes. A *part* is one graded check. The part `…in_detail` covers differences from the
+//! reference that harm no client.
 use insta::assert_snapshot;
 use synod_teaching::{Bodies, Checkout, Lab, Project, Result};
 
@@ -32,7 +34,8 @@ fn all_that_a_lab_names_is_in_the_reference() {
     }
 }
 
-/// A judge borrows files from its algorithm's harness, where they have other neighbours. The judges are compiled only by the weekly CI.
+/// A judge borrows files from its algorithm's harness, where they have other neighbours. The judges are
+/// compiled only by the weekly CI.
 #[test]
 fn a_judge_has_the_modules_that_its_borrowed_files_import() {
     let checkout = checkout();

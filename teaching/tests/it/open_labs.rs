@@ -1,7 +1,8 @@
 //! The open labs, as far as no compiler or interpreter is needed. `cargo lab check` grades them.
 //!
-//! In an *open* lab the student writes a whole node, in Python, Go or Rust. A *part* is one graded check, and a solution *loses* it by
-//! failing. `lab(dir, arguments)` runs `cargo lab`, and returns its exit code, stdout and stderr.
+//! In an *open* lab the student writes a whole node, in Python, Go or Rust. A *part* is one graded check, and
+//! a solution *loses* it by failing. `lab(dir, arguments)` runs `cargo lab`, and returns its exit code,
+//! stdout and stderr.
 use std::fs;
 
 use insta::assert_snapshot;
@@ -55,8 +56,8 @@ fn an_unknown_part_is_refused_before_anything_is_built() {
     }
 }
 
-/// Wrong and unusual solutions of `open-raft`, from `tests/solutions/open-raft`. A whole grade takes over a minute, so most are judged
-/// only in the parts that matter to them.
+/// Wrong and unusual solutions of `open-raft`, from `tests/solutions/open-raft`. A whole grade takes over a
+/// minute, so most are judged only in the parts that matter to them.
 #[cfg(all(feature = "grading-tests", target_os = "linux"))]
 mod grading {
     use std::{

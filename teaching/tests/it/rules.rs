@@ -1,4 +1,5 @@
-//! Each rule that a judge names is in the handout. The judges are not built here, so the tests read their sources.
+//! Each rule that a judge names is in the handout. The judges are not built here, so the tests read their
+//! sources.
 use std::{fs, path::Path};
 
 use crate::{folder, lab};

@@ -1,4 +1,5 @@
-//! Collects the scalar fields of any value through `Serialize`, so that message types need not know about spans.
+//! Collects the scalar fields of any value through `Serialize`, so that message types need not know about
+//! spans.
 use std::fmt::{self, Write};
 
 use serde::ser::{self, Serialize};

@@ -95,8 +95,8 @@ impl Campaign {
         matches!(self.ended, Some((_, Ending::Won)))
     }
 
-    /// Begins the next phase, as a vote follows a pre-vote, and returns true. Requests of a kind that the campaign has used, or for
-    /// another term, end it instead.
+    /// Begins the next phase, as a vote follows a pre-vote, and returns true. Requests of a kind that the
+    /// campaign has used, or for another term, end it instead.
     pub(crate) fn advance(&mut self, kind: &'static str, term: Option<&str>, now: Time) -> bool {
         let is_new_kind = self.phases.iter().all(|phase| phase.kind != kind);
         let is_same_term = self.term.is_none() || self.term.as_deref() == term;
@@ -111,8 +111,8 @@ impl Campaign {
         true
     }
 
-    /// Records a message of the candidate, and returns the index of its phase if it asks for a vote. A phase's requests bear its name,
-    /// or else that of the first request in the step that begins it.
+    /// Records a message of the candidate, and returns the index of its phase if it asks for a vote. A
+    /// phase's requests bear its name, or else that of the first request in the step that begins it.
     pub(crate) fn record_message(&mut self, to: NodeId, question: &'static str, now: Time) -> Option<usize> {
         let index = self.phases.len() - 1;
         let phase = &mut self.phases[index];
@@ -141,7 +141,8 @@ impl Campaign {
         self.ended.get_or_insert((now, ending));
     }
 
-    /// Ends the campaign as won, unless it was won before or is for another term. `title` is the term with leading zeros: `term 04`.
+    /// Ends the campaign as won, unless it was won before or is for another term. `title` is the term with
+    /// leading zeros: `term 04`.
     pub(crate) fn win(&mut self, title: &str, now: Time) -> bool {
         let term = without_leading_zero(title);
         if self.is_won() || self.ended.is_some() && self.term.as_ref() != Some(&term) {
@@ -182,7 +183,8 @@ impl Campaign {
         Some(Summary::of(self.node, name, self.began(), self.began()))
     }
 
-    /// Returns the count of votes as the end of a name. It is empty if a reply without a verdict may have been a yes.
+    /// Returns the count of votes as the end of a name. It is empty if a reply without a verdict may have
+    /// been a yes.
     fn tally(&self) -> String {
         let phase = self.last_phase();
         if phase.requests.iter().any(|request| matches!(request.fate, Fate::Answered(None))) {
@@ -243,7 +245,8 @@ fn without_leading_zero(title: &str) -> String {
 
 /// Returns the spans of these campaigns and of their triggers. `until` is the end of their trace.
 ///
-/// A node that is cut off may fail its pre-vote for minutes, so a series of such failures is one span, with the votes of the last.
+/// A node that is cut off may fail its pre-vote for minutes, so a series of such failures is one span, with
+/// the votes of the last.
 pub(crate) fn spans<'a>(campaigns: impl IntoIterator<Item = &'a Campaign>, until: Time) -> Vec<Summary> {
     let mut campaigns = Vec::from_iter(campaigns);
     campaigns.sort_by_key(|campaign| campaign.node);

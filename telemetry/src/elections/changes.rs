@@ -1,5 +1,5 @@
-//! Divides the [`History`] of a simulated run into traces: one for each change of leader, and one for each node that campaigns in vain
-//! while another leads.
+//! Divides the [`History`] of a simulated run into traces: one for each change of leader, and one for each
+//! node that campaigns in vain while another leads.
 use std::collections::BTreeMap;
 
 use synod_protocol::{NodeId, Time};
@@ -86,7 +86,8 @@ pub(crate) fn traces(history: &History, end_of_run: Time) -> Traces<'_> {
     }
 }
 
-/// Finds the change to which a lost campaign belongs: the next one to be decided, or else the last one, whose winner it has not heard yet.
+/// Finds the change to which a lost campaign belongs: the next one to be decided, or else the last one, whose
+/// winner it has not heard yet.
 fn change_of<'c, 'a>(campaign: &Campaign, changes: &'c mut [Change<'a>]) -> Option<&'c mut Change<'a>> {
     let is_of_group = |change: &&mut Change<'_>| change.history.nodes[&campaign.node].group == change.group;
     let (earlier, later) =
@@ -172,7 +173,8 @@ impl<'a> Change<'a> {
 
         let Some((ended_at, _)) = old.ended else { return change };
         change.start = change.start.min(ended_at);
-        // A leader that can send but not receive keeps its followers, and yet commits nothing from the fault on.
+        // A leader that can send but not receive keeps its followers, and yet commits nothing from the fault
+        // on.
         if old.timed_out
             && let Some(fault) = history.faults.spans(&[old.tenure.leader], ended_at, ended_at).last()
         {
@@ -181,8 +183,9 @@ impl<'a> Change<'a> {
         change
     }
 
-    /// Returns the winner's last contact. But if a majority still heard the old leader when the winner's last timeout began, as when the
-    /// winner was cut off or down, the outage began only when that majority fell apart.
+    /// Returns the winner's last contact. But if a majority still heard the old leader when the winner's last
+    /// timeout began, as when the winner was cut off or down, the outage began only when that majority fell
+    /// apart.
     fn last_contact(&self, old: &Leader, won: Option<&Campaign>) -> Option<(NodeId, Time)> {
         let mut contacts: Vec<_> = old.contacts.iter().map(|(node, contact)| (*node, contact.at)).collect();
         contacts.sort_by_key(|(_, at)| *at);
@@ -198,7 +201,8 @@ impl<'a> Change<'a> {
 
     /// Returns whether a lost campaign that began before this change was decided is part of it.
     fn is_affected_by(&self, campaign: &Campaign) -> bool {
-        // Without a contact, the old leader never had followers, so all that happened since its victory belongs here.
+        // Without a contact, the old leader never had followers, so all that happened since its victory
+        // belongs here.
         if self.contact.is_none() || campaign.began() >= self.start {
             return true;
         }
@@ -274,13 +278,15 @@ impl<'a> Change<'a> {
         spans
     }
 
-    /// Returns a span for each other victory in the same period, as when two proposers of Paxos overtake each other.
+    /// Returns a span for each other victory in the same period, as when two proposers of Paxos overtake each
+    /// other.
     fn rivals(&self, start: Time) -> Vec<Summary> {
         let History { leaders, campaigns, nodes, .. } = self.history;
         let later = &leaders[leaders.partition_point(|leader| leader.tenure.won_at <= start)..];
 
         let mut spans = Vec::new();
-        // Each node has one campaign at a time, which limits how many can begin before the end and be won after it.
+        // Each node has one campaign at a time, which limits how many can begin before the end and be won
+        // after it.
         let count = later.partition_point(|leader| leader.tenure.won_at <= self.end) + nodes.len();
         for rival in later.iter().take(count) {
             let Some(campaign) = rival.campaign.map(|index| &campaigns[index]) else { continue };

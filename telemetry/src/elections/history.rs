@@ -1,7 +1,7 @@
 //! Collects the campaigns and the leaders of a simulated run.
 //!
-//! The history sees every step, also those that get no span, so a shortened trace has the same elections as a whole one. It follows each
-//! request for a vote to its end:
+//! The history sees every step, also those that get no span, so a shortened trace has the same elections as a
+//! whole one. It follows each request for a vote to its end:
 //!
 //! ```text
 //! the candidate's step -> request packet -> the voter's step -> reply packet -> the candidate's next step
@@ -28,7 +28,8 @@ pub(crate) struct History {
     pub(super) leaders: Vec<Leader>,
     pub(super) faults: Faults,
     pub(super) nodes: BTreeMap<NodeId, NodeState>,
-    /// The messages of interest that have not left their node, by the number of their step and their index among its effects.
+    /// The messages of interest that have not left their node, by the number of their step and their index
+    /// among its effects.
     unsent: BTreeMap<(u64, u32), Tracked>,
     in_flight: BTreeMap<PacketId, Tracked>,
     /// Whether the algorithm reports commits at all.
@@ -101,13 +102,15 @@ enum PhaseIndex {
     Proposal { leader: usize },
 }
 
-/// This holds the narrator's answers about a step. A narrator may keep state, so the span builder asks it only once.
+/// This holds the narrator's answers about a step. A narrator may keep state, so the span builder asks it
+/// only once.
 #[derive(Debug, Default)]
 pub(crate) struct Narration {
     pub(crate) role_changes: Vec<LeadershipChange>,
     pub(crate) verdict: Option<Verdict>,
     pub(crate) rounds: Vec<Round>,
-    /// The span of the packet that the step sends, or else the root of the step's trace. A skipped step has none.
+    /// The span of the packet that the step sends, or else the root of the step's trace. A skipped step has
+    /// none.
     pub(crate) link: Option<Link>,
 }
 
@@ -136,7 +139,8 @@ impl History {
                 if let Input::Message(from, _) = **input
                     && let Some(message) = packet.and_then(|packet| self.in_flight.remove(&packet))
                 {
-                    // Without a narrator that knows the leader, the restart of a timer shows that the node has accepted it.
+                    // Without a narrator that knows the leader, the restart of a timer shows that the node
+                    // has accepted it.
                     let sets_timer = || effects.iter().any(|effect| matches!(effect, Effect::SetTimer(..)));
                     let follows_sender = leader.map_or_else(sets_timer, |leader| leader == from);
                     reply = self
@@ -164,7 +168,8 @@ impl History {
         }
     }
 
-    /// `reply` is set if the step handles a request that the history follows, and names the sender of that request.
+    /// `reply` is set if the step handles a request that the history follows, and names the sender of that
+    /// request.
     fn on_effects<N: Node>(
         &mut self,
         node: NodeId,

@@ -57,7 +57,8 @@ impl Fate {
         self.verdict().is_some_and(|verdict| verdict.yes == Some(true))
     }
 
-    /// Orders the fates of the copies of one request. A yes beats a refusal that got as far, because the sender acts on the yes.
+    /// Orders the fates of the copies of one request. A yes beats a refusal that got as far, because the
+    /// sender acts on the yes.
     fn rank(&self) -> (u8, bool, bool) {
         let progress = match self {
             Fate::Unsent => 0,

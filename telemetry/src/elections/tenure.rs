@@ -6,7 +6,8 @@ use synod_protocol::{NodeId, Time};
 use super::requests::Phase;
 use crate::Summary;
 
-/// A leader of Multi-Paxos proposes nothing until a client asks. If none does within this time, the outage ended with the victory.
+/// A leader of Multi-Paxos proposes nothing until a client asks. If none does within this time, the outage
+/// ended with the victory.
 pub(crate) const IDLE: Duration = Duration::from_millis(500);
 
 #[derive(Clone, Debug)]

@@ -8,7 +8,8 @@ use synod_protocol::{Digest, Effect, Input, Message as _, Node, NodeId, Time};
 
 use super::campaign::Trigger;
 
-/// The start of each running timer. The key is the timer's hash, so that the type does not depend on the algorithm.
+/// The start of each running timer. The key is the timer's hash, so that the type does not depend on the
+/// algorithm.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Timers(BTreeMap<u64, Time>);
 
@@ -24,8 +25,9 @@ impl Timers {
         }
     }
 
-    /// Records the timers that a step sets or cancels. If the node misses its leader in this step, a new timer continues the one that
-    /// ran out, because Raft and Multi-Paxos divide their election timeout in two.
+    /// Records the timers that a step sets or cancels. If the node misses its leader in this step, a new
+    /// timer continues the one that ran out, because Raft and Multi-Paxos divide their election timeout in
+    /// two.
     pub(crate) fn record<N: Node>(&mut self, effects: &[Effect<N>], missed: Option<Trigger>, now: Time) {
         let since = match missed {
             Some(Trigger::Timeout { since, until, .. }) if until == now => since,

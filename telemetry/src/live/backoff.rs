@@ -1,9 +1,11 @@
 //! Exponential backoff between the attempts at a request.
 //!
-//! The retry loop of `opentelemetry-otlp` is private to its exporters, so it cannot serve the generated gRPC client.
+//! The retry loop of `opentelemetry-otlp` is private to its exporters, so it cannot serve the generated gRPC
+//! client.
 use std::time::Duration;
 
-/// The delays between the attempts at one request. Each is twice the previous one, and at least what the collector asks for.
+/// The delays between the attempts at one request. Each is twice the previous one, and at least what the
+/// collector asks for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Backoff {
     /// The delay before the second attempt. The default is 500 ms.
@@ -25,7 +27,8 @@ impl Default for Backoff {
 }
 
 impl Backoff {
-    /// Returns the delay before the next attempt, or `None` to give up. The collector may have asked for a minimum.
+    /// Returns the delay before the next attempt, or `None` to give up. The collector may have asked for a
+    /// minimum.
     pub(crate) fn wait(
         &self,
         attempts: u32,
@@ -34,14 +37,16 @@ impl Backoff {
     ) -> Option<Duration> {
         let doubled = self.first.saturating_mul(1 << attempts.saturating_sub(1).min(20)).min(self.longest);
         let wait = doubled.max(asked_for.unwrap_or_default());
-        // Without a limit on attempts, zero delays would retry forever against a collector that never recovers.
+        // Without a limit on attempts, zero delays would retry forever against a collector that never
+        // recovers.
         (attempts < MAX_ATTEMPTS && waited.saturating_add(wait) <= self.in_all).then_some(wait)
     }
 }
 
 const MAX_ATTEMPTS: u32 = 100;
 
-/// Shortens a wait by up to a half at random, so that clients that were refused together do not retry together.
+/// Shortens a wait by up to a half at random, so that clients that were refused together do not retry
+/// together.
 pub(crate) fn jittered(wait: Duration) -> Duration {
     wait / 2 + wait / 2_000 * rand::random_range(0..1_000)
 }

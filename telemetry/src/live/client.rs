@@ -1,5 +1,5 @@
-//! A blocking client that makes one attempt at an export to an OpenTelemetry collector (the `Target`), over gRPC or HTTP. Its callers
-//! decide whether to retry.
+//! A blocking client that makes one attempt at an export to an OpenTelemetry collector (the `Target`), over
+//! gRPC or HTTP. Its callers decide whether to retry.
 use std::{io, time::Duration};
 
 use hyper_util::rt::TokioIo;
@@ -28,7 +28,8 @@ pub(crate) enum Payload<'a> {
     Metrics(&'a opentelemetry_sdk::metrics::data::ResourceMetrics),
 }
 
-/// An `ExportTraceServiceRequest` whose `ResourceSpans` are already encoded. Protobuf writes bytes and messages alike.
+/// An `ExportTraceServiceRequest` whose `ResourceSpans` are already encoded. Protobuf writes bytes and
+/// messages alike.
 #[cfg(feature = "nodes")]
 #[derive(Clone, PartialEq, prost::Message)]
 pub(crate) struct EncodedSpans {
@@ -94,7 +95,8 @@ impl<T: AsyncRead + AsyncWrite + Unpin + Send> Stream for T {}
 /// Opens a TCP connection, with TLS if the endpoint asks for it.
 pub(super) async fn socket(target: Target) -> Result<TokioIo<Box<dyn Stream>>, FailedAttempt> {
     use io::ErrorKind::{ConnectionAborted, ConnectionRefused, ConnectionReset};
-    // Only a `broken` connection is marked as retryable. Other errors, such as a bad certificate, usually need an operator.
+    // Only a `broken` connection is marked as retryable. Other errors, such as a bad certificate, usually
+    // need an operator.
     stream(&target).await.map(TokioIo::new).map_err(|error| match error.kind() {
         ConnectionRefused | ConnectionReset | ConnectionAborted => FailedAttempt::broken(with_causes(&error)),
         _ => FailedAttempt::needs_operator(with_causes(&error)),

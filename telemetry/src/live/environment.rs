@@ -1,7 +1,8 @@
 //! Reads a collector's settings from OpenTelemetry's environment variables.
 //!
-//! All programs of a machine share these variables. So a number or a choice that is not understood is ignored with a warning, as
-//! OpenTelemetry wants it. An invalid endpoint or header is an error, because the spans would go elsewhere, or without their key.
+//! All programs of a machine share these variables. So a number or a choice that is not understood is ignored
+//! with a warning, as OpenTelemetry wants it. An invalid endpoint or header is an error, because the spans
+//! would go elsewhere, or without their key.
 use std::{path::PathBuf, time::Duration};
 
 use hyper::{
@@ -18,9 +19,10 @@ use super::{
 type SetVariable = (&'static str, String);
 
 impl Target {
-    /// Creates a target for this endpoint, or else the environment's, or else a local collector. It reads `OTEL_EXPORTER_OTLP_ENDPOINT`,
-    /// `_PROTOCOL`, `_HEADERS`, `_COMPRESSION`, `_TIMEOUT`, `_CERTIFICATE`, `_CLIENT_CERTIFICATE` and `_CLIENT_KEY`, each of them also for
-    /// traces alone (`OTEL_EXPORTER_OTLP_TRACES_ENDPOINT`).
+    /// Creates a target for this endpoint, or else the environment's, or else a local collector. It reads
+    /// `OTEL_EXPORTER_OTLP_ENDPOINT`, `_PROTOCOL`, `_HEADERS`, `_COMPRESSION`, `_TIMEOUT`, `_CERTIFICATE`,
+    /// `_CLIENT_CERTIFICATE` and `_CLIENT_KEY`, each of them also for traces alone
+    /// (`OTEL_EXPORTER_OTLP_TRACES_ENDPOINT`).
     ///
     /// [`warnings`](Target::warnings) lists the ignored variables.
     ///
@@ -52,8 +54,8 @@ impl Target {
                     (None, false)
                 }
             };
-        // An explicit endpoint wins. For one from a variable, the protocol variable overrides what its port implies. As OpenTelemetry
-        // specifies, only the general variable gets `/v1/traces` appended.
+        // An explicit endpoint wins. For one from a variable, the protocol variable overrides what its port
+        // implies. As OpenTelemetry specifies, only the general variable gets `/v1/traces` appended.
         let mut target = if let Some(endpoint) = endpoint {
             Target::parse_explicit(endpoint, protocol)?
         } else if let Some((variable, endpoint)) = get("OTEL_EXPORTER_OTLP_TRACES_ENDPOINT") {

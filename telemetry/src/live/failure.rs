@@ -68,7 +68,8 @@ impl FailedAttempt {
         cause::<FailedAttempt>(error).cloned()
     }
 
-    /// Distinguishes a broken connection from a server of another protocol, and from a request that the server reset.
+    /// Distinguishes a broken connection from a server of another protocol, and from a request that the
+    /// server reset.
     pub(super) fn of_transport(error: &(dyn Error + 'static)) -> FailedAttempt {
         if let Some(failure) = FailedAttempt::find_in(error) {
             return failure;

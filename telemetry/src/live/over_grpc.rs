@@ -1,7 +1,7 @@
 //! OTLP over gRPC, with the tonic clients that `opentelemetry-proto` generates.
 //!
-//! The gRPC exporter of `opentelemetry-otlp` wraps the same clients, but returns neither the count of rejected spans nor the collector's
-//! status. An export reports both.
+//! The gRPC exporter of `opentelemetry-otlp` wraps the same clients, but returns neither the count of
+//! rejected spans nor the collector's status. An export reports both.
 use std::future::ready;
 
 use http_body_util::{BodyExt, Full};
@@ -49,7 +49,8 @@ impl Grpc {
     }
 
     async fn open(&self) -> Result<Channel, FailedAttempt> {
-        // The connector knows the address and adds TLS. With `https` here, tonic would try to add TLS of its own.
+        // The connector knows the address and adds TLS. With `https` here, tonic would try to add TLS of its
+        // own.
         let endpoint = Endpoint::from_static("http://collector").origin(self.target.uri.clone());
         let endpoint = endpoint.user_agent(AGENT).map_err(|error| FailedAttempt::of_transport(&error))?;
         let target = self.target.clone();
@@ -57,9 +58,11 @@ impl Grpc {
         endpoint.connect_with_connector(connector).await.map_err(|error| FailedAttempt::of_transport(&error))
     }
 
-    /// Exports once to the collector, `target`. A successful `Outcome` has the number of items that the collector rejected.
+    /// Exports once to the collector, `target`. A successful `Outcome` has the number of items that the
+    /// collector rejected.
     pub(super) async fn send(&mut self, payload: Payload<'_>) -> Outcome {
-        // The channel is put back only after an answer, so a connection that broke or timed out is not used again.
+        // The channel is put back only after an answer, so a connection that broke or timed out is not used
+        // again.
         let channel = match self.channel.take() {
             Some(channel) => channel,
             None => self.open().await?,
@@ -119,8 +122,8 @@ impl Grpc {
     }
 }
 
-/// Sends a request, and passes the response to tonic only if it is gRPC. tonic would read the error page of a proxy as a broken message,
-/// and so lose an HTTP status that asks for a retry.
+/// Sends a request, and passes the response to tonic only if it is gRPC. tonic would read the error page of a
+/// proxy as a broken message, and so lose an HTTP status that asks for a retry.
 async fn send_and_validate(
     channel: Channel,
     request: Request<Body>,
@@ -155,7 +158,8 @@ fn with_valid_details(headers: HeaderMap) -> HeaderMap {
     metadata.into_headers()
 }
 
-/// The OTLP specification lists the retryable codes. `ResourceExhausted` is retryable only if the collector says when.
+/// The OTLP specification lists the retryable codes. `ResourceExhausted` is retryable only if the collector
+/// says when.
 fn failure_from_status(status: &Status) -> FailedAttempt {
     // tonic wraps the errors of `send_and_validate` in a status, and those are already failures.
     if let Some(failure) = FailedAttempt::find_in(status) {

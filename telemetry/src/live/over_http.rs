@@ -1,7 +1,7 @@
 //! OTLP over HTTP, with the exporters of `opentelemetry-otlp`.
 //!
-//! The exporters encode and compress a request, and pass it to an `HttpClient`. They return neither the count of rejected spans nor the
-//! reason for a refusal, so the client here keeps the outcome for its caller.
+//! The exporters encode and compress a request, and pass it to an `HttpClient`. They return neither the count
+//! of rejected spans nor the reason for a refusal, so the client here keeps the outcome for its caller.
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use http_body_util::Full;
@@ -59,7 +59,8 @@ impl Http {
         Ok(())
     }
 
-    /// Exports once to the collector, `target`. A successful `Outcome` has the number of items that the collector rejected.
+    /// Exports once to the collector, `target`. A successful `Outcome` has the number of items that the
+    /// collector rejected.
     pub(super) async fn send(&self, payload: Payload<'_>) -> Outcome {
         let exported = match payload {
             Payload::Spans(resource, spans) => {
@@ -115,8 +116,8 @@ impl Http {
 
 #[tonic::async_trait]
 impl HttpClient for Connection {
-    /// Takes only the body of the request. An exporter adds the headers in the environment of the process, but those may be the secrets
-    /// of another collector than the target.
+    /// Takes only the body of the request. An exporter adds the headers in the environment of the process,
+    /// but those may be the secrets of another collector than the target.
     async fn send_bytes(&self, request: Request<Bytes>) -> Result<Response<Bytes>, HttpError> {
         let is_compressed = request.headers().contains_key(CONTENT_ENCODING);
         let outcome = self.post(request.into_body(), is_compressed).await;
@@ -146,7 +147,8 @@ impl Connection {
         if is_compressed {
             headers.insert(CONTENT_ENCODING, HeaderValue::from_static("gzip"));
         }
-        // The sender is put back only after an answer, so a connection that broke or timed out is not used again.
+        // The sender is put back only after an answer, so a connection that broke or timed out is not used
+        // again.
         let idle = lock(&self.idle).take();
         let mut sender = match idle {
             Some(mut sender) => match sender.ready().await {
@@ -173,8 +175,8 @@ fn build_failure(error: impl ToString) -> FailedAttempt {
     FailedAttempt::with_status(Code::Internal, error.to_string(), is_retryable, None)
 }
 
-/// Reads an answer. `200 OK` does not prove that the spans arrived, because a web page has that status too. The answers to spans and to
-/// metrics have the same fields.
+/// Reads an answer. `200 OK` does not prove that the spans arrived, because a web page has that status too.
+/// The answers to spans and to metrics have the same fields.
 fn outcome(answer: &HttpResponse) -> Outcome {
     if !answer.status.is_success() {
         return Err(FailedAttempt::of_http(answer));

@@ -1,4 +1,5 @@
-//! The variables of OpenTelemetry's SDK that both kinds of export read, and their meaning for a simulated run.
+//! The variables of OpenTelemetry's SDK that both kinds of export read, and their meaning for a simulated
+//! run.
 use std::{num::NonZeroUsize, time::Duration};
 
 use super::{Target, target::unescaped as percent_decoded};
@@ -24,7 +25,8 @@ impl RunSettings {
 }
 
 impl Target {
-    /// Applies the SDK's variables to the export of a recorded run, and adds a warning for each that has no effect there.
+    /// Applies the SDK's variables to the export of a recorded run, and adds a warning for each that has no
+    /// effect there.
     ///
     /// # Errors
     /// Returns the name of a variable that turns the export off.
@@ -88,7 +90,8 @@ impl Variables<'_> {
         target.patience.answer = target.patience.answer.min(limit.unwrap_or(Duration::MAX));
     }
 
-    /// Returns the attributes that name the SDK, and then those of the environment. Of two with one key, the later counts.
+    /// Returns the attributes that name the SDK, and then those of the environment. Of two with one key, the
+    /// later counts.
     pub(crate) fn resource_attributes(&mut self) -> Vec<(String, String)> {
         let sdk = [("name", SCOPE), ("language", "rust"), ("version", VERSION)];
         let mut attributes =

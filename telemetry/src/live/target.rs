@@ -63,7 +63,8 @@ pub(super) const AGENT: HeaderValue =
     HeaderValue::from_static(concat!("synod-telemetry-rust/", env!("CARGO_PKG_VERSION")));
 
 impl Target {
-    /// Parses an endpoint. `http://HOST:4317` selects gRPC, and a path or port 4318 selects HTTP. The `http://` is optional.
+    /// Parses an endpoint. `http://HOST:4317` selects gRPC, and a path or port 4318 selects HTTP. The
+    /// `http://` is optional.
     ///
     /// # Errors
     /// [`ExportError::BadEndpoint`].
@@ -71,16 +72,16 @@ impl Target {
         Target::parse_explicit(endpoint, None)
     }
 
-    /// Parses an endpoint that the user gave explicitly. `protocol` comes from the environment, and applies only if the endpoint implies
-    /// none.
+    /// Parses an endpoint that the user gave explicitly. `protocol` comes from the environment, and applies
+    /// only if the endpoint implies none.
     pub(super) fn parse_explicit(endpoint: &str, protocol: Option<Protocol>) -> Result<Target, ExportError> {
         let is_explicit = true;
         let target = Target::parse(endpoint, protocol, is_explicit)?;
         if target.has_path() { Ok(target) } else { target.with_traces_path(endpoint) }
     }
 
-    /// Parses an endpoint for the given protocol. An endpoint that the user typed for this export may imply another protocol, and must name
-    /// a port for gRPC, because HTTP's default port is never intended.
+    /// Parses an endpoint for the given protocol. An endpoint that the user typed for this export may imply
+    /// another protocol, and must name a port for gRPC, because HTTP's default port is never intended.
     pub(super) fn parse(
         endpoint: &str,
         configured: Option<Protocol>,
@@ -144,7 +145,8 @@ impl Target {
         !matches!(self.uri.path(), "" | "/")
     }
 
-    /// Turns an endpoint for all signals into the one for traces, which has a longer path if the protocol is HTTP.
+    /// Turns an endpoint for all signals into the one for traces, which has a longer path if the protocol is
+    /// HTTP.
     pub(super) fn with_traces_path(mut self, endpoint: &str) -> Result<Target, ExportError> {
         if self.protocol == Protocol::Http {
             let query = self.uri.query().map_or(String::new(), |query| format!("?{query}"));
@@ -192,7 +194,8 @@ impl Target {
     }
 }
 
-/// Decodes `%2C` to a comma, and so on. Unlike the crate `percent-encoding`, it returns `None` for a `%` without two digits.
+/// Decodes `%2C` to a comma, and so on. Unlike the crate `percent-encoding`, it returns `None` for a `%`
+/// without two digits.
 pub(crate) fn unescaped(text: &str) -> Option<Vec<u8>> {
     let mut parts = text.split('%');
     let mut bytes = parts.next()?.as_bytes().to_vec();

@@ -1,7 +1,9 @@
-//! Builds the trace of each change of leader among real nodes, from the parts in `crate::elections`. Times count from 1970.
+//! Builds the trace of each change of leader among real nodes, from the parts in `crate::elections`. Times
+//! count from 1970.
 //!
-//! No node sees the whole run, so each candidate writes the spans of its own campaigns. Nodes exchange the rest in an [`ElectionNote`] on
-//! a packet: the id of a phase (`Asks`), a voter's reason (`Answers`), and the winner's trace, to which the losers add spans (`Leads`).
+//! No node sees the whole run, so each candidate writes the spans of its own campaigns. Nodes exchange the
+//! rest in an [`ElectionNote`] on a packet: the id of a phase (`Asks`), a voter's reason (`Answers`), and the
+//! winner's trace, to which the losers add spans (`Leads`).
 use std::{mem, time::Duration};
 
 use synod_protocol::{Loss, NodeId, Time};
@@ -24,7 +26,8 @@ use crate::{
     span::Event,
 };
 
-/// A node waits this long for a winner before it writes its campaigns as a trace of their own, and a winner for its first commit.
+/// A node waits this long for a winner before it writes its campaigns as a trace of their own, and a winner
+/// for its first commit.
 const MAX_WAIT: Duration = Duration::from_secs(5);
 
 /// Tracks the campaigns of this node until their spans can be written.
@@ -82,7 +85,8 @@ impl Elections {
         }
     }
 
-    /// Starts, advances or ends a campaign when this node's role changes. `step` is the span of the step that has the event.
+    /// Starts, advances or ends a campaign when this node's role changes. `step` is the span of the step that
+    /// has the event.
     pub(super) fn on_role_change(
         &mut self,
         change: LeadershipChange,
@@ -116,7 +120,8 @@ impl Elections {
         }
     }
 
-    /// Records that this node has a quorum of unsolicited votes, and is about to lead. `epoch` converts the round's times to Unix time.
+    /// Records that this node has a quorum of unsolicited votes, and is about to lead. `epoch` converts the
+    /// round's times to Unix time.
     pub(super) fn record_quorum(&mut self, round: &Round, epoch: u64, step: Context) {
         self.begin(
             Campaign::of_round(self.node, self.missed.unwrap_or(Trigger::Unknown), round, epoch),
@@ -151,7 +156,8 @@ impl Elections {
         self.won = Some(Victory { root: out.new_trace(), start, tenure, event, previous_leader, campaigns });
     }
 
-    /// Records an event of this node. Describing it is slow, so `is_commit` is called only while the first commit is awaited.
+    /// Records an event of this node. Describing it is slow, so `is_commit` is called only while the first
+    /// commit is awaited.
     #[inline]
     pub(super) fn record_event(&mut self, now: Time, is_commit: &dyn Fn() -> bool) {
         if let Some(Victory { tenure, .. }) = &mut self.won
@@ -182,7 +188,8 @@ impl Elections {
             return;
         }
 
-        // The campaigns that began during the winner's trace are added to it. Earlier ones get a trace of their own.
+        // The campaigns that began during the winner's trace are added to it. Earlier ones get a trace of
+        // their own.
         self.end_campaign(out.now, Ending::Follows(leader));
         if let Some(&ElectionNote::Leads(root, start)) = note {
             let start = Time(start);
@@ -246,7 +253,8 @@ impl Elections {
         }
     }
 
-    /// Matches a received message with the vote request that it answers, if any. `trace` is the trace id that the message carries.
+    /// Matches a received message with the vote request that it answers, if any. `trace` is the trace id that
+    /// the message carries.
     pub(super) fn match_vote_reply(
         &mut self,
         from: NodeId,
@@ -290,7 +298,8 @@ impl Elections {
 
 /// These methods write the spans.
 impl Elections {
-    /// Writes the span of the broadcast by which this node announces its victory, and returns the note for its messages.
+    /// Writes the span of the broadcast by which this node announces its victory, and returns the note for
+    /// its messages.
     pub(super) fn announce(
         &self,
         what: &str,

@@ -1,7 +1,8 @@
 //! Writes spans as OTLP's protobuf, straight into the buffer that is sent.
 //!
-//! A node makes several spans for each call. The SDK's `SpanData` and OTLP's structs allocate for every id, key and text of a span;
-//! `examples/span_cost.rs` measures the difference. The field numbers are those of `opentelemetry/proto/trace/v1/trace.proto`.
+//! A node makes several spans for each call. The SDK's `SpanData` and OTLP's structs allocate for every id,
+//! key and text of a span; `examples/span_cost.rs` measures the difference. The field numbers are those of
+//! `opentelemetry/proto/trace/v1/trace.proto`.
 use std::{collections::BTreeMap, fmt::Display, io::Write};
 
 use prost::encoding::{WireType, encode_key, encode_varint};
@@ -95,7 +96,8 @@ impl Batch {
         std::mem::replace(self, Batch { spans, count: 0, bytes: 0 })
     }
 
-    /// Adds a span. Times are nanoseconds since 1970, and the name is given in pieces. `rest` writes attributes, events and links.
+    /// Adds a span. Times are nanoseconds since 1970, and the name is given in pieces. `rest` writes
+    /// attributes, events and links.
     pub(super) fn add(&mut self, head: &Head<'_>, rest: impl FnOnce(&mut Fields<'_>)) {
         self.count += 1;
         let spans = self.spans.entry(head.service).or_default();
@@ -198,7 +200,8 @@ impl Fields<'_> {
         self.length_delimited::<1>(field, fill);
     }
 
-    /// Keeps `ROOM` bytes free for the length, and moves a message that needs more. Protobuf allows a varint to have leading zeros.
+    /// Keeps `ROOM` bytes free for the length, and moves a message that needs more. Protobuf allows a varint
+    /// to have leading zeros.
     fn length_delimited<const ROOM: usize>(&mut self, field: u32, fill: impl FnOnce(&mut Fields<'_>)) {
         encode_key(field, WireType::LengthDelimited, self.0);
         self.0.extend([0; ROOM]);
@@ -213,7 +216,8 @@ impl Fields<'_> {
         if length == 0 {
             self.0[start - 1] &= 0x7f;
         } else {
-            // The length does not fit the reserved bytes, so its remaining bytes are appended and then rotated in front of the content.
+            // The length does not fit the reserved bytes, so its remaining bytes are appended and then
+            // rotated in front of the content.
             encode_varint(length as u64, self.0);
             let longer = self.0.len() - end;
             self.0[start..].rotate_right(longer);

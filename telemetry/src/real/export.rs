@@ -1,7 +1,7 @@
 //! Queues the spans and metrics of a real node for its collector. Each signal has a thread of its own.
 //!
-//! The node never waits for these threads. If the collector is slow or gone, a bounded queue fills, and further spans are counted and
-//! dropped.
+//! The node never waits for these threads. If the collector is slow or gone, a bounded queue fills, and
+//! further spans are counted and dropped.
 use std::{
     sync::{
         Arc, Mutex,
@@ -26,7 +26,8 @@ use crate::{
     resource::{SCOPE, VERSION},
 };
 
-/// The queue of spans holds this many bytes. A limit on batches would be reached within seconds, even by a node with few spans.
+/// The queue of spans holds this many bytes. A limit on batches would be reached within seconds, even by a
+/// node with few spans.
 const QUEUE_BYTES: usize = 16 << 20;
 /// A batch takes about this much memory beside its spans.
 const BATCH_OVERHEAD: usize = 1 << 10;
@@ -89,8 +90,8 @@ pub struct Export {
 pub type Meter = Box<dyn FnMut(Vec<Measurement>) + Send>;
 
 impl Export {
-    /// Starts exporting to this endpoint, or else to the one in OpenTelemetry's variables. `log` logs the collector's failures and
-    /// recoveries.
+    /// Starts exporting to this endpoint, or else to the one in OpenTelemetry's variables. `log` logs the
+    /// collector's failures and recoveries.
     ///
     /// # Errors
     /// The endpoint or a variable is invalid. An unreachable collector is not an error.
@@ -101,8 +102,8 @@ impl Export {
         log: impl Fn(&str) + Send + 'static,
     ) -> Result<Export, TargetError> {
         let mut traces = Target::from_environment(endpoint, read_env)?;
-        // `from_environment` knows only the variables for traces, so their names are rewritten for metrics, and so are its warnings
-        // below.
+        // `from_environment` knows only the variables for traces, so their names are rewritten for metrics,
+        // and so are its warnings below.
         let mut metrics =
             Target::from_environment(endpoint, |name| read_env(&name.replace("TRACES", "METRICS")))?;
         let mut variables = Variables::new(read_env);
@@ -118,7 +119,8 @@ impl Export {
             variables.millis("OTEL_METRIC_EXPORT_INTERVAL").unwrap_or(DEFAULT_INTERVAL).max(MIN_INTERVAL);
         variables.limit_attempts(&mut traces, "OTEL_BSP_EXPORT_TIMEOUT");
         variables.limit_attempts(&mut metrics, "OTEL_METRIC_EXPORT_TIMEOUT");
-        // A node exports under several service names, such as its own and its clients'. `resources` has the OTLP attributes of each.
+        // A node exports under several service names, such as its own and its clients'. `resources` has the
+        // OTLP attributes of each.
         let resources = Resources::new(resource, &mut variables);
         variables.choice("OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE", &["cumulative"]);
         variables.warn_if_set(&["OTEL_BSP_MAX_EXPORT_BATCH_SIZE"], "not supported");
@@ -145,7 +147,8 @@ impl Export {
         Ok(export)
     }
 
-    /// Returns the function to which a [`NodeSpans`](super::NodeSpans), the tracer of a node, passes each batch of encoded spans.
+    /// Returns the function to which a [`NodeSpans`](super::NodeSpans), the tracer of a node, passes each
+    /// batch of encoded spans.
     pub fn sink(&self) -> Box<dyn FnMut(Batch)> {
         let export = self.clone();
         Box::new(move |batch| {
@@ -161,13 +164,15 @@ impl Export {
         Box::new(move |measurements| drop(jobs.try_send(Job::Send(measurements))))
     }
 
-    /// Returns how many spans did not reach the collector. That includes those that [`finish`](Export::finish) has left in the queue.
+    /// Returns how many spans did not reach the collector. That includes those that
+    /// [`finish`](Export::finish) has left in the queue.
     pub fn dropped(&self) -> u64 {
         let Backlog { spans, dropped, is_stopping, .. } = &*self.backlog;
         dropped.load(Relaxed) + if is_stopping.load(Relaxed) { spans.load(Relaxed) } else { 0 }
     }
 
-    /// Waits until the queues are sent, but no longer than `timeout`. It does not wait for a collector that is failing.
+    /// Waits until the queues are sent, but no longer than `timeout`. It does not wait for a collector that
+    /// is failing.
     pub fn finish(&self, timeout: Duration) {
         self.backlog.is_stopping.store(true, Relaxed);
         let (done, finished) = mpsc::channel();
@@ -194,7 +199,8 @@ fn export_spans(
         match job {
             Job::Send(batch) if has_given_up => backlog.remove(&batch, batch.count),
             Job::Send(batch) => {
-                // `send_spans` retries until the collector takes the request, and returns the number of rejected spans, or why it gave up.
+                // `send_spans` retries until the collector takes the request, and returns the number of
+                // rejected spans, or why it gave up.
                 let rejected =
                     signal_sender.send_spans(|| encode_request(resources, &batch), &backlog.is_stopping);
                 has_given_up = rejected == Err(Unsent::Shutdown);

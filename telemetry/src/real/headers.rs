@@ -13,20 +13,22 @@ const LONG_ENTRY_BYTES: usize = 128;
 const MAX_BAGGAGE_MEMBERS: usize = 64;
 const MAX_BAGGAGE_BYTES: usize = 8_192;
 
-/// The headers that travel in a packet beside its [`Context`](super::Context), which names the parent span. An empty string means that the
-/// header is absent.
+/// The headers that travel in a packet beside its [`Context`](super::Context), which names the parent span.
+/// An empty string means that the header is absent.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Headers {
     /// Every span that follows from the packet has this.
     pub tracestate: Arc<str>,
     /// Baggage is passed on to peers and never exported, because it may hold secrets.
     pub baggage: Arc<str>,
-    /// Synod's own data about an election, such as the id of a vote request. The receiving node reads it, and does not propagate it.
+    /// Synod's own data about an election, such as the id of a vote request. The receiving node reads it, and
+    /// does not propagate it.
     pub note: Arc<str>,
 }
 
 impl Headers {
-    /// Keeps the parts of a client's headers that are valid, and that the node's tracing settings in `rules` accept.
+    /// Keeps the parts of a client's headers that are valid, and that the node's tracing settings in `rules`
+    /// accept.
     pub(super) fn sanitized(&self, rules: &Rules) -> Headers {
         let tracestate = if rules.takes_trace_context { tracestate(&self.tracestate) } else { String::new() };
         let baggage = if rules.takes_baggage { baggage(&self.baggage) } else { String::new() };
@@ -45,7 +47,8 @@ fn tracestate(header: &str) -> String {
     entries.join(",")
 }
 
-/// Valid members keep their bytes. The SDK's propagator decodes them and encodes them again, which turns `%25` into `%`.
+/// Valid members keep their bytes. The SDK's propagator decodes them and encodes them again, which turns
+/// `%25` into `%`.
 fn baggage(header: &str) -> String {
     let is_token = |byte: u8| byte.is_ascii_alphanumeric() || b"!#$%&'*+-.^_`|~".contains(&byte);
     let is_octet = |byte: u8| byte.is_ascii_graphic() && !b"\"\\".contains(&byte);

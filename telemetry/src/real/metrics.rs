@@ -1,8 +1,9 @@
 //! Feeds the measurements of a node to the OpenTelemetry SDK.
 //!
-//! A node keeps its own counters, because it also serves them to Prometheus, and supplies a snapshot at each interval. Gauges and counters
-//! become observable instruments that read the latest snapshot. The SDK has no observable histogram, so the new samples of a histogram are
-//! recorded with values that give the same buckets and the same sum.
+//! A node keeps its own counters, because it also serves them to Prometheus, and supplies a snapshot at each
+//! interval. Gauges and counters become observable instruments that read the latest snapshot. The SDK has no
+//! observable histogram, so the new samples of a histogram are recorded with values that give the same
+//! buckets and the same sum.
 use std::{
     collections::{BTreeMap, BTreeSet},
     future::ready,
@@ -87,7 +88,8 @@ impl Metrics {
         let snapshot = Snapshot::default();
         let for_view = snapshot.clone();
         let attributes = resource.into_iter().map(|(key, value)| KeyValue::new(key, value));
-        // Each snapshot triggers an export. A timer of the reader would repeat old values for a node that hangs.
+        // Each snapshot triggers an export. A timer of the reader would repeat old values for a node that
+        // hangs.
         let reader = PeriodicReader::builder(Sender(Mutex::new(send))).with_interval(Duration::MAX);
         let provider = SdkMeterProvider::builder()
             .with_resource(Resource::builder_empty().with_attributes(attributes).build())
@@ -153,7 +155,8 @@ impl Metrics {
     }
 }
 
-/// Chooses a value for the samples of each bucket, so that all samples add up to `sum`. Returns each value with its count.
+/// Chooses a value for the samples of each bucket, so that all samples add up to `sum`. Returns each value
+/// with its count.
 fn samples(bounds: &[f64], counts: impl Iterator<Item = u64>, sum: f64) -> Vec<(f64, u64)> {
     // A bucket includes its upper bound, and excludes its lower one.
     let min = [f64::NEG_INFINITY].into_iter().chain(bounds.iter().map(|bound| bound.next_up()));
@@ -213,8 +216,9 @@ impl<F: FnMut(&ResourceMetrics) + Send + 'static> PushMetricExporter for Sender<
     }
 }
 
-/// Translates a name of Prometheus to OpenTelemetry's conventions, where a name has dots and neither a unit nor `total`:
-/// `synod_sync_seconds` is `synod.sync` in `s`. A collector that translates it back arrives at the same name.
+/// Translates a name of Prometheus to OpenTelemetry's conventions, where a name has dots and neither a unit
+/// nor `total`: `synod_sync_seconds` is `synod.sync` in `s`. A collector that translates it back arrives at
+/// the same name.
 fn name_and_unit(prometheus: &str) -> (String, String) {
     let mut words: Vec<&str> = prometheus.split('_').collect();
     words.pop_if(|word| *word == "total");

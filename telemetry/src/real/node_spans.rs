@@ -1,15 +1,17 @@
 //! [`NodeSpans`] turns the steps of one real node into spans.
 //!
-//! A packet's span belongs to its sender, and lasts from the sending step until the packet leaves, so it measures the wait for fsync. The
-//! receiving step, in another process, is its child. Every packet is a child of its trace's root and links to its cause, so a trace has
-//! three levels however many hops it has. A call is one span, which includes the step that receives the request.
+//! A packet's span belongs to its sender, and lasts from the sending step until the packet leaves, so it
+//! measures the wait for fsync. The receiving step, in another process, is its child. Every packet is a child
+//! of its trace's root and links to its cause, so a trace has three levels however many hops it has. A call
+//! is one span, which includes the step that receives the request.
 //!
-//! The algorithm's `Narrator` names the spans, and assigns them to traces. It also reports what a message requests (`question`), the
-//! reply (`verdict`), changes of role (`turn`), and events for a trace's root (`milestones`). `OpenSpans` holds the unfinished spans.
+//! The algorithm's `Narrator` names the spans, and assigns them to traces. It also reports what a message
+//! requests (`question`), the reply (`verdict`), changes of role (`turn`), and events for a trace's root
+//! (`milestones`). `OpenSpans` holds the unfinished spans.
 //!
-//! A packet carries a `Context`, which has the ids of its trace and span. Its optional `Headers` have W3C's `tracestate` and `baggage`,
-//! and an `ElectionNote`. The tracker that `OpenSpans::elections` returns builds each election's trace from those notes and the role
-//! changes.
+//! A packet carries a `Context`, which has the ids of its trace and span. Its optional `Headers` have W3C's
+//! `tracestate` and `baggage`, and an `ElectionNote`. The tracker that `OpenSpans::elections` returns builds
+//! each election's trace from those notes and the role changes.
 use serde::Serialize;
 use synod_protocol::{
     Answer, Caller, Effect, Event as _, Input, Message as _, Node, NodeId, Step, StepKind, Time,
@@ -34,9 +36,11 @@ pub struct Settings {
     pub cluster: String,
     /// The node whose steps are traced.
     pub node: NodeId,
-    /// The level of detail. [`Detail::Stories`], which asks for summary traces only, counts as [`Detail::Messages`].
+    /// The level of detail. [`Detail::Stories`], which asks for summary traces only, counts as
+    /// [`Detail::Messages`].
     pub detail: Detail,
-    /// The share of traces that are kept, unless a client has decided that. Elections are rare, and are all kept unless this is 0.
+    /// The share of traces that are kept, unless a client has decided that. Elections are rare, and are all
+    /// kept unless this is 0.
     pub ratio: f64,
     /// Receives the spans, and must not block.
     pub sink: Box<dyn FnMut(Batch)>,
@@ -54,7 +58,8 @@ enum Cause<'a> {
     Local {
         /// The span's name is these two texts joined.
         name_parts: [&'a str; 2],
-        /// The root span of the trace that the step belongs to. Without one, the step begins a trace of its own.
+        /// The root span of the trace that the step belongs to. Without one, the step begins a trace of its
+        /// own.
         root: Option<SpanScope>,
     },
     Message {
@@ -64,7 +69,8 @@ enum Cause<'a> {
         question: Option<&'static str>,
         /// The sender's span for the packet.
         packet: Option<SpanScope>,
-        /// The election metadata in the packet's headers. `Asks` marks a vote request and `Answers` its reply, both with the request's id.
+        /// The election metadata in the packet's headers. `Asks` marks a vote request and `Answers` its
+        /// reply, both with the request's id.
         note: Option<&'a ElectionNote>,
     },
     Request(Caller),
@@ -88,7 +94,8 @@ impl<N: Node> NodeSpans<N> {
         self.open_spans.method = Some(method);
     }
 
-    /// Sets the wall clock's reading at the node's time zero. Otherwise the time that a boot takes would shift all spans of the node.
+    /// Sets the wall clock's reading at the node's time zero. Otherwise the time that a boot takes would
+    /// shift all spans of the node.
     #[doc(hidden)]
     pub fn set_wall_clock(&mut self, at_zero: Time) {
         self.open_spans.epoch = at_zero.0;
@@ -99,7 +106,8 @@ impl<N: Node> NodeSpans<N> {
         self.step_with(step, parent, None).map(|(context, _)| context)
     }
 
-    /// Records a step. `parent` and `headers` come from the received packet. If the step sends a packet, attach the result to it.
+    /// Records a step. `parent` and `headers` come from the received packet. If the step sends a packet,
+    /// attach the result to it.
     pub fn step_with(
         &mut self,
         step: &Step<'_, N>,
@@ -111,7 +119,8 @@ impl<N: Node> NodeSpans<N> {
             open_spans.start_clock();
         }
         open_spans.set_time(step.at);
-        // The span of the packet that left in the previous step is still pending, because only this step can say that it was dropped.
+        // The span of the packet that left in the previous step is still pending, because only this step can
+        // say that it was dropped.
         open_spans.finish_packet(if let StepKind::Dropped { why, .. } = step.what {
             Some(why)
         } else {
@@ -144,10 +153,12 @@ impl<N: Node> NodeSpans<N> {
                         let packet = parent.map(|parent| SpanScope::of_packet(parent, headers));
                         if let Some((call, packet)) = self.narrator.carried_call(message).zip(packet.as_ref())
                         {
-                            // The message forwards a client's call, so this node's spans for that call join the packet's trace.
+                            // The message forwards a client's call, so this node's spans for that call join
+                            // the packet's trace.
                             open_spans.join_remote_call(call, packet);
                         }
-                        // A leader that asks for votes has restarted, so its request is no contact with a leader.
+                        // A leader that asks for votes has restarted, so its request is no contact with a
+                        // leader.
                         if !matches!(note, Some(ElectionNote::Asks(_))) {
                             sender = Some(*from);
                         }
@@ -159,8 +170,9 @@ impl<N: Node> NodeSpans<N> {
                     Input::Request(caller, _) => self.write_step_span(step, Cause::Request(*caller)),
                 }
                 let (elections, mut writer) = self.open_spans.elections();
-                // If this node leads or has just heard from its leader, its open campaigns end, and `writer` gets their spans. Otherwise
-                // the tracker only remembers the leader, so that a later victory can name its predecessor.
+                // If this node leads or has just heard from its leader, its open campaigns end, and `writer`
+                // gets their spans. Otherwise the tracker only remembers the leader, so that a later victory
+                // can name its predecessor.
                 match self.narrator.leader(view) {
                     Some(leader) if leader == node || Some(leader) == sender => {
                         elections.note_leader_contact(leader, note, &mut writer)
@@ -229,8 +241,9 @@ impl<N: Node> NodeSpans<N> {
             );
         }
 
-        // An algorithm such as PBFT works in rounds of messages, and the spans of those that end in this step are written here. A round
-        // that proposes a batch of calls begins a trace of its own, so that its messages do not go into the traces of those calls.
+        // An algorithm such as PBFT works in rounds of messages, and the spans of those that end in this step
+        // are written here. A round that proposes a batch of calls begins a trace of its own, so that its
+        // messages do not go into the traces of those calls.
         let mut rounds = narrator.rounds();
         // An announcement is the round of messages in which a new leader reports its victory.
         let announcement = rounds.extract_if(.., |round| round.is_announcement).next();
@@ -239,8 +252,8 @@ impl<N: Node> NodeSpans<N> {
             .filter_map(|round| open_spans.write_round_and_begin_batch(&round, scope.context));
         let proposal_root = proposal_roots.collect::<Vec<_>>().pop();
 
-        // A message is a vote request if the narrator or the sender's note says so. Only a step that handles one grants or refuses
-        // anything, and asking the narrator about that may be slow.
+        // A message is a vote request if the narrator or the sender's note says so. Only a step that handles
+        // one grants or refuses anything, and asking the narrator about that may be slow.
         let is_vote_request = matches!(
             &cause,
             Cause::Message { question: Some(_), .. }
@@ -288,7 +301,8 @@ impl<N: Node> NodeSpans<N> {
             Some((round.phase, elections.announce(round.phase, scope.context, &mut writer)?))
         });
         if let Cause::Message { question: Some(phase), note: Some(note), .. } = &cause {
-            // If the note marks a new leader's announcement, this node's reaction gets a span in the election's trace.
+            // If the note marks a new leader's announcement, this node's reaction gets a span in the
+            // election's trace.
             open_spans.announcement_received(note, phase, grant_or_refusal.as_ref(), scope.context);
         }
         for (effect, effect_index) in effects.iter().zip(0..) {
@@ -296,8 +310,9 @@ impl<N: Node> NodeSpans<N> {
                 Effect::Send(to, message) => {
                     // A yes or no in the message itself overrides the one from the events.
                     grant_or_refusal = narrator.answer(message).or(grant_or_refusal);
-                    // The note of a reply to a vote request has the verdict. The tracker gives a candidate's vote request its id, and
-                    // lets a new leader's other messages point to the trace of its victory.
+                    // The note of a reply to a vote request has the verdict. The tracker gives a candidate's
+                    // vote request its id, and lets a new leader's other messages point to the trace of its
+                    // victory.
                     let note = match &cause {
                         Cause::Message { from, note: Some(ElectionNote::Asks(id)), .. } if from == to => {
                             Some(ElectionNote::Answers(*id, grant_or_refusal.clone()))
@@ -307,7 +322,8 @@ impl<N: Node> NodeSpans<N> {
                             .elections
                             .note_for_message(*to, Time(now), &|| narrator.question(message)),
                     };
-                    // The message's span goes into the first of these traces that is open here, or else into that of `scope`.
+                    // The message's span goes into the first of these traces that is open here, or else into
+                    // that of `scope`.
                     let trace_keys = narrator.message_stories(node, *to, message);
                     let (scope, trace_keys) = match &proposal_root {
                         Some(proposal_root) if !trace_keys.is_empty() => (proposal_root, Vec::new()),
@@ -373,7 +389,8 @@ impl<N: Node> NodeSpans<N> {
     }
 }
 
-/// Returns the fields of a message or event as span attributes. That is slow, so only sampled traces of elections and the like get them.
+/// Returns the fields of a message or event as span attributes. That is slow, so only sampled traces of
+/// elections and the like get them.
 fn fields_if_collected(scope: &SpanScope, value: &impl Serialize) -> Vec<Attribute> {
     if scope.has_fields() { fields_without_strings(value) } else { Vec::new() }
 }

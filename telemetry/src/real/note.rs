@@ -1,7 +1,8 @@
 //! The packet header with which real nodes build one OpenTelemetry trace of an election together.
 //!
-//! Each node exports only its own spans. So it attaches an [`ElectionNote`] to its packets, as text such as `asks 7` or `answers 7 true
-//! yes`, to tell the receiver where the packet belongs in the trace. Times are nanoseconds since 1970.
+//! Each node exports only its own spans. So it attaches an [`ElectionNote`] to its packets, as text such as
+//! `asks 7` or `answers 7 true yes`, to tell the receiver where the packet belongs in the trace. Times are
+//! nanoseconds since 1970.
 use std::fmt;
 
 use super::Context as SpanContext;
@@ -14,11 +15,11 @@ pub(super) enum ElectionNote {
     Asks(u64),
     /// The packet answers the request with this id. The `Verdict` is the voter's yes or no, with its reason.
     Answers(u64, Option<Verdict>),
-    /// The sender has won an election, whose trace has this root span and start time. The receiver adds its own lost campaigns to that
-    /// trace.
+    /// The sender has won an election, whose trace has this root span and start time. The receiver adds its
+    /// own lost campaigns to that trace.
     Leads(SpanContext, u64),
-    /// The packet is part of the winner's broadcast, such as PBFT's new view, which has this span and time. The receiver records its
-    /// reaction in a child span.
+    /// The packet is part of the winner's broadcast, such as PBFT's new view, which has this span and time.
+    /// The receiver records its reaction in a child span.
     Announces(SpanContext, u64),
 }
 

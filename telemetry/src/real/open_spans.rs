@@ -1,10 +1,12 @@
-//! [`OpenSpans`] holds the unfinished spans of a real node: the roots of its traces, and the packets that wait for an fsync.
+//! [`OpenSpans`] holds the unfinished spans of a real node: the roots of its traces, and the packets that
+//! wait for an fsync.
 //!
-//! Each activity, such as a client's call, has an OpenTelemetry trace. Its [`TraceKey`] gives its `TraceName` and the node that owns its
-//! root. Only calls and *attempts*, a node's own operations that can fail (such as elections), end with an outcome.
+//! Each activity, such as a client's call, has an OpenTelemetry trace. Its [`TraceKey`] gives its `TraceName`
+//! and the node that owns its root. Only calls and *attempts*, a node's own operations that can fail (such as
+//! elections), end with an outcome.
 //!
-//! A step is one run of a node's handler, and its outputs are the messages and replies among its effects. A `Context` has the fields of a
-//! W3C `traceparent`: the trace id, the span id and the sampling flag.
+//! A step is one run of a node's handler, and its outputs are the messages and replies among its effects. A
+//! `Context` has the fields of a W3C `traceparent`: the trace id, the span id and the sampling flag.
 use std::{
     collections::{BTreeMap, HashMap},
     fmt::Write as _,
@@ -43,12 +45,14 @@ const MAX_OUTCOME_WAIT_NANOS: u64 = 15 * SECOND;
 /// A packet's span links to at most this many other calls that it serves.
 const MAX_LINKS: usize = 16;
 const MAX_EVENTS: usize = 100;
-/// The trace id of an attempt ends with this byte, and the other ids that this file makes are shifted to end with 0. So every node can
-/// recognise an attempt. Only such traces record the fields of messages and events, which is slow.
+/// The trace id of an attempt ends with this byte, and the other ids that this file makes are shifted to end
+/// with 0. So every node can recognise an attempt. Only such traces record the fields of messages and events,
+/// which is slow.
 const ATTEMPT_ID_SUFFIX: u128 = 0xff;
 
 pub(super) struct OpenSpans {
-    /// The node and its cluster, the level of detail, the sampling ratio, and the sink that exports each `batch` of finished spans.
+    /// The node and its cluster, the level of detail, the sampling ratio, and the sink that exports each
+    /// `batch` of finished spans.
     pub(super) settings: Settings,
     /// Says whether a client's trace context is honoured, and how often a batch is sent.
     pub(super) rules: Rules,
@@ -89,7 +93,8 @@ impl BuildHasher for FastHasher {
 #[derive(Clone)]
 pub(super) struct SpanScope {
     pub(super) context: Context,
-    /// The parent of the packets' spans. `None` if the sender runs an earlier release, whose span ids do not encode their root.
+    /// The parent of the packets' spans. `None` if the sender runs an earlier release, whose span ids do not
+    /// encode their root.
     root: Option<u64>,
     headers: Option<Rc<Headers>>,
 }
@@ -122,7 +127,8 @@ pub(super) struct PendingOutput {
     pub(super) attributes: Vec<Attribute>,
     /// The packet's part in an election, which travels in a header to the receiver's span builder.
     pub(super) note: Option<ElectionNote>,
-    /// Set if a new leader announces itself with this message. The text names the announcement, such as `new view`.
+    /// Set if a new leader announces itself with this message. The text names the announcement, such as
+    /// `new view`.
     pub(super) announces: Option<&'static str>,
     links: Vec<Context>,
 }
@@ -195,7 +201,8 @@ impl OpenSpans {
         )
     }
 
-    /// Decides as `TraceIdRatioBased` of OpenTelemetry's SDK for Rust does, so that both keep the same traces.
+    /// Decides as `TraceIdRatioBased` of OpenTelemetry's SDK for Rust does, so that both keep the same
+    /// traces.
     fn is_in_ratio(&self, trace: u128) -> bool {
         trace as u64 >> 1 < (self.settings.ratio * (1_u64 << 63) as f64) as u64
     }
@@ -210,8 +217,8 @@ impl OpenSpans {
         SpanScope { context: Context { trace, span, is_sampled }, root: Some(span), headers }
     }
 
-    /// Starts a trace with a random id. An attempt is sampled unless tracing is off; any other trace only at full detail, and then by the
-    /// ratio.
+    /// Starts a trace with a random id. An attempt is sampled unless tracing is off; any other trace only at
+    /// full detail, and then by the ratio.
     pub(super) fn new_trace(&mut self, trace_kind: TraceKind) -> SpanScope {
         let trace = u128::from(self.ids.random()) << 64 | u128::from(self.ids.random() << 8);
         match trace_kind {
@@ -222,8 +229,8 @@ impl OpenSpans {
         }
     }
 
-    /// Finds the root of a trace. A trace of this node begins if it is not open. Returns `None` if the root is not open here and
-    /// belongs to another node, the clients or the network.
+    /// Finds the root of a trace. A trace of this node begins if it is not open. Returns `None` if the root
+    /// is not open here and belongs to another node, the clients or the network.
     pub(super) fn find_or_begin_trace(&mut self, trace_key: TraceKey) -> Option<SpanScope> {
         if let Some(root) = self.open_roots.get(&trace_key.id) {
             return Some(root.scope.clone());
@@ -239,7 +246,8 @@ impl OpenSpans {
             // A span's name must be generic, so the title is cut before its first number or other value.
             title_without_values(&trace_key.title()).to_owned(),
         );
-        // A trace without an outcome is written at once, because its root would be lost if the process were killed.
+        // A trace without an outcome is written at once, because its root would be lost if the process were
+        // killed.
         if trace_key.trace_kind != TraceKind::Attempt {
             self.write_root(&trace_key.id, &root, None);
         }
@@ -270,8 +278,8 @@ impl OpenSpans {
         }
     }
 
-    /// Opens the root span of a call. Without a parent from the client, the trace id is a hash of the cluster and the call, so that
-    /// retries at other nodes join the same trace.
+    /// Opens the root span of a call. Without a parent from the client, the trace id is a hash of the cluster
+    /// and the call, so that retries at other nodes join the same trace.
     pub(super) fn begin_call(
         &mut self,
         caller: Caller,
@@ -427,7 +435,8 @@ impl OpenSpans {
         }
         let mut scope = chosen_root.unwrap_or_else(|| step.clone());
         let parent = scope.root.unwrap_or(step.context.span);
-        // The id of a packet's span encodes its root, so that the receiver can attach its own packets to that root.
+        // The id of a packet's span encodes its root, so that the receiver can attach its own packets to that
+        // root.
         scope.context.span = self.ids.packet(scope.context.trace, scope.root);
         if scope.context.is_sampled && step.context.is_sampled && step.context.span != parent {
             links.push(step.context);
@@ -472,7 +481,8 @@ impl OpenSpans {
         Some((output.scope.context, headers))
     }
 
-    /// Writes the span of the packet that left last, if one is pending. `loss` says why it was dropped, if it was.
+    /// Writes the span of the packet that left last, if one is pending. `loss` says why it was dropped, if it
+    /// was.
     #[inline]
     pub(super) fn finish_packet(&mut self, loss: Option<Loss>) {
         if self.last_packet.is_some() {
@@ -483,7 +493,8 @@ impl OpenSpans {
     fn write_packet(&mut self, loss: Option<Loss>) {
         let Some((output, end)) = self.last_packet.take() else { return };
         if let Some(why) = loss {
-            // If the packet announces a new leader, the election's trace shows that its receiver was not reached.
+            // If the packet announces a new leader, the election's trace shows that its receiver was not
+            // reached.
             self.announcement_lost(&output, why);
         }
         // `Asks` marks a candidate's request for a vote.

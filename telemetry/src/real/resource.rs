@@ -1,7 +1,8 @@
-//! The resource attributes of a real node: its own, and those that OpenTelemetry's environment variables give.
+//! The resource attributes of a real node: its own, and those that OpenTelemetry's environment variables
+//! give.
 //!
-//! One node exports under several services: its own, the algorithm's (changes of leader), the clients', and a peer's, for the span that a
-//! candidate writes about that peer's vote.
+//! One node exports under several services: its own, the algorithm's (changes of leader), the clients', and a
+//! peer's, for the span that a candidate writes about that peer's vote.
 use std::collections::BTreeMap;
 
 use super::encode::Service;
@@ -16,7 +17,8 @@ pub struct Resource {
     pub cluster: String,
     /// The node's name: `n1`.
     pub node: String,
-    /// Jaeger assumes that one host has one clock. Across hosts, it warns about each step that begins after its message has left.
+    /// Jaeger assumes that one host has one clock. Across hosts, it warns about each step that begins after
+    /// its message has left.
     pub host: String,
 }
 

@@ -1,5 +1,5 @@
-//! A [`SignalSender`] sends one signal of a real node, spans or metrics, to the collector. It retries as OTLP specifies, and logs what
-//! the collector refuses.
+//! A [`SignalSender`] sends one signal of a real node, spans or metrics, to the collector. It retries as OTLP
+//! specifies, and logs what the collector refuses.
 use std::{
     collections::HashMap,
     sync::{
@@ -21,7 +21,8 @@ use crate::live::{
 
 /// A sender that waits for its next attempt notices a shutdown within this time.
 const POLL: Duration = Duration::from_millis(20);
-/// A longer `Retry-After` or `RetryInfo` is cut to this, so that one wrong answer does not end the export for good.
+/// A longer `Retry-After` or `RetryInfo` is cut to this, so that one wrong answer does not end the export for
+/// good.
 const MAX_THROTTLE: Duration = Duration::from_secs(3_600);
 /// Within this time, a sender repeats no line, and logs at most [`MAX_WARNINGS`].
 const LOG_WINDOW: Duration = Duration::from_secs(60);
@@ -59,8 +60,8 @@ impl SignalSender {
         })
     }
 
-    /// Tries until the collector takes the request, and returns how many spans it rejected. A shutdown cuts the backoff short, and
-    /// allows one more attempt unless the collector has asked for a pause.
+    /// Tries until the collector takes the request, and returns how many spans it rejected. A shutdown cuts
+    /// the backoff short, and allows one more attempt unless the collector has asked for a pause.
     pub(super) fn send_spans(
         &mut self,
         request: impl Fn() -> EncodedSpans,
@@ -78,10 +79,11 @@ impl SignalSender {
                 Err(failure) => failure,
             };
             attempts += 1;
-            // A failed or broken connection counts as unanswered, and is retried: a node outlives its collector's restarts, during which
-            // even the host name may be unknown.
+            // A failed or broken connection counts as unanswered, and is retried: a node outlives its
+            // collector's restarts, during which even the host name may be unknown.
             let may_recover = failure.is_retryable || failure.is_unanswered;
-            // The backoff returns the next delay, or `None` to give up. The request also has a time limit over all its attempts.
+            // The backoff returns the next delay, or `None` to give up. The request also has a time limit
+            // over all its attempts.
             let wait = self.target.backoff.wait(attempts, waited, failure.retry_after);
             let wait = wait.filter(|wait| may_recover && !is_last && *wait < self.target.time_left(began));
             let Some(wait) = wait else {
@@ -110,7 +112,8 @@ impl SignalSender {
         }
     }
 
-    /// Makes one attempt at a request that was first sent at `began`, and returns how many items the collector rejected.
+    /// Makes one attempt at a request that was first sent at `began`, and returns how many items the
+    /// collector rejected.
     fn attempt(&mut self, payload: Payload<'_>, began: Instant) -> Result<u64, FailedAttempt> {
         let attempt_timeout = self.target.patience.answer;
         let timeout = attempt_timeout.min(self.target.time_left(began));

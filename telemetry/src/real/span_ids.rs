@@ -1,14 +1,16 @@
 //! The ids of a real node's spans, from which any node can derive the root of a trace.
 //!
-//! A `traceparent` names only the packet's span. If every packet were a child of the step that sent it, a trace would grow two levels
-//! deeper with each hop, and a viewer would have no room for its names. So the id of a packet contains that of its root:
+//! A `traceparent` names only the packet's span. If every packet were a child of the step that sent it, a
+//! trace would grow two levels deeper with each hop, and a viewer would have no room for its names. So the id
+//! of a packet contains that of its root:
 //!
 //! ```text
 //!   root     30 random bits | 8 check bits | 26 zeros
 //!   packet   the same 38 bits              | 7 bits of the sender | 19 bits of a counter
 //! ```
 //!
-//! The check bits distinguish these ids from others, such as those of an earlier release, in 255 of 256 cases.
+//! The check bits distinguish these ids from others, such as those of an earlier release, in 255 of 256
+//! cases.
 use synod_protocol::NodeId;
 
 use super::Context;

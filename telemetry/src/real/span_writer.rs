@@ -30,7 +30,8 @@ impl SpanWriter<'_> {
 
     /// Writes a whole trace, whose root has these ids.
     pub(super) fn trace(&mut self, context: Context, mut root: Summary) {
-        // A search matches single spans, and users search by the root's service, so the root needs the attribute too.
+        // A search matches single spans, and users search by the root's service, so the root needs the
+        // attribute too.
         if has_lost(&root) {
             root.attributes.push(Attribute::new(key::LOST, true));
         }

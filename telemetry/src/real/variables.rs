@@ -1,4 +1,5 @@
-//! OpenTelemetry's variables for a real node, other than those that name the collector (`live/environment.rs`).
+//! OpenTelemetry's variables for a real node, other than those that name the collector
+//! (`live/environment.rs`).
 use std::time::Duration;
 
 use crate::variables::Variables;
@@ -34,7 +35,8 @@ impl Default for Rules {
 }
 
 impl Rules {
-    /// Reads `OTEL_TRACES_SAMPLER`, `OTEL_PROPAGATORS` and `OTEL_BSP_SCHEDULE_DELAY`. An `Export` warns of their invalid values.
+    /// Reads `OTEL_TRACES_SAMPLER`, `OTEL_PROPAGATORS` and `OTEL_BSP_SCHEDULE_DELAY`. An `Export` warns of
+    /// their invalid values.
     pub fn from_environment(variable: &dyn Fn(&str) -> Option<String>) -> Rules {
         Variables::new(variable).rules().0
     }

@@ -1,8 +1,10 @@
-//! The summary trace of a client's call, from request to response: the servers that the client tried, and the nodes that they waited for.
+//! The summary trace of a client's call, from request to response: the servers that the client tried, and the
+//! nodes that they waited for.
 //!
-//! A summary is a tree of [`SummaryRow`]s, each of which becomes a span. It is derived from the run's [`MessageTraces`], in which a
-//! `Producer` span is a packet, and from their `summary_input`: the calls and the labels of replies that were collected during the run. A
-//! round is a wait for a quorum of broadcast votes, as in PBFT.
+//! A summary is a tree of [`SummaryRow`]s, each of which becomes a span. It is derived from the run's
+//! [`MessageTraces`], in which a `Producer` span is a packet, and from their `summary_input`: the calls and
+//! the labels of replies that were collected during the run. A round is a wait for a quorum of broadcast
+//! votes, as in PBFT.
 //!
 //! ```text
 //! the call
@@ -22,7 +24,8 @@ use crate::{
     span::{Event, Kind, Span},
 };
 
-/// Messages back to a requesting node are replies, and get no row. No node has requested a client's call, so none is excluded.
+/// Messages back to a requesting node are replies, and get no row. No node has requested a client's call, so
+/// none is excluded.
 const NO_REQUESTER: Option<&str> = None;
 
 /// Returns the summary of each call, in the order in which they began.
@@ -36,7 +39,8 @@ pub(super) fn summaries(
 }
 
 fn summary(message_traces: &MessageTraces<'_>, nth: usize, leader_changes: &[SummaryRow]) -> SummaryRow {
-    // `call` is the key by which the call's rounds and tasks are looked up, and `trace` is the index of its message trace.
+    // `call` is the key by which the call's rounds and tasks are looked up, and `trace` is the index of its
+    // message trace.
     let (call, trace) = &message_traces.summary_input.calls[nth];
     // A `SpanIndex` is a trace and a position in it, and the root comes first.
     let root_index = (*trace, 0);
@@ -58,7 +62,8 @@ fn summary(message_traces: &MessageTraces<'_>, nth: usize, leader_changes: &[Sum
     let overlapping_changes =
         leader_changes.iter().enumerate().filter(|(_, it)| it.start < end && root.start < it.end);
     for (nth, change) in overlapping_changes {
-        // Leader changes are the first summaries, so `nth` is also the number from which the ids of that summary are derived.
+        // Leader changes are the first summaries, so `nth` is also the number from which the ids of that
+        // summary are derived.
         row.links.push(link_to_summary(message_traces.ids, nth));
         if row.attributes.iter().all(|attribute| attribute.key != key::CAUSE) {
             row.attributes.push(Attribute::new(key::CAUSE, change.name.clone()));
@@ -106,7 +111,8 @@ fn summary(message_traces: &MessageTraces<'_>, nth: usize, leader_changes: &[Sum
     row.truncated_at(end)
 }
 
-/// Removes the requests that a round already shows. A round's own row has no `request_kind`, and keeps its children.
+/// Removes the requests that a round already shows. A round's own row has no `request_kind`, and keeps its
+/// children.
 fn remove_phases(rows: &mut Vec<SummaryRow>, phases: &[&str]) {
     rows.retain(|row| row.request_kind.as_deref().is_none_or(|request_kind| !phases.contains(&request_kind)));
     rows.iter_mut()
@@ -114,7 +120,8 @@ fn remove_phases(rows: &mut Vec<SummaryRow>, phases: &[&str]) {
         .for_each(|row| remove_phases(&mut row.children, phases));
 }
 
-/// Returns the rows of work that steps of other traces did for this call: in a batch, as a retransmission, or after a timeout.
+/// Returns the rows of work that steps of other traces did for this call: in a batch, as a retransmission, or
+/// after a timeout.
 fn indirect_work(
     message_traces: &MessageTraces<'_>,
     root_index: SpanIndex,
@@ -166,7 +173,8 @@ fn timeout_row(message_traces: &MessageTraces<'_>, timer: SpanIndex, until: Time
     row
 }
 
-/// Returns the row of one attempt, in which the client sends a request to a server and waits for the response or a timeout.
+/// Returns the row of one attempt, in which the client sends a request to a server and waits for the response
+/// or a timeout.
 fn attempt_row(
     message_traces: &MessageTraces<'_>,
     request_index: SpanIndex,

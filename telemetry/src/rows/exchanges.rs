@@ -1,14 +1,14 @@
 //! Condenses each request and its reply into one span, for the short summary traces of a simulated run.
 //!
-//! The input, [`MessageTraces`], has a span for every packet and for every step of a node. An [`Exchange`] follows four of them, and
-//! becomes one [`SummaryRow`] (a span of the summary) under the receiver's service:
+//! The input, [`MessageTraces`], has a span for every packet and for every step of a node. An [`Exchange`]
+//! follows four of them, and becomes one [`SummaryRow`] (a span of the summary) under the receiver's service:
 //!
 //! ```text
 //! request packet -> receiver's step -> reply packet -> sender's step
 //! ```
 //!
-//! The algorithm supplies the texts in `summary_input`: the kind of each request, such as `vote`, and the label of each reply, such as
-//! `no: voted for n2`.
+//! The algorithm supplies the texts in `summary_input`: the kind of each request, such as `vote`, and the
+//! label of each reply, such as `no: voted for n2`.
 use synod_protocol::{Loss, Time};
 
 use super::{MessageTraces, SpanIndex, SummaryRow, text_attribute};
@@ -35,8 +35,8 @@ pub(super) struct Exchange<'a> {
 }
 
 impl<'a> MessageTraces<'a> {
-    /// Returns one exchange for each receiver and kind of request. Of repeated or duplicated requests, only the copy that got furthest
-    /// counts. Messages to `requester` are replies, and not requests.
+    /// Returns one exchange for each receiver and kind of request. Of repeated or duplicated requests, only
+    /// the copy that got furthest counts. Messages to `requester` are replies, and not requests.
     pub(super) fn exchanges(
         &self,
         messages: impl IntoIterator<Item = SpanIndex>,
@@ -84,7 +84,8 @@ impl<'a> MessageTraces<'a> {
         let reply_label = self.summary_input.reply_labels.get(&step.id);
         if let Some(reply_label) = reply_label {
             row.name = reply_label.text.to_string();
-            // The algorithm may name the trace that caused this reply, such as that of the call that holds a lock.
+            // The algorithm may name the trace that caused this reply, such as that of the call that holds a
+            // lock.
             if let Some(trace_key) = &reply_label.cause {
                 row.links.extend(self.link_to_call(trace_key));
                 row.attributes.push(Attribute::new(key::CAUSE, trace_key.title().into_owned()));
@@ -134,8 +135,8 @@ impl<'a> MessageTraces<'a> {
         exchange
     }
 
-    /// Makes a row for each voting round, such as PBFT's prepare, in the trace with this key, with a child row for each vote. Each row
-    /// comes with the phase of its round.
+    /// Makes a row for each voting round, such as PBFT's prepare, in the trace with this key, with a child
+    /// row for each vote. Each row comes with the phase of its round.
     pub(super) fn round_rows(&self, key: &str) -> impl Iterator<Item = (&'static str, SummaryRow)> {
         self.summary_input.rounds.get(key).into_iter().flatten().map(|(end, node, step, round)| {
             let row = |node, name: &str, end| SummaryRow {
@@ -147,14 +148,16 @@ impl<'a> MessageTraces<'a> {
                     end,
                 )
             };
-            // Each voter gets a child row, which ends with its vote, or with the round if no vote came in time.
+            // Each voter gets a child row, which ends with its vote, or with the round if no vote came in
+            // time.
             let mut round_row = row(*node, &round.name(), *end);
             round_row.children.extend(
                 round
                     .vote_rows(*end)
                     .map(|(voter, text, at)| row(voter, text, at).with_request_kind(round.phase)),
             );
-            // A round without voters is a plain broadcast, so its rows are the messages that its step sent, also those in other traces.
+            // A round without voters is a plain broadcast, so its rows are the messages that its step sent,
+            // also those in other traces.
             if round.votes.is_empty() {
                 // The receivers' replies belong to the next round.
                 let sent_in_other_traces =
@@ -180,8 +183,8 @@ impl<'a> MessageTraces<'a> {
         }
     }
 
-    /// Returns the rows of all requests that these messages cause until then: their own, those that the receivers send in turn, and the
-    /// sender's next ones.
+    /// Returns the rows of all requests that these messages cause until then: their own, those that the
+    /// receivers send in turn, and the sender's next ones.
     pub(super) fn rows_of_caused_requests(
         &self,
         messages: impl IntoIterator<Item = SpanIndex>,
@@ -208,8 +211,8 @@ impl<'a> MessageTraces<'a> {
     }
 }
 
-/// Describes a step whose node went down, from the requester's point of view: `crashed before it answered`. The step's last event says
-/// how the node went down.
+/// Describes a step whose node went down, from the requester's point of view: `crashed before it answered`.
+/// The step's last event says how the node went down.
 pub(super) fn why_unanswered(step: &Span) -> String {
     format!("{} before it answered", step.events.last().map_or("failed", |event| &event.name))
 }
@@ -224,13 +227,15 @@ pub(super) fn loss_reason(packet: &Span) -> Option<String> {
 }
 
 impl Exchange<'_> {
-    /// The copy of a request that got furthest counts. A yes also beats any later reply, because the sender acted on it.
+    /// The copy of a request that got furthest counts. A yes also beats any later reply, because the sender
+    /// acted on it.
     fn is_better_than(&self, other: &Self) -> bool {
         let is_earlier_yes = self.yes == Some(true) && self.answered < other.answered;
         self.progress() > other.progress() || is_earlier_yes
     }
 
-    /// Returns whether the reply arrived, and whether the request did. A greater pair means that the exchange got further.
+    /// Returns whether the reply arrived, and whether the request did. A greater pair means that the exchange
+    /// got further.
     fn progress(&self) -> (bool, bool) {
         (self.answered.is_some(), self.request_step.is_some())
     }

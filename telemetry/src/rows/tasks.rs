@@ -1,7 +1,8 @@
 //! Summarizes long-running tasks as spans, such as one attempt at a map task, or a server that joins.
 //!
-//! The input is the run's [`MessageTraces`], which have a `Producer` span for every packet. Each [`RecordedTask`] becomes one
-//! [`SummaryRow`], a span of a shorter summary trace. Its children are the requests that were sent during the task.
+//! The input is the run's [`MessageTraces`], which have a `Producer` span for every packet. Each
+//! [`RecordedTask`] becomes one [`SummaryRow`], a span of a shorter summary trace. Its children are the
+//! requests that were sent during the task.
 use synod_protocol::{NodeId, Time};
 
 use super::{MessageTraces, SpanIndex, SummaryRow};
@@ -36,7 +37,8 @@ pub(super) fn summaries(message_traces: &MessageTraces<'_>, algorithm: &str) -> 
     message_traces.summary_input.tasks.iter().filter(has_own_trace).map(summary).collect()
 }
 
-/// Returns a row for each task of a call, under the service of the node that ran it, with that node's requests as children.
+/// Returns a row for each task of a call, under the service of the node that ran it, with that node's
+/// requests as children.
 pub(super) fn of_call(message_traces: &MessageTraces<'_>, call: &str) -> Vec<SummaryRow> {
     let row = |task: &RecordedTask| {
         let service_names = &message_traces.summary_input.nodes;

@@ -1,7 +1,8 @@
 //! The part of [`SpanBuilder`] that handles the steps of clients. A call and all its retries share one trace.
 //!
-//! The algorithm's [`Narrator`] names the request and its outcome. Each call is also listed in `summary_input`, from which its summary
-//! trace is built when the run ends. That second trace only links to the call's messages, whereas the one built here contains them.
+//! The algorithm's [`Narrator`] names the request and its outcome. Each call is also listed in
+//! `summary_input`, from which its summary trace is built when the run ends. That second trace only links to
+//! the call's messages, whereas the one built here contains them.
 use synod_protocol::{Answer, Caller, Node, PacketId};
 
 use super::{BuildSpansError, SpanBuilder, SpanIndex};
@@ -52,7 +53,8 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         Ok(())
     }
 
-    /// Records a response in the trace with this index. A result ends the trace, whereas a redirect leaves it open for the retry.
+    /// Records a response in the trace with this index. A result ends the trace, whereas a redirect leaves it
+    /// open for the retry.
     pub(super) fn record_response(&mut self, trace: usize, answer: &Answer<N::Response>) {
         match answer {
             Answer::Done(response) => {

@@ -1,13 +1,15 @@
 //! The part of [`SpanBuilder`] that handles the steps of nodes: boots, inputs, outputs and crashes.
 //!
-//! The builder turns a simulated run into OpenTelemetry spans, one step at a time; `self.number` is the number of the current step. A
-//! step gets its span at once. Its messages may wait for an fsync, so each is kept as an `Output` until it is sent.
+//! The builder turns a simulated run into OpenTelemetry spans, one step at a time; `self.number` is the
+//! number of the current step. A step gets its span at once. Its messages may wait for an fsync, so each is
+//! kept as an `Output` until it is sent.
 //!
-//! The algorithm's [`Narrator`] says to which trace a timer or a message belongs. It also labels requests, replies and changes of role.
-//! Those labels go into `summary_input`, from which shorter summary traces are built when the run ends.
+//! The algorithm's [`Narrator`] says to which trace a timer or a message belongs. It also labels requests,
+//! replies and changes of role. Those labels go into `summary_input`, from which shorter summary traces are
+//! built when the run ends.
 //!
-//! A `TraceKey` identifies a trace, and its `RootOwner` decides which service gets the root span. A trace is open while it awaits an
-//! outcome, such as a won election. A `plain` trace awaits none.
+//! A `TraceKey` identifies a trace, and its `RootOwner` decides which service gets the root span. A trace is
+//! open while it awaits an outcome, such as a won election. A `plain` trace awaits none.
 use std::collections::BTreeSet;
 
 use synod_protocol::{Answer, Caller, Effect, Event as _, Message as _, Node, NodeId, Step};
@@ -80,8 +82,8 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         self.add_step(trace, RootOwner::Node(node), name, root, Kind::Internal)
     }
 
-    /// Asks the narrator about the effects of a step. If the step has a span, its events go there, and its outputs are queued until they
-    /// are sent.
+    /// Asks the narrator about the effects of a step. If the step has a span, its events go there, and its
+    /// outputs are queued until they are sent.
     pub(super) fn record_effects(
         &mut self,
         node: NodeId,
@@ -113,7 +115,8 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
             }
         }
 
-        // A round is a wait for a quorum of broadcast votes, as in PBFT. One that serves no call is part of an election.
+        // A round is a wait for a quorum of broadcast votes, as in PBFT. One that serves no call is part of
+        // an election.
         for round in self.narrator.rounds() {
             if round.calls.is_empty() {
                 narration.rounds.push(round);
@@ -137,7 +140,8 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
     fn record_event(&mut self, node: NodeId, step: SpanIndex, event: &N::Event) {
         let span_event =
             Event { at: self.now, name: event.name().into(), attributes: Attribute::fields_of(event) };
-        // A milestone repeats the event on the root span of a trace. With an outcome, such as a won election, it also ends that trace.
+        // A milestone repeats the event on the root span of a trace. With an outcome, such as a won election,
+        // it also ends that trace.
         for Milestone { trace_key, outcome } in self.narrator.milestones(node, event) {
             match outcome {
                 None => {
@@ -198,8 +202,8 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         self.queue_output(node, step, effect_index, call, "answer", None, attributes);
     }
 
-    /// Queues an output until it is sent. Its span will go into the first of `trace_keys`, or else into the trace of `cause`, the step that
-    /// made it. It links to the other traces.
+    /// Queues an output until it is sent. Its span will go into the first of `trace_keys`, or else into the
+    /// trace of `cause`, the step that made it. It links to the other traces.
     fn queue_output(
         &mut self,
         node: NodeId,
@@ -231,7 +235,8 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         self.outputs.entry(node).or_default().insert((self.number, effect_index), output);
     }
 
-    /// Notes on a cause that it sent a message in another trace. Links lead only from a message to its causes, and this leads back.
+    /// Notes on a cause that it sent a message in another trace. Links lead only from a message to its
+    /// causes, and this leads back.
     fn add_back_link(&mut self, cause: SpanIndex, message: &str, trace: usize) {
         let attributes = vec![
             Attribute::new(key::MESSAGE, message.to_owned()),
@@ -244,7 +249,8 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         self.traces.extend(cause, self.now);
     }
 
-    /// Ends everything that a node loses when it goes down: its incarnation, its open traces, and steps whose outputs waited for the disk.
+    /// Ends everything that a node loses when it goes down: its incarnation, its open traces, and steps whose
+    /// outputs waited for the disk.
     pub(super) fn on_node_down(&mut self, node: NodeId, how: &'static str, attributes: Vec<Attribute>) {
         let event = Event { at: self.now, name: how.into(), attributes };
         if let Some((_, incarnation_trace)) = self.incarnations.get_mut(&node)

@@ -1,9 +1,10 @@
 //! The part of [`SpanBuilder`] that follows packets.
 //!
-//! A packet's `Producer` span lasts from its sending to its delivery or loss, and the receiving step is its child.
+//! A packet's `Producer` span lasts from its sending to its delivery or loss, and the receiving step is its
+//! child.
 //!
-//! When the run ends, each call and each leader change also gets a summary trace, with one span for each request and its reply. The names
-//! for those spans, such as `vote`, are collected in `summary_input`.
+//! When the run ends, each call and each leader change also gets a summary trace, with one span for each
+//! request and its reply. The names for those spans, such as `vote`, are collected in `summary_input`.
 use synod_protocol::{Loss, Node, NodeId, PacketId};
 
 use super::{BuildSpansError, SpanBuilder, SpanIndex};
@@ -29,7 +30,8 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         cause: u64,
         effect: u32,
     ) -> Result<(), BuildSpansError> {
-        // `outputs` has each node's messages and replies that have not left yet, with the name, trace and parent for their spans.
+        // `outputs` has each node's messages and replies that have not left yet, with the name, trace and
+        // parent for their spans.
         let waiting = self.outputs.get_mut(&node).and_then(|outputs| outputs.remove(&(cause, effect)));
         let current_step = self.number;
         let unknown = BuildSpansError::UnknownOutput { step: current_step, cause, effect };
@@ -52,8 +54,8 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         Ok(())
     }
 
-    /// Begins a packet's span in the trace with the index `trace`. `from` is the sender: a `RootOwner` selects the OpenTelemetry service of
-    /// one node, of all clients, or of the network.
+    /// Begins a packet's span in the trace with the index `trace`. `from` is the sender: a `RootOwner`
+    /// selects the OpenTelemetry service of one node, of all clients, or of the network.
     pub(super) fn begin_packet_span(
         &mut self,
         packet: PacketId,

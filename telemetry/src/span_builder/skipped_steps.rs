@@ -1,10 +1,10 @@
 //! The part of [`SpanBuilder`] that skips steps, so that only some ranges of a run get spans.
 //!
-//! Skipped steps create no spans, so a long run needs memory only for the ranges that are kept. Packets that are in flight when a range
-//! begins go into one trace, `under way before step N`.
+//! Skipped steps create no spans, so a long run needs memory only for the ranges that are kept. Packets that
+//! are in flight when a range begins go into one trace, `under way before step N`.
 //!
-//! At the end, the builder makes overview traces, such as one for each change of leader, from the facts in `summary_input`. Skipped steps
-//! still add their elections, tasks and faults to those facts.
+//! At the end, the builder makes overview traces, such as one for each change of leader, from the facts in
+//! `summary_input`. Skipped steps still add their elections, tasks and faults to those facts.
 use synod_protocol::{Node, Nodes, PacketId, Place, Step, StepKind, fault::FaultEvent};
 
 use super::{SpanBuilder, SpanIndex, nodes::Output, packets::Packet};
@@ -16,7 +16,8 @@ use crate::{
 };
 
 impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
-    /// Skips the next step of the run. It still ends the spans of known packets and the incarnations of nodes.
+    /// Skips the next step of the run. It still ends the spans of known packets and the incarnations of
+    /// nodes.
     pub fn leave_out(&mut self, step: &Step<'_, N>) {
         self.leave_out_with_fault(step, step.fault_event(Nodes::new(&[])).as_deref());
     }
@@ -42,7 +43,8 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         };
         self.record_for_summaries(step, fault, narration);
 
-        // A call that already has a trace still gets its answer there. Any answer but a redirect ends that trace.
+        // A call that already has a trace still gets its answer there. Any answer but a redirect ends that
+        // trace.
         if let StepKind::Returned { caller, answer, .. } = &step.what
             && let Some(trace) = self.traces.find(&TraceKey::call(caller.client, caller.number))
         {
@@ -88,7 +90,8 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         Some(SpanIndex::root_of(self.find_or_begin_trace(trace_key)))
     }
 
-    /// Returns a placeholder for a message or response that a skipped step produced, and that leaves its node only now.
+    /// Returns a placeholder for a message or response that a skipped step produced, and that leaves its node
+    /// only now.
     pub(super) fn placeholder_output(&mut self) -> Option<Output> {
         // The cause of an output is normally the span of the step that produced it.
         let cause = self.skipped_steps_root()?;

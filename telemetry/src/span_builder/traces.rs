@@ -1,7 +1,8 @@
 //! [`OpenTraces`]: the OpenTelemetry traces, with spans for packets and steps, that the span builder is filling.
 //!
-//! A [`TraceKey`] identifies the trace of one activity, such as a call or an election. Once the trace has begun, the builder refers to it
-//! by its index. The [`RootOwner`] is the node, the clients or the network, under whose service a span appears.
+//! A [`TraceKey`] identifies the trace of one activity, such as a call or an election. Once the trace has
+//! begun, the builder refers to it by its index. The [`RootOwner`] is the node, the clients or the network,
+//! under whose service a span appears.
 use std::{
     borrow::Cow,
     collections::{BTreeMap, HashMap},
@@ -70,7 +71,8 @@ impl OpenTraces {
     pub(super) fn begin(&mut self, trace_key: TraceKey, service: usize, at: Time) -> usize {
         let index = self.traces.len();
         // The root's name is the trace's title up to the first value: `election term=3 n2` gives `election`.
-        // A span needs a name even if its title begins with a number, as for a call that began in a gap of the recording.
+        // A span needs a name even if its title begins with a number, as for a call that began in a gap of
+        // the recording.
         let name = match title_without_values(&trace_key.title()) {
             "" if trace_key.trace_kind == TraceKind::Call => "call".to_owned(),
             "" => "attempt".to_owned(),

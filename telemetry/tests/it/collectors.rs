@@ -1,4 +1,5 @@
-//! Mock OTLP collectors on this machine, over gRPC and over HTTP. Each records its requests, and responds as a test's script says.
+//! Mock OTLP collectors on this machine, over gRPC and over HTTP. Each records its requests, and responds as
+//! a test's script says.
 use std::{
     io::{self, BufRead, BufReader, Read, Write},
     net::{Shutdown, SocketAddr, TcpListener, TcpStream},

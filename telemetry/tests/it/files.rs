@@ -1,10 +1,12 @@
 //! The OTLP and Jaeger JSON files contain exactly the run's spans, and are deterministic.
 //!
-//! `spans_of(seed, &simulate(seed))` gives the spans of a toy election algorithm under faults. The module `normalized` converts spans to
-//! one comparable form: `from_otlp` and `from_jaeger` read the files, and `expected` converts the originals.
+//! `spans_of(seed, &simulate(seed))` gives the spans of a toy election algorithm under faults. The module
+//! `normalized` converts spans to one comparable form: `from_otlp` and `from_jaeger` read the files, and
+//! `expected` converts the originals.
 //!
-//! In a file, the run begins at `Epoch::FILE`, the start of the year 2000. Each leader change has a summary trace in the service `toy`,
-//! and each call one in `clients`. The detailed traces are in services whose names end in ` messages`.
+//! In a file, the run begins at `Epoch::FILE`, the start of the year 2000. Each leader change has a summary
+//! trace in the service `toy`, and each call one in `clients`. The detailed traces are in services whose
+//! names end in ` messages`.
 use opentelemetry_proto::tonic::collector::trace::v1::ExportTraceServiceRequest;
 use synod_telemetry::{Epoch, Spans, jaeger_json, otlp_json};
 
@@ -75,7 +77,8 @@ fn otlp_lines_are_one_service_each_and_not_too_long_for_the_collector() {
 fn jaegers_page_gets_the_same_spans_in_microseconds() {
     let spans = spans_of(1, &simulate(1));
     let read_back = normalized::from_jaeger(&jaeger_file(&spans));
-    // The file shifts leader changes by two days and the summaries of calls by one, so that Jaeger lists them first.
+    // The file shifts leader changes by two days and the summaries of calls by one, so that Jaeger lists them
+    // first.
     let expected =
         normalized::expected_shifted(&spans, Epoch::FILE, JAEGER_UNIT_NS, |trace| match trace.leads_at() {
             Some(_elected_at) => 2,
@@ -90,7 +93,8 @@ fn jaegers_page_gets_the_same_spans_in_microseconds() {
     );
 }
 
-/// Jaeger's page lists what it loads by time, the latest first. After the last change of leader, this run still has calls.
+/// Jaeger's page lists what it loads by time, the latest first. After the last change of leader, this run
+/// still has calls.
 #[test]
 #[ignore = "slow"]
 fn jaegers_page_lists_the_changes_of_leader_first() {

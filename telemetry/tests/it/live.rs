@@ -1,8 +1,9 @@
 //! The OTLP exporter delivers exactly the spans of a run to a collector, or reports what is missing.
 //!
-//! `grpc_collector` and `http_collector` start a mock collector, whose closure chooses the reply to the nth request. The mock explains its
-//! errors with "no room", and rejected spans with "too old". Sent and received spans are compared as `NormalizedSpan`s.
-//! A reply is `Accepts`, `Rejects(span_count)`, `GrpcError(code, retry_delay)`, `HttpStatus(status, headers)` or `Hangs`.
+//! `grpc_collector` and `http_collector` start a mock collector, whose closure chooses the reply to the nth
+//! request. The mock explains its errors with "no room", and rejected spans with "too old". Sent and received
+//! spans are compared as `NormalizedSpan`s. A reply is `Accepts`, `Rejects(span_count)`,
+//! `GrpcError(code, retry_delay)`, `HttpStatus(status, headers)` or `Hangs`.
 use std::{
     collections::BTreeMap,
     env,
@@ -25,7 +26,8 @@ use crate::{
     spans_of, toy,
 };
 
-/// Returns the spans of a toy algorithm's run under faults. The run is short, but takes several requests to export.
+/// Returns the spans of a toy algorithm's run under faults. The run is short, but takes several requests to
+/// export.
 pub(crate) fn sample_spans() -> Spans {
     let seed = 1;
     let seconds = 3;
@@ -52,7 +54,8 @@ fn spans_in(requests: &[ExportTraceServiceRequest]) -> u64 {
     normalized::from_otlp(requests).len() as u64
 }
 
-/// Removes a reference `synod.trace=ID` from an attribute or event, and returns the remaining text and the id.
+/// Removes a reference `synod.trace=ID` from an attribute or event, and returns the remaining text and the
+/// id.
 fn split_trace_id(text: &str) -> (String, Option<&str>) {
     let Some((before, rest)) = text.split_once("synod.trace=") else { return (text.to_owned(), None) };
     let (id, after) = rest.split_at(32);
@@ -81,7 +84,8 @@ fn ids(span: &NormalizedSpan) -> Vec<String> {
     own.chain(links).chain(named).map(str::to_owned).collect()
 }
 
-/// Asserts that the collector has the run, with one new id for each of the run's. Returns the map from the run's ids to the new ones.
+/// Asserts that the collector has the run, with one new id for each of the run's. Returns the map from the
+/// run's ids to the new ones.
 pub(crate) fn assert_received_run(
     spans: &Spans,
     requests: &[ExportTraceServiceRequest],
@@ -190,7 +194,8 @@ fn a_collector_that_is_busy_is_asked_again_with_the_same_spans() {
 #[ignore = "slow"]
 fn a_collector_that_stays_busy_is_given_up() {
     let spans = sample_spans();
-    // Checks that the first request is accepted and the second is sent `attempts` times, and returns the error message.
+    // Checks that the first request is accepted and the second is sent `attempts` times, and returns the
+    // error message.
     let refused = |script, attempts: usize| {
         let (received, address) = grpc_collector(script);
         let error = deliver(&target_at(address), &spans).expect_err("it never accepts more than the first");
@@ -265,7 +270,8 @@ fn an_http_export_sends_its_path_and_headers_and_reports_a_refusal() {
     assert!(has("x-key: a b") && has("content-type: application/x-protobuf"), "{}", request_headers[0]);
 }
 
-/// `opentelemetry-otlp` reads the environment of the process, so this test runs again in a process that has the variable.
+/// `opentelemetry-otlp` reads the environment of the process, so this test runs again in a process that has
+/// the variable.
 #[test]
 fn a_target_that_ignores_the_environment_gets_none_of_its_headers() {
     const VARIABLE: &str = "OTEL_EXPORTER_OTLP_HEADERS";

@@ -21,7 +21,8 @@ use synod_protocol::Step;
 use synod_telemetry::{Spans, build_spans, trace_file::Header};
 use toy::ToyNode;
 
-/// Returns the steps of 20 seconds on three toy nodes (`ToyNode`), with losses, duplicates, partitions, crashes, calls and elections.
+/// Returns the steps of 20 seconds on three toy nodes (`ToyNode`), with losses, duplicates, partitions,
+/// crashes, calls and elections.
 pub(crate) fn simulate(seed: u64) -> Vec<Step<'static, ToyNode>> {
     toy::run(toy::faulty(seed, 20))
 }

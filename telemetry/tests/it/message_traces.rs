@@ -1,11 +1,13 @@
-//! The message traces of elections, calls and crashes: traces with a `Producer` span for each packet, and a `Consumer` span for the step
-//! that received it.
+//! The message traces of elections, calls and crashes: traces with a `Producer` span for each packet, and a
+//! `Consumer` span for the step that received it.
 //!
-//! `ToyNode` elects one of three nodes, which replicates the clients' `add` calls in `Store` messages. `simulate(seed)` runs it under
-//! faults, and `spans_of` converts the steps to spans. A trace titled `life` covers a node from boot to crash.
+//! `ToyNode` elects one of three nodes, which replicates the clients' `add` calls in `Store` messages.
+//! `simulate(seed)` runs it under faults, and `spans_of` converts the steps to spans. A trace titled `life`
+//! covers a node from boot to crash.
 //!
-//! A trace's first span is its root, and `message_spans` lists the spans of all message traces. A span's `service` is an index into
-//! `spans.services`, which has names such as `toy-n1 messages` for a node and `clients messages` for all clients.
+//! A trace's first span is its root, and `message_spans` lists the spans of all message traces. A span's
+//! `service` is an index into `spans.services`, which has names such as `toy-n1 messages` for a node and
+//! `clients messages` for all clients.
 use std::collections::BTreeSet;
 
 use synod_protocol::{Step, StepKind, Time};
@@ -22,10 +24,12 @@ use crate::{
     toy::{self, ToyNode},
 };
 
-/// The event on a span that caused a message in another trace. Its attributes are the message's kind, and that trace's title and id.
+/// The event on a span that caused a message in another trace. Its attributes are the message's kind, and
+/// that trace's title and id.
 const SENT_IN_OTHER_TRACE: &str = "sent_elsewhere";
 
-/// Returns the message traces whose title has this prefix. Summary traces, which only link to the messages, are skipped.
+/// Returns the message traces whose title has this prefix. Summary traces, which only link to the messages,
+/// are skipped.
 fn traces_titled<'a>(spans: &'a Spans, prefix: &'a str) -> impl Iterator<Item = &'a Trace> {
     spans.traces.iter().filter(move |trace| !trace.is_summary() && title(trace).starts_with(prefix))
 }
@@ -120,7 +124,8 @@ fn what_another_trace_caused_is_linked_to_its_cause() {
     let spans = spans_of(1, &simulate(1));
     let calls =
         spans.traces.iter().filter(|trace| spans.services[trace.spans[0].service] == "clients messages");
-    // A packet has the attribute `CAUSE` if a step of another trace sent it. The value is the title of that trace.
+    // A packet has the attribute `CAUSE` if a step of another trace sent it. The value is the title of that
+    // trace.
     let caused_elsewhere: Vec<(&Trace, &Span)> = calls
         .flat_map(|trace| trace.spans.iter().map(move |span| (trace, span)))
         .filter(|(_, span)| span.attributes.iter().any(|attribute| attribute.key == key::CAUSE))
@@ -195,7 +200,8 @@ fn a_crash_ends_what_the_node_was_doing() {
                 assert_eq!(error, "crashed before its outputs were sent");
                 let crash =
                     step.events.iter().find(|event| event.name == "crashed").expect("it has the crash").at;
-                // A span lasts at least a microsecond, and outputs that leave just before the crash start a microsecond apart.
+                // A span lasts at least a microsecond, and outputs that leave just before the crash start a
+                // microsecond apart.
                 let sent =
                     message_spans(&spans).filter(|span| span.parent == Some(step.id)).map(|span| span.start);
                 let end = sent.fold(crash.max(Time(step.start.0 + 1_000)), Time::max);

@@ -1,9 +1,9 @@
 //! A real node exports its spans and metrics to a collector in this process.
 //!
-//! `grpc_collector` and `http_collector` start a mock collector whose closure chooses each reply, and return its log of requests and its
-//! address. The steps come from 2 simulated seconds of a toy election algorithm (`ToyNode`). A `Narrator`, such as `toy::ToyNarrator`,
-//! names an algorithm's spans and reports its changes of role (`turn`). The mock explains its errors with "no room", and rejected spans
-//! with "too old".
+//! `grpc_collector` and `http_collector` start a mock collector whose closure chooses each reply, and return
+//! its log of requests and its address. The steps come from 2 simulated seconds of a toy election algorithm
+//! (`ToyNode`). A `Narrator`, such as `toy::ToyNarrator`, names an algorithm's spans and reports its changes
+//! of role (`turn`). The mock explains its errors with "no room", and rejected spans with "too old".
 use std::{
     sync::mpsc::{self, Receiver},
     time::Duration,
@@ -27,8 +27,8 @@ use crate::{
 
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Starts an export with these `OTEL_EXPORTER_OTLP_` variables, and returns it with the lines of its log. The export's `sink()` and
-/// `meter()` return functions that queue a batch of spans and a snapshot of metrics.
+/// Starts an export with these `OTEL_EXPORTER_OTLP_` variables, and returns it with the lines of its log. The
+/// export's `sink()` and `meter()` return functions that queue a batch of spans and a snapshot of metrics.
 pub(crate) fn start_export(endpoint: &str, variables: &[(&str, &str)]) -> (Export, Receiver<String>) {
     let [algorithm, cluster, node, host] = ["toy", "test", "n1", "127.0.0.1"].map(str::to_owned);
     let variable = |name: &str| {
@@ -67,8 +67,8 @@ pub(crate) fn batch() -> Batch {
     largest.filter(|batch| batch.count() > 3).expect("n1 has spans")
 }
 
-/// Claims that the node at index `term` of this list leads that term. The tests list nodes outside the cluster, so these leaders send
-/// nothing, like a primary of PBFT that is cut off.
+/// Claims that the node at index `term` of this list leads that term. The tests list nodes outside the
+/// cluster, so these leaders send nothing, like a primary of PBFT that is cut off.
 struct SilentLeaders(&'static [u32]);
 
 impl Narrator<ToyNode> for SilentLeaders {
@@ -95,7 +95,8 @@ fn an_election_names_the_last_known_leader_although_the_winner_never_heard_it() 
         let names: Vec<_> =
             normalized::from_otlp(&received.requests()).into_iter().map(|span| span.name).collect();
         assert!(names.iter().any(|name| name.ends_with(title)), "{names:?}");
-        // An election's trace normally shows the old leader's last heartbeat, but these leaders have sent none.
+        // An election's trace normally shows the old leader's last heartbeat, but these leaders have sent
+        // none.
         assert!(!names.iter().any(|name| name.starts_with("last contact")), "{names:?}");
     }
 }
@@ -157,7 +158,8 @@ fn fsync_histogram(counts: [u64; 3], sum: f64) -> Measurement {
     measured("synod_sync_seconds", None, value)
 }
 
-/// Formats each data point as `name unit kind(peer) value`, or a histogram's as `name unit [counts] sum`, and sorts the lines.
+/// Formats each data point as `name unit kind(peer) value`, or a histogram's as `name unit [counts] sum`, and
+/// sorts the lines.
 fn data_point_lines(request: &ExportMetricsServiceRequest) -> Vec<String> {
     let of_node = &request.resource_metrics[0];
     let resource = &of_node.resource.as_ref().expect("a resource").attributes;

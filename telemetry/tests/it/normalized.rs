@@ -45,7 +45,8 @@ pub(crate) fn expected_shifted(
     with_times(spans, |trace, at| (epoch.nanos(at) + days(trace) * DAY) / unit)
 }
 
-/// Converts the original spans, with the times of a live export. Those are `SystemTime`s, which are coarser on Windows.
+/// Converts the original spans, with the times of a live export. Those are `SystemTime`s, which are coarser
+/// on Windows.
 pub(crate) fn expected_live(spans: &Spans, epoch: Epoch) -> Vec<NormalizedSpan> {
     const RESOLUTION_NS: u64 = if cfg!(windows) { 100 } else { 1 };
     with_times(spans, |_, at| epoch.nanos(at) / RESOLUTION_NS * RESOLUTION_NS)

@@ -1,8 +1,9 @@
 //! Tests that the exporter follows the OTLP specification when a collector does not accept a request.
 //!
-//! Each test exports the spans of a sample run (`deliver`) to a mock collector on a local port. The mock logs what it receives, and a
-//! `Script` chooses its reply to the nth request: `HttpOk(content_type, body)`, `HttpStatus(status, headers)` or `Accepts`. Its error
-//! responses say "no room". A target from `target_at` retries without delay.
+//! Each test exports the spans of a sample run (`deliver`) to a mock collector on a local port. The mock logs
+//! what it receives, and a `Script` chooses its reply to the nth request: `HttpOk(content_type, body)`,
+//! `HttpStatus(status, headers)` or `Accepts`. Its error responses say "no room". A target from `target_at`
+//! retries without delay.
 use std::{
     io::{self, Read, Write},
     net::{SocketAddr, TcpListener},
@@ -151,14 +152,16 @@ fn retry_after_is_a_lower_bound_on_the_backoff() {
     let (received, address) =
         http_collector(|_| Reply::HttpStatus("503 Service Unavailable", "Retry-After: 0\r\n"));
     let mut target = target_at(traces_url(address));
-    // The delay begins at `first` and doubles, and `in_all` limits the sum of the delays, here to three retries.
+    // The delay begins at `first` and doubles, and `in_all` limits the sum of the delays, here to three
+    // retries.
     target.backoff.first = Duration::from_millis(1);
     target.backoff.in_all = Duration::from_millis(1 + 2 + 4);
     let error = deliver(&target, &spans).expect_err("it never accepts");
     assert_snapshot!(redacted_message(&error, address), @"http://[address]/v1/traces refused spans, after 0 accepted ones: Unavailable: HTTP 503 Service Unavailable: no room (after 4 attempts)");
     assert_eq!(received.requests().len(), 4);
 
-    // None of these is retried: the first two delays exceed the target's total backoff, and status 413 is final.
+    // None of these is retried: the first two delays exceed the target's total backoff, and status 413 is
+    // final.
     let retry_after_scripts: [Script; 3] = [
         |_| Reply::HttpStatus("429 Too Many Requests", "Retry-After: 60\r\n"),
         |_| Reply::HttpStatus("503 Service Unavailable", RETRY_AT_A_DATE_IN_90S),

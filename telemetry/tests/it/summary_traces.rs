@@ -1,11 +1,14 @@
-//! Tests the summary traces, which show each leader change with its elections and votes, and how long each client call took.
+//! Tests the summary traces, which show each leader change with its elections and votes, and how long each
+//! client call took.
 //!
-//! `simulate(seed)` runs a toy election algorithm on three nodes under faults, and `spans_of` converts its steps to spans. Each span of a
-//! summary is one row in a viewer. A row's first link leads to the detailed message trace, which has a span for each packet and step. The
-//! attribute `key::STORY` holds a trace's title. A packet's span is a `Kind::Producer`, and its receiving step a `Kind::Consumer`.
+//! `simulate(seed)` runs a toy election algorithm on three nodes under faults, and `spans_of` converts its
+//! steps to spans. Each span of a summary is one row in a viewer. A row's first link leads to the detailed
+//! message trace, which has a span for each packet and step. The attribute `key::STORY` holds a trace's
+//! title. A packet's span is a `Kind::Producer`, and its receiving step a `Kind::Consumer`.
 //!
-//! The summaries of leader changes belong to the service `toy`, and those of calls to `clients`. The service of n1 is `toy-n1`, and that of
-//! its packets `toy-n1 messages`. `key::STEP` and `key::PACKET` hold the number of a step or packet in the run. Times are in nanoseconds.
+//! The summaries of leader changes belong to the service `toy`, and those of calls to `clients`. The service
+//! of n1 is `toy-n1`, and that of its packets `toy-n1 messages`. `key::STEP` and `key::PACKET` hold the
+//! number of a step or packet in the run. Times are in nanoseconds.
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use synod_protocol::{Caller, Effect, Place, Step, StepKind, Time};
@@ -109,7 +112,8 @@ fn an_election_shows_its_result_and_each_vote() {
     for seed in 1..=5 {
         let spans = spans_of(seed, &simulate(seed));
         let messages = Messages::of(&spans);
-        // Only the summary of a completed leader change has the time at which the new leader took over, `leads_at`.
+        // Only the summary of a completed leader change has the time at which the new leader took over,
+        // `leads_at`.
         for summary in summaries(&spans, "toy").filter(|summary| summary.leads_at().is_some()) {
             let elections: Vec<&Span> =
                 children_of(summary, root_of(summary)).filter(|row| row.name.starts_with("term ")).collect();
@@ -229,7 +233,8 @@ fn a_call_lasts_as_long_as_its_client_waited() {
         assert!(!trace.is_summary() && has_attribute(root_of(call), key::STORY, &title(trace)));
     }
     let names: BTreeSet<&str> = calls.iter().map(|call| &*root_of(call).name).collect();
-    // The toy's only request is `add`. A call is `open` if the run ended first, and `unknown` if its client gave up.
+    // The toy's only request is `add`. A call is `open` if the run ended first, and `unknown` if its client
+    // gave up.
     assert_eq!(names, BTreeSet::from(["add", "add: open", "add: unknown"]));
 }
 
@@ -283,7 +288,8 @@ fn messages_are_one_link_away() {
     }
 }
 
-/// Jaeger sorts siblings by their start in microseconds, draws no bar without length, and lists all names of a service.
+/// Jaeger sorts siblings by their start in microseconds, draws no bar without length, and lists all names of
+/// a service.
 #[test]
 fn spans_have_a_length_distinct_starts_and_few_names() {
     let spans = spans_of(1, &simulate(1));
@@ -326,7 +332,8 @@ fn siblings_keep_their_order() {
 #[test]
 fn each_level_of_detail_keeps_only_its_traces() {
     let all = spans_of(1, &simulate(1));
-    // `Stories` keeps only the summaries. `Messages` adds their messages, but no `background` traces, such as heartbeats.
+    // `Stories` keeps only the summaries. `Messages` adds their messages, but no `background` traces, such as
+    // heartbeats.
     let [summaries, messages] =
         [Detail::Stories, Detail::Messages].map(|detail| all.clone().with_detail(detail));
     assert!(summaries.traces.iter().all(Trace::is_summary));

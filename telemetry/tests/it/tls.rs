@@ -1,6 +1,7 @@
 //! The span exporter works over HTTPS, with a self-signed server certificate and with a client certificate.
 //!
-//! The mock collectors speak no TLS, so each test puts a TLS server in front of one. The tests need the `openssl` program.
+//! The mock collectors speak no TLS, so each test puts a TLS server in front of one. The tests need the
+//! `openssl` program.
 use std::{
     fs,
     io::{self, BufReader},
@@ -87,7 +88,8 @@ fn a_collector_that_requires_a_client_certificate_gets_one() {
     let mut server = Program::new("openssl");
     server.args(["s_server", "-quiet", "-naccept", "1", "-Verify", "1", "-verify_return_error", "-accept"]);
     server.arg(format!("127.0.0.1:{port}")).arg("-CAfile").arg(&certificate).arg("-cert").arg(&certificate);
-    // `s_server` prints what it receives and sends what it reads, so the mock collector serves HTTP on these pipes.
+    // `s_server` prints what it receives and sends what it reads, so the mock collector serves HTTP on these
+    // pipes.
     let (decrypted_requests, stdout) = io::pipe().expect("a pipe");
     let (stdin, mut responses) = io::pipe().expect("a pipe");
     let server_process = server.arg("-key").arg(&key).stdin(stdin).stdout(stdout).start();

@@ -1,8 +1,10 @@
-//! Starts child processes for tests, so that `cargo test` always ends and does not depend on how it was started.
+//! Starts child processes for tests, so that `cargo test` always ends and does not depend on how it was
+//! started.
 //!
-//! [`Program`] replaces [`std::process::Command`] in tests. Its child has an empty stdin, no terminal on stdout or stderr, and none of
-//! the environment variables that change what Synod does or prints. Every wait has a limit. At the limit the child is killed, and the test
-//! fails with the command line and the output so far.
+//! [`Program`] replaces [`std::process::Command`] in tests. Its child has an empty stdin, no terminal on
+//! stdout or stderr, and none of the environment variables that change what Synod does or prints. Every wait
+//! has a limit. At the limit the child is killed, and the test fails with the command line and the output so
+//! far.
 use std::{
     env,
     ffi::OsStr,
@@ -23,7 +25,8 @@ pub use tracked::tracked_paths;
 /// Only a child that hangs reaches this limit, even on an overloaded machine.
 const LIMIT: Duration = Duration::from_secs(600);
 
-/// A child does not inherit the variables whose names begin with one of these. Synod reads no proxy settings, and Cargo may need them.
+/// A child does not inherit the variables whose names begin with one of these. Synod reads no proxy settings,
+/// and Cargo may need them.
 const NOT_INHERITED: &[&str] = &[
     "SYNOD_",
     "OTEL_",
@@ -46,7 +49,8 @@ const NOT_INHERITED: &[&str] = &[
     "GIT_WORK_TREE",
 ];
 
-/// Pauses a loop that polls another process. A busy loop would take a core from the process that it waits for.
+/// Pauses a loop that polls another process. A busy loop would take a core from the process that it waits
+/// for.
 pub fn pause_between_polls() {
     thread::sleep(Duration::from_millis(20));
 }
@@ -70,7 +74,8 @@ impl Program {
         Program { command, limit: LIMIT }
     }
 
-    /// Runs a script with `sh`. Windows lacks this function, so `scripts/other-systems` finds each test that would need a shell there.
+    /// Runs a script with `sh`. Windows lacks this function, so `scripts/other-systems` finds each test that
+    /// would need a shell there.
     #[cfg(unix)]
     pub fn shell(script: &str) -> Program {
         let mut shell = Program::new("sh");
@@ -208,8 +213,8 @@ impl Child {
         self.status.is_some()
     }
 
-    /// Waits for the end of the process, and returns whether it came within the limit. A destructor may call this: it does not panic at
-    /// the limit.
+    /// Waits for the end of the process, and returns whether it came within the limit. A destructor may call
+    /// this: it does not panic at the limit.
     pub fn ends_in_time(&mut self) -> bool {
         let deadline = Instant::now() + self.limit;
         while !self.has_ended() && Instant::now() < deadline {

@@ -27,7 +27,8 @@ pub fn portable(text: &str) -> String {
     text.replace("synod.exe", "synod").replace("synod-wrong.exe", "synod-wrong")
 }
 
-/// Replaces the backslashes that separate the parts of a path. Those of JSON's escapes, TLA+ and man pages stay.
+/// Replaces the backslashes that separate the parts of a path. Those of JSON's escapes, TLA+ and man pages
+/// stay.
 fn with_slashes(line: &str) -> String {
     let is_json = line.trim_start().starts_with(['{', '[', '"']);
     let separator = if is_json { r"\\" } else { r"\" };
@@ -42,7 +43,8 @@ fn with_slashes(line: &str) -> String {
 
 /// Replaces the directory of each absolute path by `[dir]`, and each line number in a Rust file by `[line]`.
 pub fn redacted(text: &str) -> String {
-    // The checkout and the temporary directory may have separators in their names, so they are replaced first.
+    // The checkout and the temporary directory may have separators in their names, so they are replaced
+    // first.
     let checkout = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).expect("this is tests/child");
     let mut text = portable(text);
     for folder in [checkout, &env::temp_dir()] {

@@ -1,9 +1,11 @@
-//! Passes the fields of an envelope to a real node. The input is three lines: `traceparent`, the kind, and the payload.
+//! Passes the fields of an envelope to a real node. The input is three lines: `traceparent`, the kind, and
+//! the payload.
 //!
-//! Every algorithm decodes the payload. Only Raft also handles the message: the others trust their peers, and may assert.
+//! Every algorithm decodes the payload. Only Raft also handles the message: the others trust their peers, and
+//! may assert.
 //!
-//! A `Parcel` is a message as it arrives from a peer, `life` is a node's incarnation number, and a `Machine` is a type-erased node. Each
-//! one here is n1 in a cluster of five.
+//! A `Parcel` is a message as it arrives from a peer, `life` is a node's incarnation number, and a `Machine`
+//! is a type-erased node. Each one here is n1 in a cluster of five.
 #![no_main]
 use std::{cell::RefCell, sync::LazyLock};
 

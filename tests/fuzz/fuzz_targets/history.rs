@@ -1,4 +1,5 @@
-//! Reads the input as a history, in the format that it looks like and in one that its length picks, and checks it.
+//! Reads the input as a history, in the format that it looks like and in one that its length picks, and
+//! checks it.
 #![no_main]
 use synod_linearizability::{Format, Options, ReadOptions, Recording, Verdict, check, transactions};
 

@@ -1,4 +1,5 @@
-//! A mutator for the text formats. Most of libFuzzer's own mutations break the syntax, and so never reach the code behind it.
+//! A mutator for the text formats. Most of libFuzzer's own mutations break the syntax, and so never reach the
+//! code behind it.
 use std::ops::Range;
 
 use synod_protocol::mix64;

@@ -1,6 +1,7 @@
 //! AC1 Agreement violated: of c2.1, n2 decides abort, and n3 decided commit
 //!
-//! Three-phase commit is not made for partitions, so it still does. Version 0.1.0 wrote this test, and such tests compile for ever.
+//! Three-phase commit is not made for partitions, so it still does. Version 0.1.0 wrote this test, and such
+//! tests compile for ever.
 //!
 //! Found by `synod sweep 3pc --seeds 2..3 --faults partition,loss`.
 //!

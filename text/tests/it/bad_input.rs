@@ -1,8 +1,9 @@
 //! Tests that invalid input is refused, and changes nothing.
 //!
-//! `text_with(replica, content)` creates a text, and `all` returns all of a text's operations. A character's id is a Lamport time and a
-//! replica, so the letters of "one" have the times 1 to 3. An insertion makes its text the left or right child of a `parent` character,
-//! or of the root (`None`). An operation's `after` counts its replica's earlier changes.
+//! `text_with(replica, content)` creates a text, and `all` returns all of a text's operations. A character's
+//! id is a Lamport time and a replica, so the letters of "one" have the times 1 to 3. An insertion makes its
+//! text the left or right child of a `parent` character, or of the root (`None`). An operation's `after`
+//! counts its replica's earlier changes.
 use synod_text::{Change, Dot, ElementId, Operation, Place, ProcessId, Side, Text, TextError};
 
 use crate::{all, sync_from, text_with};

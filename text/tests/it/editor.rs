@@ -1,8 +1,10 @@
-//! What an editor needs that shows a text while others change it: what changed, where its cursors are, and how to undo.
+//! What an editor needs that shows a text while others change it: what changed, where its cursors are, and
+//! how to undo.
 //!
-//! `steps(n)` generates fewer than `n` random edits and syncs among three replicas: `at` is the replica's index, and `position` is a
-//! fraction of its text. `text_with(replica, content)` creates a text, and `copy_of(text, replica)` saves a text and loads it as that
-//! replica. A character's *name* is its stable id; `index_of` finds it while it is visible, and `place_of` also after its deletion.
+//! `steps(n)` generates fewer than `n` random edits and syncs among three replicas: `at` is the replica's
+//! index, and `position` is a fraction of its text. `text_with(replica, content)` creates a text, and
+//! `copy_of(text, replica)` saves a text and loads it as that replica. A character's *name* is its stable id;
+//! `index_of` finds it while it is visible, and `place_of` also after its deletion.
 use proptest::prelude::*;
 use synod_text::{Edit, ElementId, ProcessId, Text, TextError, Undo, VersionVector};
 
@@ -84,7 +86,8 @@ fn edit(step: &Step, len: usize) -> Edit {
 proptest! {
     #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
 
-    /// The reported edits of each operation turn the old text into the new one, and move each cursor with the character after it.
+    /// The reported edits of each operation turn the old text into the new one, and move each cursor with the
+    /// character after it.
     #[test]
     #[ignore = "slow"]
     fn an_editor_can_follow(steps in steps(60)) {
@@ -108,7 +111,8 @@ proptest! {
         }
     }
 
-    /// Anna edits while others write. Then she undoes it all, and the others' text is left, as if she had done nothing.
+    /// Anna edits while others write. Then she undoes it all, and the others' text is left, as if she had
+    /// done nothing.
     #[test]
     #[ignore = "slow"]
     fn what_was_done_can_be_undone(before in "[a-z]{0,12}", steps in steps(40), joined in any::<u64>()) {
@@ -169,7 +173,8 @@ fn check_edits(text: &mut Text, change: impl FnOnce(&mut Text) -> Result<Vec<Edi
     assert_eq!(editor.shown.into_iter().collect::<String>(), text.to_string());
 }
 
-/// A cursor comes before the last letter of "foo". Another user inserts an "o" before that letter or after it, and the text is the same.
+/// A cursor comes before the last letter of "foo". Another user inserts an "o" before that letter or after
+/// it, and the text is the same.
 #[test]
 fn a_cursor_stays_before_its_letter() {
     for (at, expected) in [(1, 3), (3, 2)] {

@@ -1,7 +1,7 @@
 //! A text by many people, each of whom drew a number at random and wrote without a connection.
 //!
-//! `text_with(replica, content)` creates a text, and `copy_of(text, replica)` saves a text and loads it as that replica.
-//! `made_since(made())` returns a replica's own later operations.
+//! `text_with(replica, content)` creates a text, and `copy_of(text, replica)` saves a text and loads it as
+//! that replica. `made_since(made())` returns a replica's own later operations.
 use synod_text::{ProcessId, Text, VersionVector, encode};
 
 use crate::{copy_of, sync_from, text_with};
@@ -13,7 +13,8 @@ fn number(author: u64) -> ProcessId {
     ProcessId(author.wrapping_mul(0x9e37_79b9_7f4a_7c15))
 }
 
-/// Returns the merged text and each author's copy. The base has 60 characters, and each author inserts 50 more.
+/// Returns the merged text and each author's copy. The base has 60 characters, and each author inserts 50
+/// more.
 fn written() -> (Text, Vec<Text>) {
     let mut base = text_with(0, &"lorem ipsum ".repeat(5));
     let file = base.save();

@@ -1,5 +1,5 @@
-//! Each replica edits at random, and syncs with the others now and then. `synod_crdt::Fugue` has the right answers: it is the same
-//! algorithm, character by character, without spans, trees or ropes.
+//! Each replica edits at random, and syncs with the others now and then. `synod_crdt::Fugue` has the right
+//! answers: it is the same algorithm, character by character, without spans, trees or ropes.
 use proptest::prelude::*;
 use synod_crdt::{Fugue, Lattice};
 use synod_text::{ProcessId, Text, VersionVector, decode, encode};

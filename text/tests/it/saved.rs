@@ -1,12 +1,13 @@
 //! A text and messages that earlier versions wrote: they open as they were.
 //!
-//! The constants are hex dumps that pin the binary formats: `TEXT` is a saved text, and `MESSAGE` has its encoded operations.
-//! `copy_of(text, replica)` saves a text and loads it as that replica.
+//! The constants are hex dumps that pin the binary formats: `TEXT` is a saved text, and `MESSAGE` has its
+//! encoded operations. `copy_of(text, replica)` saves a text and loads it as that replica.
 use synod_text::{ProcessId, Text, decode, encode};
 
 use crate::{all, copy_of};
 
-/// Three people edited at the same time: forwards, backwards, with the backspace key, and over each other's words.
+/// Three people edited at the same time: forwards, backwards, with the backspace key, and over each other's
+/// words.
 const TEXT: &str = "\
     54012b72563453015300acff0301028080808080200d702a180f010b330f020b0b0c0104000500111c1901000e001f011203001b110019061a01000e\
     03001102010102000148656c6c6f2c2077c3b6726c6420f09f9982616c6c4a63626121";

@@ -1,9 +1,12 @@
-//! Finds the name of the action that produced a step, for counterexamples, and lists the actions that never fired.
+//! Finds the name of the action that produced a step, for counterexamples, and lists the actions that never
+//! fired.
 //!
-//! In `Next == \E n \in Nodes : Send(n) \/ Retry(n)`, `Send` is an `Action`, and this mention of it is an `ActionSite`. If `Retry` uses
-//! `Send` too, that is a second site, whose parent is the site of `Retry`. A step that `Send(2)` produces is reported as a `Call`.
+//! In `Next == \E n \in Nodes : Send(n) \/ Retry(n)`, `Send` is an `Action`, and this mention of it is an
+//! `ActionSite`. If `Retry` uses `Send` too, that is a second site, whose parent is the site of `Retry`. A
+//! step that `Send(2)` produces is reported as a `Call`.
 //!
-//! The `Machine` holds the evaluator's state. While it generates a step, `entered` lists the sites on its way, the outermost first.
+//! The `Machine` holds the evaluator's state. While it generates a step, `entered` lists the sites on its
+//! way, the outermost first.
 use super::{
     Machine,
     compile::{Code, run_all},
@@ -18,8 +21,8 @@ pub(crate) struct ActionSite {
     pub(super) parent: Option<usize>,
     /// Whether only disjunctions, `\E` and definitions enclose it.
     pub(super) is_top_level: bool,
-    /// Whether the site can be reported as never fired. A conjunct cannot, nor can a definition like `Next` that only lists named
-    /// actions.
+    /// Whether the site can be reported as never fired. A conjunct cannot, nor can a definition like `Next`
+    /// that only lists named actions.
     pub(super) is_alternative: bool,
     /// Whether it gives a variable its next value.
     pub(super) assigns: bool,
@@ -34,13 +37,15 @@ pub(crate) struct ActionSite {
 pub(crate) struct Call {
     /// The index in the list of the translation's actions.
     pub(crate) action: usize,
-    /// `None` if an argument has no value that the engine can compute, such as an operator or an infinite set.
+    /// `None` if an argument has no value that the engine can compute, such as an operator or an infinite
+    /// set.
     pub(crate) arguments: Option<Vec<Value>>,
     /// Whether only disjunctions, `\E` and definitions enclose the action.
     pub(crate) is_top_level: bool,
 }
 
-/// Returns the calls of the step that the machine has just generated. Its bound names still have their values then.
+/// Returns the calls of the step that the machine has just generated. Its bound names still have their values
+/// then.
 pub(crate) fn calls(sites: &[ActionSite], machine: &mut Machine) -> Vec<Call> {
     let named = machine.entered.clone().into_iter().map(|it| &sites[it]).filter(|it| it.is_named);
     let call = |site: &ActionSite| {
@@ -70,7 +75,8 @@ pub(crate) fn never_fired(sites: &[ActionSite], has_fired: &[bool], actions: &[A
         if !site.is_alternative || !site.assigns || !never_fires(site) || is_inside_unfired_action {
             continue;
         }
-        // An unnamed disjunct that wraps a single action, such as `Ready /\ Send`, is reported under the name of that action.
+        // An unnamed disjunct that wraps a single action, such as `Ready /\ Send`, is reported under the name
+        // of that action.
         let mut children = sites.iter().filter(|it| it.parent == Some(number) && it.assigns);
         let only_child = children
             .next()

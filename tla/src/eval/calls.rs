@@ -1,11 +1,14 @@
-//! Compiles arguments and `LET` definitions, which are computed at their first use, and calls of recursive operators.
+//! Compiles arguments and `LET` definitions, which are computed at their first use, and calls of recursive
+//! operators.
 //!
-//! Each use of an argument or a `LET` definition is an `Expr::Shared`. Its value is cached in a slot, one of the `Machine`'s numbered
-//! registers, until the enclosing `Expr::Scope` ends. So `LET n == Cardinality(S) IN n * n` counts `S` once.
+//! Each use of an argument or a `LET` definition is an `Expr::Shared`. Its value is cached in a slot, one of
+//! the `Machine`'s numbered registers, until the enclosing `Expr::Scope` ends. So
+//! `LET n == Cardinality(S) IN n * n` counts `S` once.
 //!
-//! The compiler turns each expression into a closure (`Code`), and tracks the slots and operators that the closure reads (`Input`). Those
-//! tell whether an assignment to a variable can invalidate a cached value. `with_inputs` returns them for the part that it compiles, and
-//! `self.inputs` collects them for the enclosing expression.
+//! The compiler turns each expression into a closure (`Code`), and tracks the slots and operators that the
+//! closure reads (`Input`). Those tell whether an assignment to a variable can invalidate a cached value.
+//! `with_inputs` returns them for the part that it compiles, and `self.inputs` collects them for the
+//! enclosing expression.
 use std::{
     cell::{OnceCell, RefCell},
     collections::BTreeMap,
@@ -36,22 +39,26 @@ pub(super) struct Definitions {
     shared: BTreeMap<usize, Shared>,
     /// The compiler owns the operators. Calls hold them weakly, since an operator calls itself.
     operators: Vec<(Name, Rc<OnceCell<CompiledOperator>>)>,
-    /// Counts of the `ENABLED` formulas compiled so far, and of the recursive calls with a prime in an argument. If both grow while one
-    /// call is compiled, that call is not supported.
+    /// Counts of the `ENABLED` formulas compiled so far, and of the recursive calls with a prime in an
+    /// argument. If both grow while one call is compiled, that call is not supported.
     pub(super) enabled_formulas: usize,
     primed_calls: usize,
 }
 
 struct Shared {
-    /// The slot for the value. The next slot has the machine's `version` when that was computed, which each assignment changes.
+    /// The slot for the value. The next slot has the machine's `version` when that was computed, which each
+    /// assignment changes.
     slot: usize,
-    /// The code for each context of a use, such as the initial predicate, with the slots and operators that its value depends on.
+    /// The code for each context of a use, such as the initial predicate, with the slots and operators that
+    /// its value depends on.
     code: BTreeMap<Mode, (Rc<Code>, Vec<Input>)>,
-    /// If the definition constructs a function, this has the code that applies it in each context, with its inputs.
+    /// If the definition constructs a function, this has the code that applies it in each context, with its
+    /// inputs.
     applications: BTreeMap<Mode, (Rc<LazyFunction>, Vec<Input>)>,
 }
 
-/// A shared function constructor. As in TLC, only the keys that it is applied to are computed, and here each only once.
+/// A shared function constructor. As in TLC, only the keys that it is applied to are computed, and here each
+/// only once.
 struct LazyFunction {
     key_slot: usize,
     code: Code,
@@ -60,7 +67,8 @@ struct LazyFunction {
 
 #[derive(Default)]
 struct KnownValues {
-    /// The values are valid while the scope's slot has this number, which is negative to differ from any version.
+    /// The values are valid while the scope's slot has this number, which is negative to differ from any
+    /// version.
     mark: i64,
     version: i64,
     values: HashTable<(Value, Value)>,
@@ -79,7 +87,8 @@ struct CompiledOperator {
 
 enum Body {
     Value(Code),
-    /// A recursive function, with its values so far within the outermost call. Without them, `fib[40]` would take exponential time.
+    /// A recursive function, with its values so far within the outermost call. Without them, `fib[40]` would
+    /// take exponential time.
     Function(Code, RefCell<BTreeMap<Value, Value>>),
     /// A formula that assigns variables, and may do so in several ways.
     Action(Relation),
@@ -142,8 +151,8 @@ impl Compiler {
         })
     }
 
-    /// An action may backtrack, and give a variable another value within the same scope. The initial predicate assigns unprimed
-    /// variables, and an action the primed ones.
+    /// An action may backtrack, and give a variable another value within the same scope. The initial
+    /// predicate assigns unprimed variables, and an action the primed ones.
     fn may_change(&self, inputs: &[Input]) -> bool {
         self.mode.is_initial || inputs.iter().any(|it| self.is_primed(*it))
     }
@@ -176,8 +185,8 @@ impl Compiler {
         })
     }
 
-    /// Compiles a call of a recursive operator. If the operator is an action, `position` says where the call stands in the next-state
-    /// relation, such as in a conjunct. With `None`, the call computes a value.
+    /// Compiles a call of a recursive operator. If the operator is an action, `position` says where the call
+    /// stands in the next-state relation, such as in a conjunct. With `None`, the call computes a value.
     pub(super) fn call(&mut self, expr: &Expr, position: Option<Position>) -> RecursiveCall {
         let Definitions { enabled_formulas: enabled_before, primed_calls: primed_before, .. } =
             self.definitions;
@@ -194,8 +203,8 @@ impl Compiler {
         let operator = Rc::downgrade(&self.definitions.operators[index].1);
         let is_outermost = matches!(expr, Expr::Recursive(..));
         let has_enabled = self.definitions.enabled_formulas > enabled_before;
-        // TLC evaluates arguments lazily, so it may evaluate them in another order than this engine, or not at all. `in_uncertain_order`
-        // marks such code, in which a failed `Assert` is no verdict.
+        // TLC evaluates arguments lazily, so it may evaluate them in another order than this engine, or not
+        // at all. `in_uncertain_order` marks such code, in which a failed `Assert` is no verdict.
         let (arguments, inputs) =
             self.with_inputs(|it| it.in_uncertain_order(|it| it.compile_all(arguments)));
         self.definitions.primed_calls += usize::from(inputs.iter().any(|it| self.is_primed(*it)));
@@ -347,8 +356,8 @@ impl RecursiveCall {
             }
         }
 
-        // `m.deferred` keeps an argument's error until its parameter is read. The caller may be the same operator, with errors in the
-        // same slots, so those are restored afterwards.
+        // `m.deferred` keeps an argument's error until its parameter is read. The caller may be the same
+        // operator, with errors in the same slots, so those are restored afterwards.
         let caller_errors = (!argument_errors.is_empty()).then(|| m.deferred.clone());
         m.deferred.extend(argument_errors);
         m.slots[parameters.clone()].swap_with_slice(&mut values);
@@ -364,12 +373,14 @@ impl RecursiveCall {
 }
 
 impl Machine {
-    /// The arguments and results of a recursion are measured at every sixteenth level, so that a shallow one pays nothing.
+    /// The arguments and results of a recursion are measured at every sixteenth level, so that a shallow one
+    /// pays nothing.
     fn is_at_memory_check(&self) -> bool {
         self.depth % 16 == 15
     }
 
-    /// Runs `body` with these slots empty. They have values only if a recursion or a `\A` enters the same scope again.
+    /// Runs `body` with these slots empty. They have values only if a recursion or a `\A` enters the same
+    /// scope again.
     #[inline]
     pub(super) fn with_empty_slots<T>(
         &mut self,
@@ -387,7 +398,8 @@ impl Machine {
         result
     }
 
-    /// Exchanges the slots from `first` on with these values, except the primed names that an `ENABLED` has assigned among them.
+    /// Exchanges the slots from `first` on with these values, except the primed names that an `ENABLED` has
+    /// assigned among them.
     fn exchange(&mut self, first: usize, values: &mut [Option<Value>]) {
         for (slot, value) in (first..).zip(values).filter(|(slot, _)| !self.assigned.contains(slot)) {
             std::mem::swap(&mut self.slots[slot], value);
@@ -395,10 +407,12 @@ impl Machine {
     }
 }
 
-/// TLC evaluates an argument only where it is used, so a mistake in one is kept until its parameter is read. Other errors cannot wait.
+/// TLC evaluates an argument only where it is used, so a mistake in one is kept until its parameter is read.
+/// Other errors cannot wait.
 fn defer_error(stop: Stop) -> EvalResult<Stop> {
     match stop {
-        // An operator got a value that TLC rejects too (`Invalid`), or one that this engine cannot handle (`Undefined`).
+        // An operator got a value that TLC rejects too (`Invalid`), or one that this engine cannot handle
+        // (`Undefined`).
         Stop::Invalid(_) | Stop::Undefined(_) => Ok(stop),
         Stop::Failed(ref spec_error) if spec_error.is_invalid => Ok(stop),
         // TLC may never evaluate this argument, so the error must not blame the spec.

@@ -1,7 +1,9 @@
-//! Compiles the TLA+ operators that build or enumerate sets into `Code`, the closures that run on the evaluator's `Machine`.
+//! Compiles the TLA+ operators that build or enumerate sets into `Code`, the closures that run on the
+//! evaluator's `Machine`.
 //!
-//! The `S` of a binder `x \in S` becomes a `BindingSet`, which yields the `Elements` that are put into the slot of `x` in turn.
-//! New items count towards the memory limit (`charge_memory`) until the enclosing `with_memory_scope` ends.
+//! The `S` of a binder `x \in S` becomes a `BindingSet`, which yields the `Elements` that are put into the
+//! slot of `x` in turn. New items count towards the memory limit (`charge_memory`) until the enclosing
+//! `with_memory_scope` ends.
 use super::{
     compile::{Closure, Code, Compiler, Predicate, run_all},
     machine::{EvalResult, Machine, fail, undefined},
@@ -13,13 +15,15 @@ use crate::{
     value::{Value, View},
 };
 
-/// The engine builds a set in memory to enumerate it, unless it is a range. TLC enumerates larger ones without that.
+/// The engine builds a set in memory to enumerate it, unless it is a range. TLC enumerates larger ones
+/// without that.
 const MAX_ELEMENTS: usize = 1_000_000;
 
 /// A filter goes through a product of sets without building it, so only its time limits that.
 const MAX_FILTERED_ELEMENTS: usize = 100_000_000;
 
-/// The estimated size in bytes of one element of a set or function that is being built, and that of an empty collection.
+/// The estimated size in bytes of one element of a set or function that is being built, and that of an empty
+/// collection.
 pub(super) const ELEMENT_BYTES: usize = 2 * size_of::<Value>();
 const COLLECTION_OVERHEAD_BYTES: usize = 128;
 
@@ -100,7 +104,8 @@ pub(crate) enum BindingSet {
     Range(Code, Code),
     Domain(Code),
     Set(Code),
-    /// A prefiltered subset (see `candidates`), and the whole set as a fallback if the filter cannot be evaluated.
+    /// A prefiltered subset (see `candidates`), and the whole set as a fallback if the filter cannot be
+    /// evaluated.
     Narrowed(Code, Box<BindingSet>),
 }
 
@@ -138,7 +143,8 @@ impl Compiler {
             Expr::Implicit(_, implicit) if let ImplicitSet::Range(low, high) = &**implicit => {
                 BindingSet::Range(self.compile_value(low), self.compile_value(high))
             }
-            // The guard looks through the wrappers for caching, and excludes a constructor such as `[x \in S |-> e]`.
+            // The guard looks through the wrappers for caching, and excludes a constructor such as
+            // `[x \in S |-> e]`.
             Expr::Domain(function) if !matches!(function.unshared(), Expr::FnDef(..)) => {
                 BindingSet::Domain(self.compile_value(function))
             }
@@ -146,8 +152,8 @@ impl Compiler {
         }
     }
 
-    /// Compiles a set whose elements will be tested against `condition`. If that begins like `m.type = "1a"` in Paxos, a cached filter
-    /// selects those messages once, and not again for each node and ballot.
+    /// Compiles a set whose elements will be tested against `condition`. If that begins like `m.type = "1a"`
+    /// in Paxos, a cached filter selects those messages once, and not again for each node and ballot.
     pub(super) fn candidates(&mut self, name: &Name, set: &Expr, condition: &Expr) -> BindingSet {
         let whole = self.elements(set);
         // Trace validation caches less than a model check, and gets no such filter.
@@ -160,8 +166,8 @@ impl Compiler {
         BindingSet::Narrowed(self.compile_value(&subset), whole.into())
     }
 
-    /// Compiles `name \in set : body`. Returns the code of the set, the slot of the name, and the code of the body.
-    /// The order is marked as uncertain, because TLC may visit the elements in another one.
+    /// Compiles `name \in set : body`. Returns the code of the set, the slot of the name, and the code of the
+    /// body. The order is marked as uncertain, because TLC may visit the elements in another one.
     pub(super) fn compile_binder(
         &mut self,
         name: &Name,
@@ -188,7 +194,8 @@ impl Compiler {
         (keys, sorted.into_iter().map(|(_, it)| self.compile_value(it)).collect())
     }
 
-    /// Compiles a binary operator on sets. The code fails if TLC may be unable to compare the elements of one with those of the other.
+    /// Compiles a binary operator on sets. The code fails if TLC may be unable to compare the elements of one
+    /// with those of the other.
     fn set_operation(&mut self, a: &Expr, b: &Expr, operation: fn(&Value, &Value) -> Value) -> Code {
         self.binary(a, b, move |a, b, m| {
             m.order.comparable_across(set_items(&a)?, set_items(&b)?)?;
@@ -245,7 +252,8 @@ impl Compiler {
         }
     }
 
-    /// Compiles the enumeration of a set such as `1..n` or `SUBSET S`, which a test of membership would not have to build.
+    /// Compiles the enumeration of a set such as `1..n` or `SUBSET S`, which a test of membership would not
+    /// have to build.
     fn implicit(&mut self, at: Location, set: &ImplicitSet) -> Code {
         match set {
             ImplicitSet::All(_) | ImplicitSet::Sequences(_) => {

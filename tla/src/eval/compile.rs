@@ -1,11 +1,14 @@
-//! Compiles expressions into closures: names, arithmetic and conditionals here, and the other operators in the neighbouring files.
+//! Compiles expressions into closures: names, arithmetic and conditionals here, and the other operators in
+//! the neighbouring files.
 //!
-//! The closures run on a `Machine`, which holds the value of each name in a numbered slot. With n variables, the slots `0..n` have the
-//! current state, `n..2n` the next state, and later ones the other names. The compiler also finds the slots that each expression reads,
-//! so that its value can be cached while those are unchanged.
+//! The closures run on a `Machine`, which holds the value of each name in a numbered slot. With n variables,
+//! the slots `0..n` have the current state, `n..2n` the next state, and later ones the other names. The
+//! compiler also finds the slots that each expression reads, so that its value can be cached while those are
+//! unchanged.
 //!
-//! A closure stops with `invalid` or `mismatch` (a value of the wrong type) for a mistake in the spec that TLC reports too. `undefined`
-//! instead leaves the verdict to TLC, and `fail` raises an error that already has its place.
+//! A closure stops with `invalid` or `mismatch` (a value of the wrong type) for a mistake in the spec that
+//! TLC reports too. `undefined` instead leaves the verdict to TLC, and `fail` raises an error that already
+//! has its place.
 use std::{
     collections::{BTreeMap, HashMap, HashSet},
     mem,
@@ -77,8 +80,8 @@ impl Code {
     }
 }
 
-/// Returns the error for reading an empty slot. If the slot is a parameter whose argument failed to evaluate, that deferred error is
-/// raised now.
+/// Returns the error for reading an empty slot. If the slot is a parameter whose argument failed to evaluate,
+/// that deferred error is raised now.
 #[cold]
 fn empty_slot_error(slot: usize, name: &Name, m: &Machine) -> Box<Stop> {
     m.deferred.get(&slot).cloned().unwrap_or_else(|| Stop::Unassigned(name.clone())).into()
@@ -94,7 +97,8 @@ pub(super) enum Input {
     Effect,
 }
 
-/// Turns an `Expr` into `Code` for a `Machine`, and allots the machine's slots, which hold the values of names.
+/// Turns an `Expr` into `Code` for a `Machine`, and allots the machine's slots, which hold the values of
+/// names.
 pub(crate) struct Compiler {
     pub(super) variables: Vec<Name>,
     /// Each site is one use of a definition or an unnamed disjunct in the next-state relation.
@@ -113,7 +117,8 @@ pub(crate) struct Compiler {
     pub(super) definitions: Definitions,
     /// One copy of each literal, so that equal ones are compared by their addresses.
     pub(crate) literals: HashSet<Value>,
-    /// Whether this is a model check, whose integers have 32 bits as in TLC. Trace validation allows 64 bits, and caches less.
+    /// Whether this is a model check, whose integers have 32 bits as in TLC. Trace validation allows 64 bits,
+    /// and caches less.
     pub(super) is_model_check: bool,
     pub(super) mode: Mode,
     /// Answers each `Expr::HostQuery` with data from outside the spec, such as a log's values.
@@ -123,7 +128,8 @@ pub(crate) struct Compiler {
 /// The circumstances of the current expression that bear on its code.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Mode {
-    /// Whether TLC evaluates the expression whenever this engine does. Only then is a failed `Assert` a verdict.
+    /// Whether TLC evaluates the expression whenever this engine does. Only then is a failed `Assert` a
+    /// verdict.
     has_tlc_order: bool,
     /// Whether the value is only shown to the user.
     is_message: bool,
@@ -158,7 +164,8 @@ impl Compiler {
         self.slots - 1
     }
 
-    /// Returns the slot of a name, and records that the current expression reads it. An unknown name gets a new slot.
+    /// Returns the slot of a name, and records that the current expression reads it. An unknown name gets a
+    /// new slot.
     pub(super) fn slot(&mut self, name: &str) -> usize {
         let slot = self.names.get(name).copied().unwrap_or_else(|| self.declare(name));
         self.inputs.push(Input::Slot(slot));
@@ -177,8 +184,8 @@ impl Compiler {
         self.primed.values().any(|slot| input == Input::Slot(*slot))
     }
 
-    /// Runs `body`, and returns its code with the inputs that it recorded. They are taken out of `self.inputs`, so the caller must put back
-    /// those on which the enclosing expression depends.
+    /// Runs `body`, and returns its code with the inputs that it recorded. They are taken out of
+    /// `self.inputs`, so the caller must put back those on which the enclosing expression depends.
     pub(super) fn with_inputs<T>(&mut self, body: impl FnOnce(&mut Self) -> T) -> (T, Vec<Input>) {
         let first = self.inputs.len();
         let code = body(self);
@@ -297,7 +304,8 @@ impl Compiler {
                 let (slots, body) = self.scope(numbers, |it| it.compile_value(body));
                 Code::new(move |m| m.with_empty_slots(slots.clone(), |m| body.run(m)))
             }
-            // Only recursive operators remain calls, because all others are inlined. `Recursive` is the outermost call.
+            // Only recursive operators remain calls, because all others are inlined. `Recursive` is the
+            // outermost call.
             Expr::Recursive(..) | Expr::Call(..) => {
                 let position_in_action = None;
                 let call = self.call(expr, position_in_action);

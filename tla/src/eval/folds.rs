@@ -1,7 +1,8 @@
 //! Compiles folds and sorts, which take the elements of a set in TLC's order.
 //!
-//! That order is not always known here, and a program whose log is validated may use any. A result is then certain only if every order
-//! gives it. Otherwise a model check is refused, and the `Host` learns of an open choice.
+//! That order is not always known here, and a program whose log is validated may use any. A result is then
+//! certain only if every order gives it. Otherwise a model check is refused, and the `Host` learns of an open
+//! choice.
 use std::rc::Rc;
 
 use super::{
@@ -144,7 +145,8 @@ impl Operator {
             return Ok(false);
         }
 
-        // The bits of an index stand for a subset, whose result must not depend on which of its elements comes last.
+        // The bits of an index stand for a subset, whose result must not depend on which of its elements
+        // comes last.
         let mut results = vec![start];
         for subset in 1_usize..1 << set.len() {
             for last in (0..set.len()).filter(|last| subset >> last & 1 == 1) {

@@ -1,9 +1,11 @@
-//! Compiles the TLA+ operators on functions, records and sequences into `Code`, the closures that run on the evaluator's `Machine`.
+//! Compiles the TLA+ operators on functions, records and sequences into `Code`, the closures that run on the
+//! evaluator's `Machine`.
 //!
-//! Each case first compiles its operands. The closure that it returns runs them on the machine `m`, which stores each bound variable
-//! in a numbered slot.
+//! Each case first compiles its operands. The closure that it returns runs them on the machine `m`, which
+//! stores each bound variable in a numbered slot.
 //!
-//! Evaluation fails with `invalid` where TLC would reject the spec too. With `undefined`, this engine gives up and leaves the spec to TLC.
+//! Evaluation fails with `invalid` where TLC would reject the spec too. With `undefined`, this engine gives
+//! up and leaves the spec to TLC.
 use super::{
     collections::Elements,
     compile::{Code, Compiler, run_all},
@@ -19,7 +21,8 @@ impl Compiler {
     /// Compiles an operator on functions or records, and leaves all others to `compile_sequence`.
     pub(super) fn function(&mut self, expr: &Expr) -> Code {
         match expr {
-            // This is `[name \in keys |-> body]`. The body runs once for each key, which it reads from `slot`.
+            // This is `[name \in keys |-> body]`. The body runs once for each key, which it reads from
+            // `slot`.
             Expr::FnDef(name, keys, body) => {
                 let (keys, slot, body) = self.compile_binder(name, keys, body);
                 Code::new(move |m| {
@@ -33,7 +36,8 @@ impl Compiler {
                 })
             }
             Expr::FnApp(function, key) => self.compile_application(function, key),
-            // The domain of a function literal needs none of its values. `unshared` strips the wrappers that would hide the literal.
+            // The domain of a function literal needs none of its values. `unshared` strips the wrappers that
+            // would hide the literal.
             Expr::Domain(function) => match function.unshared() {
                 Expr::FnDef(_, keys, _) => self.compile_value(keys),
                 _ => self.unary(function, values::domain),
@@ -42,7 +46,8 @@ impl Compiler {
                 let function = self.compile_value(function);
                 let compile_update = |Update { path, old: old_value_name, new: new_value }: &Update| {
                     let path = self.compile_all(path);
-                    // The new value may use the old one, as `@`. TLC may evaluate it in another order, or not at all.
+                    // The new value may use the old one, as `@`. TLC may evaluate it in another order, or not
+                    // at all.
                     let (slot, new_value) = self.with_bound_name(old_value_name, |compiler| {
                         compiler.in_uncertain_order(|compiler| compiler.compile_value(new_value))
                     });
@@ -58,7 +63,8 @@ impl Compiler {
                 })
             }
             Expr::RecordLit(fields) => {
-                // A record is a function on the set of its field names. The compiled values come in the order of that set.
+                // A record is a function on the set of its field names. The compiled values come in the order
+                // of that set.
                 let (keys, values) = self.fields(fields);
                 Code::new(move |m| Ok(Value::function(&keys, run_all(&values, m)?)))
             }
@@ -125,7 +131,8 @@ impl Compiler {
                 self.binary(a, b, |a, b, _| Ok(Value::tuple([sequence(&a)?, &[b]].concat())))
             }
             Expr::Concat(a, b) => self.binary(a, b, |a, b, m| {
-                // A recursion can double a sequence in each call, so the memory limit is checked first. `node_bytes` is a shallow size.
+                // A recursion can double a sequence in each call, so the memory limit is checked first.
+                // `node_bytes` is a shallow size.
                 m.check_allocation(2 * (a.node_bytes() + b.node_bytes()))?;
                 values::concatenate(&a, &b)
             }),
@@ -154,7 +161,8 @@ fn empty_sequence_error<T>(operator: &str) -> EvalResult<T> {
     invalid(format!("{operator} is applied to <<>>; guard it with `… # <<>>`"))
 }
 
-/// Returns `whole` with a new value at the end of the path. The old value is in `slot` while the new one is computed.
+/// Returns `whole` with a new value at the end of the path. The old value is in `slot` while the new one is
+/// computed.
 fn updated(whole: &Value, path: &[Code], slot: usize, new: &Code, m: &mut Machine) -> EvalResult<Value> {
     let [key, rest @ ..] = path else { return m.with_binding(slot, whole.clone(), |m| new.run(m)) };
     let key = key.run(m)?;

@@ -1,7 +1,7 @@
 //! The `Host` trait, by which the evaluator calls back into the code that runs it.
 //!
-//! Log validation is such a host. It puts numbered `Expr::HostQuery` nodes into a formula, and answers them from the current line of the
-//! log.
+//! Log validation is such a host. It puts numbered `Expr::HostQuery` nodes into a formula, and answers them
+//! from the current line of the log.
 use std::rc::Rc;
 
 use super::{
@@ -18,14 +18,16 @@ pub(crate) trait Host {
     /// Computes an [`Expr::HostQuery`], and runs only the operands that it needs.
     fn answer(&self, query: usize, operands: &[Code], machine: &mut Machine) -> EvalResult<Value>;
 
-    /// Learns that several values satisfy the `CHOOSE` that binds this name, so that TLA+ leaves its result open.
+    /// Learns that several values satisfy the `CHOOSE` that binds this name, so that TLA+ leaves its result
+    /// open.
     fn note_open_choice(&self, name: &Name, at: &Location);
 }
 
 impl Compiler {
     /// Returns whether a formula uses a name that is bound outside it.
     pub(crate) fn reads(&mut self, formula: &Expr, name: &Name) -> bool {
-        // The name gets a slot for its value. The formula is then compiled as a predicate, only to see whether its code reads that slot.
+        // The name gets a slot for its value. The formula is then compiled as a predicate, only to see
+        // whether its code reads that slot.
         let (slot, inputs) = self.with_bound_name(name, |compiler| {
             let (_code, inputs) = compiler.with_inputs(|compiler| compiler.compile_predicate(formula));
             inputs
@@ -42,7 +44,8 @@ impl Compiler {
         Code::new(move |machine| host.answer(query, &operands, machine))
     }
 
-    /// Compiles a `CHOOSE` that returns the first element that satisfies its condition, and tells the host if a second one may do so too.
+    /// Compiles a `CHOOSE` that returns the first element that satisfies its condition, and tells the host if
+    /// a second one may do so too.
     pub(super) fn reported_choice(&mut self, choice: &Choice, host: Rc<dyn Host>) -> Code {
         let set = self.elements(&choice.set);
         let (slot, condition) =
@@ -50,7 +53,8 @@ impl Compiler {
         let (name, at) = (choice.name.clone(), choice.at.clone());
         Code::new(move |machine| {
             let set = set.run(machine)?;
-            // The elements are tried in TLC's order where that is known, so that both engines choose the same one.
+            // The elements are tried in TLC's order where that is known, so that both engines choose the same
+            // one.
             let set = machine.order.sorted(&set).unwrap_or(set);
             let mut chosen = None;
             for index in 0..set.len() {

@@ -1,8 +1,10 @@
-//! Compiles `CHOOSE`, and the TLA+ operators whose value is a Boolean. The latter become a `Predicate`, a closure over the `Machine` `m`.
+//! Compiles `CHOOSE`, and the TLA+ operators whose value is a Boolean. The latter become a `Predicate`, a
+//! closure over the `Machine` `m`.
 //!
-//! A check must fail wherever TLC does. So `StrictOr` and `StrictQuantifier` may evaluate operands beyond the deciding one, and comparisons
-//! go through `Machine::order`, which rejects values that TLC cannot compare. That check is needed only if type inference has found
-//! that values of different types may meet (`mixes_types`). `into_unsupported` turns an error into one that leaves the verdict to TLC.
+//! A check must fail wherever TLC does. So `StrictOr` and `StrictQuantifier` may evaluate operands beyond the
+//! deciding one, and comparisons go through `Machine::order`, which rejects values that TLC cannot compare.
+//! That check is needed only if type inference has found that values of different types may meet
+//! (`mixes_types`). `into_unsupported` turns an error into one that leaves the verdict to TLC.
 use super::{
     collections::Elements,
     compile::{Code, Compiler, Predicate},
@@ -22,7 +24,8 @@ impl Compiler {
         if let Expr::ValueOnly(inner) | Expr::Action(_, inner) | Expr::Quoted(_, inner) = expr {
             return self.compile_predicate(inner);
         }
-        // An expression that iterates over a set, such as a quantifier, goes through `compile_value`, which gives it a cache.
+        // An expression that iterates over a set, such as a quantifier, goes through `compile_value`, which
+        // gives it a cache.
         if !is_loop(expr)
             && let Some(predicate) = self.connective(expr)
         {
@@ -107,7 +110,8 @@ impl Compiler {
     /// Compiles `a = b` if `expects_equal`, and otherwise `a # b`.
     fn equality(&mut self, a: &Expr, b: &Expr, expects_equal: bool) -> Predicate {
         let is_atom = |it: &Expr| matches!(it, Expr::Lit(_) | Expr::Var(_) | Expr::Prime(_));
-        // Most guards have the form `pc[self] = "label"` or `m.type = "1a"`, which needs no copy of any value.
+        // Most guards have the form `pc[self] = "label"` or `m.type = "1a"`, which needs no copy of any
+        // value.
         if let Expr::FnApp(function, key) = a
             && [function, key, b].into_iter().all(is_atom)
         {
@@ -128,8 +132,9 @@ impl Compiler {
 
     fn membership(&mut self, element: &Expr, set: &Expr) -> Predicate {
         let element = self.compile_value(element);
-        // `x \in DOMAIN f` is a lookup, unless `f` without its wrappers is a constructor `[y \in S |-> e]`, which a lookup would have to
-        // evaluate. After a miss, the domain is built only to detect a type error.
+        // `x \in DOMAIN f` is a lookup, unless `f` without its wrappers is a constructor `[y \in S |-> e]`,
+        // which a lookup would have to evaluate. After a miss, the domain is built only to detect a type
+        // error.
         if let Expr::Domain(function) = set
             && !matches!(function.unshared(), Expr::FnDef(..))
         {
@@ -148,7 +153,8 @@ impl Compiler {
         })
     }
 
-    /// Compiles a test of the outermost form of a value, such as whether it is a natural number or a record with certain fields.
+    /// Compiles a test of the outermost form of a value, such as whether it is a natural number or a record
+    /// with certain fields.
     fn shape(&mut self, value: &Expr, shape: &Shape) -> Predicate {
         let value = self.compile_value(value);
         let keys = match shape {
@@ -178,7 +184,8 @@ impl Compiler {
                 (Shape::Record(_), View::Function(own, _)) => return Ok(own == keys.read(m)?),
                 (Shape::Record(_), _) => return Ok(false),
             };
-            // The value has another type. The result is false, or an error where TLC would refuse the comparison.
+            // The value has another type. The result is false, or an error where TLC would refuse the
+            // comparison.
             m.order.check_comparable_with_type(&value, expected_type).map(|()| false)
         })
     }
@@ -204,12 +211,14 @@ impl Compiler {
         })
     }
 
-    /// Compiles `\E` or `\A`. A strict quantifier has `visits`, which says at which elements TLC evaluates the body.
+    /// Compiles `\E` or `\A`. A strict quantifier has `visits`, which says at which elements TLC evaluates
+    /// the body.
     fn quantifier(&mut self, expr: &Expr, visits: Option<Visits>) -> Predicate {
         let (Expr::Exists(name, set, body) | Expr::Forall(name, set, body)) = expr else {
             unreachable!("only a quantifier is thorough")
         };
-        // Only elements that satisfy this condition can decide the quantifier, so `candidates` may filter the set in advance.
+        // Only elements that satisfy this condition can decide the quantifier, so `candidates` may filter the
+        // set in advance.
         let condition = match (expr, &**body) {
             (Expr::Exists(..), _) => Some(body),
             (_, Expr::Implies(premise, _)) => Some(premise),
@@ -219,7 +228,8 @@ impl Compiler {
             Some(condition) => self.candidates(name, set, condition),
             None => self.elements(set),
         };
-        // The body becomes a predicate. TLC may skip elements that a strict quantifier visits, so a failed `Assert` there is no verdict.
+        // The body becomes a predicate. TLC may skip elements that a strict quantifier visits, so a failed
+        // `Assert` there is no verdict.
         let (slot, body) = self.with_bound_name(name, |it| match visits {
             Some(_) => it.in_uncertain_order(|it| it.quantifier_body(body)),
             None => it.quantifier_body(body),
@@ -227,7 +237,8 @@ impl Compiler {
         let search = ElementSearch { slot, body, deciding_value: matches!(expr, Expr::Exists(..)) };
         Box::new(move |m| {
             let set = set.run(m)?;
-            // While a variable has no next value, TLC branches at each element of an `\E` in a guard, so an error at any of them counts.
+            // While a variable has no next value, TLC branches at each element of an `\E` in a guard, so an
+            // error at any of them counts.
             let is_found = if visits == Some(Visits::AllBranches) && !m.has_assigned_all() {
                 search.any_from(0, &set, m)?
             } else if visits.is_some() || m.order.mixes_types {
@@ -252,12 +263,13 @@ impl Compiler {
             let set = set.run(m)?;
             let chosen = match if may_take_any { Some(set.clone()) } else { m.order.sorted(&set) } {
                 Some(sorted) => search.first(&sorted, m)?.map(|index| sorted.get(index)),
-                // TLC's order of the set is unknown, so all elements are tested. An error counts as unsupported, since TLC may not reach
-                // it.
+                // TLC's order of the set is unknown, so all elements are tested. An error counts as
+                // unsupported, since TLC may not reach it.
                 None => {
                     match &set.filtered(slot, &search.body, m).map_err(|stop| stop.into_unsupported())?[..] {
                         [] => None,
-                        // TLC takes the least candidate, which may be certain although the order of the whole set is not.
+                        // TLC takes the least candidate, which may be certain although the order of the whole
+                        // set is not.
                         all => Some(
                             m.order.least(all).map_or_else(|| fail(at.unsupported(UNCERTAIN_CHOICE)), Ok)?,
                         ),
@@ -273,7 +285,8 @@ const UNCERTAIN_CHOICE: &str =
     "a CHOOSE among values whose order in TLC is uncertain, such as computed strings";
 const NO_CHOICE: &str = r"no value satisfies this CHOOSE; guard it with an `\E` of the same condition";
 
-/// Looks for an element for which the body has the value `deciding_value`: true for `\E` and `CHOOSE`, and false for `\A`.
+/// Looks for an element for which the body has the value `deciding_value`: true for `\E` and `CHOOSE`, and
+/// false for `\A`.
 struct ElementSearch {
     /// The machine's slot for the bound name.
     slot: usize,
@@ -300,16 +313,19 @@ impl ElementSearch {
         Ok(is_found)
     }
 
-    /// Fails only if TLC meets an error before the deciding element. Sorting is slow, so TLC's order is used only after an error.
+    /// Fails only if TLC meets an error before the deciding element. Sorting is slow, so TLC's order is used
+    /// only after an error.
     fn any_as_in_tlc(&self, set: &Elements, m: &mut Machine) -> EvalResult<bool> {
-        // Unless the set is known to be in TLC's order (`is_sorted`), the later elements are evaluated too, to find their errors.
+        // Unless the set is known to be in TLC's order (`is_sorted`), the later elements are evaluated too,
+        // to find their errors.
         let result = self.first(set, m).and_then(|found| match found {
             Some(index) if !m.order.is_sorted(set) => self.any_from(index + 1, set, m).map(|_| true),
             _ => Ok(found.is_some()),
         });
         match result {
             Err(stop) if !matches!(*stop, Stop::Limit(_)) && !m.order.is_sorted(set) => {
-                // Within a recursive call (`depth` > 0), a second try at each level would take exponential time.
+                // Within a recursive call (`depth` > 0), a second try at each level would take exponential
+                // time.
                 let sorted =
                     m.order.sorted(set).filter(|_| m.depth == 0).ok_or_else(|| stop.into_unsupported())?;
                 Ok(self.first(&sorted, m)?.is_some())

@@ -1,5 +1,5 @@
-//! The `Machine` is the run-time state of the evaluator: a numbered slot for each variable and bound name, and the assignments to undo on
-//! backtracking. A `Stop` says why an evaluation ended without a value.
+//! The `Machine` is the run-time state of the evaluator: a numbered slot for each variable and bound name,
+//! and the assignments to undo on backtracking. A `Stop` says why an evaluation ended without a value.
 use std::{collections::BTreeMap, sync::Arc};
 
 use super::{
@@ -32,8 +32,8 @@ pub(crate) enum Stop {
 }
 
 impl Stop {
-    /// Turns an error that blames the spec into `Undefined`, with which this engine gives no verdict and leaves the spec to TLC. Callers
-    /// use this where TLC may not evaluate the expression at all.
+    /// Turns an error that blames the spec into `Undefined`, with which this engine gives no verdict and
+    /// leaves the spec to TLC. Callers use this where TLC may not evaluate the expression at all.
     pub(super) fn into_unsupported(self) -> Stop {
         match self {
             Stop::Invalid(why) => Stop::Undefined(why),
@@ -80,7 +80,8 @@ pub(crate) fn note_printed(printed: &mut Vec<String>, text: String) {
     }
 }
 
-/// The number of bytes of new values that counts as one unit of work. Building them takes about as long as binding a name.
+/// The number of bytes of new values that counts as one unit of work. Building them takes about as long as
+/// binding a name.
 const BYTES_PER_WORK: usize = 64;
 
 pub(crate) struct Machine {
@@ -93,25 +94,31 @@ pub(crate) struct Machine {
     pub(super) version: i64,
     /// The latest of the falling numbers that tell the evaluations of a scope apart.
     pub(super) last_mark: i64,
-    /// The first slot of the state that is being generated. `ENABLED` has none, because TLC never treats its state as complete.
+    /// The first slot of the state that is being generated. `ENABLED` has none, because TLC never treats its
+    /// state as complete.
     pub(super) target: Option<usize>,
-    /// The uses of actions that the current step has passed through, as indices of `ActionSite`s, the outermost first. They give a
-    /// counterexample's steps their names.
+    /// The uses of actions that the current step has passed through, as indices of `ActionSite`s, the
+    /// outermost first. They give a counterexample's steps their names.
     pub(crate) entered: Vec<usize>,
     /// The number of recursive calls under way.
     pub(super) depth: usize,
-    /// The number of elements of `\A` formulas that are on the call stack, because the rest of the action runs inside their evaluation.
+    /// The number of elements of `\A` formulas that are on the call stack, because the rest of the action
+    /// runs inside their evaluation.
     pub(super) open_elements: usize,
-    /// The errors of arguments, by the slots of their parameters. Such an error counts only if the parameter is read.
+    /// The errors of arguments, by the slots of their parameters. Such an error counts only if the parameter
+    /// is read.
     pub(super) deferred: BTreeMap<usize, Stop>,
     /// In the diagnosis of an error, the innermost expression that has failed.
     pub(crate) failed_expression: Option<FailedExpression>,
-    /// The number of states on the path to the current one, if the caller keeps count. The initial predicate has 0.
+    /// The number of states on the path to the current one, if the caller keeps count. The initial predicate
+    /// has 0.
     pub(crate) level: Option<u32>,
-    /// The number of random elements so far for the current state, or for the constant definition with this seed.
+    /// The number of random elements so far for the current state, or for the constant definition with this
+    /// seed.
     pub(super) draws: u64,
     pub(super) seed: Option<u64>,
-    /// In a simulation, random elements also depend on this number and on the level, so that a state has others in each visit.
+    /// In a simulation, random elements also depend on this number and on the level, so that a state has
+    /// others in each visit.
     pub(crate) walk_seed: Option<u64>,
     /// The distinct outputs of `Print` and `PrintT`.
     pub(crate) printed: Vec<String>,
@@ -165,7 +172,8 @@ impl Machine {
         }
     }
 
-    /// Calls `then` for each successor of a state, or without one for each initial state. `relation` is the compiled `Next` or `Init`.
+    /// Calls `then` for each successor of a state, or without one for each initial state. `relation` is the
+    /// compiled `Next` or `Init`.
     pub(crate) fn generate(
         &mut self,
         relation: &Relation,
@@ -194,7 +202,8 @@ impl Machine {
         self.slots[self.target.unwrap_or(0)..][..self.variables.len()].iter().flatten()
     }
 
-    /// Copies the generated state, and counts its memory until the generation ends. Bytes that it shares with other values are free.
+    /// Copies the generated state, and counts its memory until the generation ends. Bytes that it shares with
+    /// other values are free.
     pub(super) fn copy_generated_state(&mut self) -> EvalResult<State> {
         self.charge_memory(self.generated().map(|it| 4 * size_of::<Value>() + it.own_bytes()).sum())?;
         Ok(self.generated().cloned().collect())
@@ -210,7 +219,8 @@ impl Machine {
         })
     }
 
-    /// TLC branches at each disjunct while a variable has no value. After that it evaluates formulas, and stops at a true disjunct.
+    /// TLC branches at each disjunct while a variable has no value. After that it evaluates formulas, and
+    /// stops at a true disjunct.
     #[inline(always)]
     pub(super) fn has_assigned_all(&self) -> bool {
         self.assigned.len() == self.variables.len() && self.target.is_some()
@@ -234,7 +244,8 @@ impl Machine {
         }
     }
 
-    /// Runs `body` with a slot set to this value. The old value comes back, because a recursion binds the same slot again.
+    /// Runs `body` with a slot set to this value. The old value comes back, because a recursion binds the
+    /// same slot again.
     #[inline(always)]
     pub(super) fn with_binding<T>(
         &mut self,
@@ -269,8 +280,8 @@ impl Machine {
         self.meter.budget.fits(self.temporary_bytes)
     }
 
-    /// Runs `build`, and then releases the bytes that it charged with `charge_memory`. An enclosing value that keeps the result charges them
-    /// again.
+    /// Runs `build`, and then releases the bytes that it charged with `charge_memory`. An enclosing value
+    /// that keeps the result charges them again.
     pub(super) fn with_memory_scope<T>(
         &mut self,
         build: impl FnOnce(&mut Self) -> EvalResult<T>,

@@ -1,12 +1,16 @@
-//! Memoization for the TLA+ evaluator: caches the value of an expression by the values of the names that it reads.
+//! Memoization for the TLA+ evaluator: caches the value of an expression by the values of the names that it
+//! reads.
 //!
-//! An expression is compiled to `Code`, which runs on a `Machine`. The machine keeps each variable and bound name in a numbered slot, and
-//! its `meter` counts the work done. A cache for `\A m \in msgs : m.term > 0` thus has one key, the value in the slot of `msgs`.
+//! An expression is compiled to `Code`, which runs on a `Machine`. The machine keeps each variable and bound
+//! name in a numbered slot, and its `meter` counts the work done. A cache for `\A m \in msgs : m.term > 0`
+//! thus has one key, the value in the slot of `msgs`.
 //!
-//! A model has far more states than any few of its variables have values, and most conjuncts of an invariant or a guard read only a few.
-//! A cache never changes a result, since it compares its keys in full. One that costs more work than it saves is bypassed.
+//! A model has far more states than any few of its variables have values, and most conjuncts of an invariant
+//! or a guard read only a few. A cache never changes a result, since it compares its keys in full. One that
+//! costs more work than it saves is bypassed.
 //!
-//! The evaluator serves either a model check (`is_model_check`), or the validation of a trace, which gains much less from caches.
+//! The evaluator serves either a model check (`is_model_check`), or the validation of a trace, which gains
+//! much less from caches.
 use std::cell::{Cell, OnceCell, RefCell};
 
 use super::{
@@ -19,10 +23,12 @@ use crate::{
 };
 
 const MAX_ROWS: usize = 1 << 14;
-/// The body of a quantifier is cached only if at least this many of its subexpressions are compiled as values.
+/// The body of a quantifier is cached only if at least this many of its subexpressions are compiled as
+/// values.
 const MIN_CACHED_BODY_SIZE: usize = 20;
 
-/// The cost of a lookup and of storing a row, which a cache has to earn back. Work is counted in the units of the machine's meter.
+/// The cost of a lookup and of storing a row, which a cache has to earn back. Work is counted in the units of
+/// the machine's meter.
 const HIT_WORK: i64 = 1;
 const MISS_WORK: i64 = 4;
 
@@ -64,7 +70,8 @@ fn is_constructor(expr: &Expr) -> bool {
 }
 
 impl Compiler {
-    /// Wraps compiled code in a cache if the expression is constant, or costly enough. `inputs` has the slots that it reads.
+    /// Wraps compiled code in a cache if the expression is constant, or costly enough. `inputs` has the slots
+    /// that it reads.
     pub(super) fn cached(&self, expr: &Expr, code: Code, inputs: &[Input]) -> Code {
         if inputs.is_empty() && !depends_on_assignments(expr) {
             let constant_value = OnceCell::<Value>::new();
@@ -86,13 +93,14 @@ impl Compiler {
         self.memoize_predicate(formula, predicate, &inputs)
     }
 
-    /// Compiles the body of a quantifier. A large one that reads no variable, such as the type check of one message, is cached for each
-    /// element, since sets that differ still share most of their elements.
+    /// Compiles the body of a quantifier. A large one that reads no variable, such as the type check of one
+    /// message, is cached for each element, since sets that differ still share most of their elements.
     pub(super) fn quantifier_body(&mut self, formula: &Expr) -> Predicate {
         // The compiler's `size` counts the subexpressions that it has compiled as values so far.
         let size_before = self.size;
         let (predicate, inputs) = self.with_inputs(|it| it.compile_predicate(formula));
-        // `with_inputs` took what the body reads out of `self.inputs`, but the enclosing expression depends on that too.
+        // `with_inputs` took what the body reads out of `self.inputs`, but the enclosing expression depends
+        // on that too.
         self.inputs.extend(&inputs);
         let size = self.size - size_before;
         // The first slots hold the variables and their next values. Bound names follow.
@@ -114,7 +122,8 @@ impl Compiler {
         Box::new(move |machine| Ok(code.run(machine)? == Value::bool(true)))
     }
 
-    /// Wraps code in a cache that is keyed by the slots that it reads. Code with any other input, such as a side effect, stays uncached.
+    /// Wraps code in a cache that is keyed by the slots that it reads. Code with any other input, such as a
+    /// side effect, stays uncached.
     fn memoize(&self, expr: &Expr, code: Code, inputs: &[Input]) -> Code {
         let slot = |input: &Input| if let Input::Slot(slot) = input { Some(*slot) } else { None };
         let Some(slots) = inputs.iter().map(slot).collect::<Option<Vec<_>>>() else {
@@ -134,8 +143,8 @@ impl Compiler {
     }
 }
 
-/// Returns whether the result depends on whether all variables have their next values. As in TLC, a strict quantifier or disjunction
-/// short-circuits only after that, and so may skip an operand that would fail.
+/// Returns whether the result depends on whether all variables have their next values. As in TLC, a strict
+/// quantifier or disjunction short-circuits only after that, and so may skip an operand that would fail.
 fn depends_on_assignments(expr: &Expr) -> bool {
     matches!(expr, Expr::StrictQuantifier(..) | Expr::StrictOr(_))
 }
@@ -203,7 +212,8 @@ impl Memo {
         Some(row.value.clone())
     }
 
-    /// Handles a miss: runs the code, and stores its value. The table grows after many misses, and is emptied if the credit runs out.
+    /// Handles a miss: runs the code, and stores its value. The table grows after many misses, and is emptied
+    /// if the credit runs out.
     #[inline(never)]
     fn compute(&self, hash: u64, machine: &mut Machine) -> EvalResult<Value> {
         let work_before = machine.meter.work;
@@ -228,7 +238,8 @@ impl Memo {
         Ok(value)
     }
 
-    /// Replaces the row with this hash's index, unless the new one exceeds `cache_room`, the bytes that all caches may still take.
+    /// Replaces the row with this hash's index, unless the new one exceeds `cache_room`, the bytes that all
+    /// caches may still take.
     fn store(&self, table: &mut Table, mut row: Row, machine: &mut Machine) {
         let index = row.hash as usize & (table.rows.len() - 1);
         let keys = || self.slots.iter().filter_map(|slot| machine.slots[*slot].as_ref());

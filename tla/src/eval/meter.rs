@@ -1,7 +1,8 @@
-//! The resource limits of a search, and its progress line. All threads share a `Budget`, and each counts its work in a `Meter`.
+//! The resource limits of a search, and its progress line. All threads share a `Budget`, and each counts its
+//! work in a `Meter`.
 //!
-//! Work is a count of evaluation steps, which on one thread is the same in each run. The clock decides only when a line is due, and when
-//! the time limit, which only mutation testing sets, is reached.
+//! Work is a count of evaluation steps, which on one thread is the same in each run. The clock decides only
+//! when a line is due, and when the time limit, which only mutation testing sets, is reached.
 use std::{
     sync::{
         Arc, Mutex, PoisonError,

@@ -1,10 +1,12 @@
-//! Compares values as TLC does, to find the value of a `CHOOSE`, and the comparisons at which TLC stops with an error.
+//! Compares values as TLC does, to find the value of a `CHOOSE`, and the comparisons at which TLC stops with
+//! an error.
 //!
-//! TLC compares sets and functions by their sizes, and then part by part up to the first difference. It fails if that is a difference in
-//! type, unless one side is a model value. So `{[tag |-> "a", to |-> 1], [tag |-> "b", to |-> TRUE]}` is a set if `tag` precedes `to`.
+//! TLC compares sets and functions by their sizes, and then part by part up to the first difference. It fails
+//! if that is a difference in type, unless one side is a model value. So
+//! `{[tag |-> "a", to |-> 1], [tag |-> "b", to |-> TRUE]}` is a set if `tag` precedes `to`.
 //!
-//! TLC orders strings and model values by when it first read them. That position, the rank, is not always known here, so a
-//! function of this module returns `None` where it cannot be sure of TLC's order.
+//! TLC orders strings and model values by when it first read them. That position, the rank, is not always
+//! known here, so a function of this module returns `None` where it cannot be sure of TLC's order.
 use std::{
     cell::{Cell, RefCell},
     iter,
@@ -22,7 +24,8 @@ use crate::{
 
 /// A value in a form whose derived order is that of TLC, wherever `disagreement` returns `None`.
 ///
-/// The first field decides first: it is the rank of a string or model value, and the size of a set, record or function.
+/// The first field decides first: it is the rank of a string or model value, and the size of a set, record or
+/// function.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum SortKey<'a> {
     Model(Option<u32>, &'a str),
@@ -73,12 +76,14 @@ impl<'a> SortKey<'a> {
     }
 }
 
-/// Returns the position of a string or model value in the order in which TLC first reads them, or `None` if that is uncertain.
+/// Returns the position of a string or model value in the order in which TLC first reads them, or `None` if
+/// that is uncertain.
 fn rank(value: &Value, ranks: &Ranks) -> Option<u32> {
     value.rank(|text| ranks.get(text).map(|rank| rank as u32))
 }
 
-/// Returns why TLC may not order two keys as we do: their order is uncertain, or their types differ. `None` means that it agrees.
+/// Returns why TLC may not order two keys as we do: their order is uncertain, or their types differ. `None`
+/// means that it agrees.
 fn disagreement(one: &SortKey<'_>, other: &SortKey<'_>) -> Option<Disagreement> {
     use SortKey::{Bool, Empty, Function, Int, Model, Record, Set, Str};
     match (one, other) {
@@ -275,7 +280,8 @@ impl Order {
         Ok(false)
     }
 
-    /// Fails if TLC would refuse to compare `value` with values of another type, which `others` describes for the error message.
+    /// Fails if TLC would refuse to compare `value` with values of another type, which `others` describes for
+    /// the error message.
     pub(super) fn check_comparable_with_type(&self, value: &Value, others: &str) -> EvalResult<()> {
         match value.view() {
             _ if !self.mixes_types => Ok(()),
@@ -315,7 +321,8 @@ fn has_same_types(one: &Value, other: &Value) -> bool {
     }
 }
 
-/// Blames the spec if the value differs in its outermost type from all others, so that TLC fails whatever the order of the parts.
+/// Blames the spec if the value differs in its outermost type from all others, so that TLC fails whatever the
+/// order of the parts.
 #[cold]
 fn as_type_mistake(value: &Value, others: &[Value], uncertain: Box<Stop>) -> EvalResult<()> {
     let differs = |other: &Value| {

@@ -1,4 +1,5 @@
-//! Compiles the operators of the built-in modules that bind no name. Their results are those of TLC's Java code.
+//! Compiles the operators of the built-in modules that bind no name. Their results are those of TLC's Java
+//! code.
 use std::mem;
 
 use super::{
@@ -43,7 +44,8 @@ impl Compiler {
                 Some(highest) => number ^ (i64::MAX >> (62 - highest)),
                 None => 0,
             }),
-            // TLC shifts the 32 bits of a negative number, and takes the distance modulo 32. Only a log has larger numbers.
+            // TLC shifts the 32 bits of a negative number, and takes the distance modulo 32. Only a log has
+            // larger numbers.
             Primitive::ShiftRight => self.bitwise(operands, |number, bits| match i32::try_from(number) {
                 Ok(number) => number.cast_unsigned().wrapping_shr(bits as u32).cast_signed().into(),
                 Err(_) => number >> bits.clamp(0, 63),
@@ -89,7 +91,8 @@ impl Compiler {
     }
 }
 
-/// In a search, the draws depend only on the state, so every thread finds the same steps, and a counterexample can be generated again.
+/// In a search, the draws depend only on the state, so every thread finds the same steps, and a
+/// counterexample can be generated again.
 fn random_element(set: &Elements, m: &mut Machine) -> EvalResult<Value> {
     if set.len() == 0 {
         return invalid("RandomElement is applied to {}; guard it with `… # {}`".into());

@@ -1,14 +1,15 @@
 //! Generates the states that satisfy `Init`, or the steps that satisfy an action.
 //!
-//! As in TLC, conjuncts are taken in order, the first `x' = e` or `x' \in S` assigns `x'`, and each disjunct and each element of an `\E`
-//! is a branch until all variables have a value.
+//! As in TLC, conjuncts are taken in order, the first `x' = e` or `x' \in S` assigns `x'`, and each disjunct
+//! and each element of an `\E` is a branch until all variables have a value.
 //!
-//! A formula is compiled to a `Relation`, which finds its solutions by backtracking, and calls a `Continuation` for each. For `x' \in {1,
-//! 2} /\ y' = x'`, it assigns 1 to `x'` and `y'`, calls the continuation, undoes both, and does the same with 2.
+//! A formula is compiled to a `Relation`, which finds its solutions by backtracking, and calls a
+//! `Continuation` for each. For `x' \in {1, 2} /\ y' = x'`, it assigns 1 to `x'` and `y'`, calls the
+//! continuation, undoes both, and does the same with 2.
 //!
-//! The evaluator's state is the `Machine`, `m`. Its `slots` hold the values of variables, primed variables and bound names, `assigned` is
-//! the trail of slots to undo, and `entered` lists the actions that the step has passed through. `Code` is a compiled expression, and
-//! `Predicate` a Boolean one.
+//! The evaluator's state is the `Machine`, `m`. Its `slots` hold the values of variables, primed variables
+//! and bound names, `assigned` is the trail of slots to undo, and `entered` lists the actions that the step
+//! has passed through. `Code` is a compiled expression, and `Predicate` a Boolean one.
 use std::{collections::BTreeSet, ops::Range, slice};
 
 use super::{
@@ -29,7 +30,8 @@ const MAX_OPEN_ELEMENTS: usize = 10_000;
 
 pub(crate) enum Relation {
     Predicate(Predicate),
-    /// A formula with branches that assigns nothing. The conjuncts after it run once, however many branches are true.
+    /// A formula with branches that assigns nothing. The conjuncts after it run once, however many branches
+    /// are true.
     Guard(Box<Relation>),
     /// `x' = e`, with the slot of `x'`. If that has a value already, this is a test.
     Assign(usize, Code),
@@ -56,7 +58,8 @@ pub(super) type Continuation<'a> = &'a mut dyn FnMut(&mut Machine) -> EvalResult
 pub(crate) enum Position {
     /// Any part of the initial predicate.
     Init,
-    /// The next-state relation itself, or an alternative that only disjunctions, `\E` and definitions enclose.
+    /// The next-state relation itself, or an alternative that only disjunctions, `\E` and definitions
+    /// enclose.
     Top,
     /// Any other alternative.
     Alternative,
@@ -102,20 +105,23 @@ impl Compiler {
                 Relation::Or(parts.into_iter().flatten().collect())
             }
             Expr::Exists(name, set, body) => {
-                // Elements that fail a leading test of the body, such as `msg.type = "1a"`, may be filtered out in advance.
+                // Elements that fail a leading test of the body, such as `msg.type = "1a"`, may be filtered
+                // out in advance.
                 let set = self.candidates(name, set, body);
                 let (slot, body) = self.with_bound_name(name, |it| it.relation(body, position));
                 Relation::Exists(slot, set, body.into())
             }
             Expr::Forall(name, set, body) => {
-                // TLC may take the elements in another order, so the body is compiled in a mode that allows for that.
+                // TLC may take the elements in another order, so the body is compiled in a mode that allows
+                // for that.
                 let set = self.elements(set);
                 let (slot, body) =
                     self.with_bound_name(name, |it| it.in_uncertain_order(|it| it.relation(body, position)));
                 Relation::Forall(slot, set, body.into())
             }
             Expr::Scope(numbers, body) => {
-                // Each number stands for an argument or a `LET` definition, and gets a slot that caches its value.
+                // Each number stands for an argument or a `LET` definition, and gets a slot that caches its
+                // value.
                 let (slots, body) = self.scope(numbers, |it| it.relation(body, position));
                 Relation::Scope(slots, body.into())
             }
@@ -177,7 +183,8 @@ impl Compiler {
             action: label.action,
             parent: enclosing_site,
             is_top_level: position == Position::Top,
-            // Only an alternative can be reported as never fired. A definition like `Next`, which just lists named actions, is none.
+            // Only an alternative can be reported as never fired. A definition like `Next`, which just lists
+            // named actions, is none.
             is_alternative: position != Position::Conjunct && !has_only_named_alternatives(body),
             assigns: false,
             is_named: label.is_named,
@@ -192,20 +199,23 @@ impl Compiler {
 
     /// `ENABLED` rebinds all primed names, even within an action that has assigned some.
     pub(super) fn enabled(&mut self, action: &Expr) -> Predicate {
-        // The compiler of recursive calls reads this count, to refuse a call that combines `ENABLED` with a primed argument.
+        // The compiler of recursive calls reads this count, to refuse a call that combines `ENABLED` with a
+        // primed argument.
         self.definitions.enabled_formulas += 1;
-        // The compiler tracks the inputs that each expression reads, for caching. The result of `ENABLED` depends only on the unprimed
-        // ones.
+        // The compiler tracks the inputs that each expression reads, for caching. The result of `ENABLED`
+        // depends only on the unprimed ones.
         let (action, inputs) = self.with_inputs(|it| it.relation(action, Position::Enabled));
         let unprimed_inputs: Vec<Input> = inputs.into_iter().filter(|it| !self.is_primed(*it)).collect();
         self.inputs.extend(unprimed_inputs);
         let primed: Vec<usize> = self.primed.values().copied().collect();
         Box::new(move |m| {
             let saved_next_values: Vec<_> = primed.iter().map(|slot| m.slots[*slot].take()).collect();
-            // Without a target state, `has_assigned_all` stays false, as TLC never treats the state of an `ENABLED` as complete.
+            // Without a target state, `has_assigned_all` stays false, as TLC never treats the state of an
+            // `ENABLED` as complete.
             let target = m.target.take();
             let trail_length = m.assigned.len();
-            // Cached values that depend on assignments are valid for one `version`, so a new version invalidates them.
+            // Cached values that depend on assignments are valid for one `version`, so a new version
+            // invalidates them.
             m.version += 1;
             // One step is enough, so the first one ends the enumeration with a pseudo-error.
             let result = action.run(m, &mut |_| Err(Stop::Enabled.into()));
@@ -247,8 +257,8 @@ impl Relation {
         }
     }
 
-    /// Calls `then` for each assignment that satisfies the relation. After an error, `m.entered` still has the enclosing actions, for the
-    /// error message.
+    /// Calls `then` for each assignment that satisfies the relation. After an error, `m.entered` still has
+    /// the enclosing actions, for the error message.
     #[inline]
     pub(super) fn run(&self, m: &mut Machine, then: Continuation<'_>) -> EvalResult<()> {
         conjunction(self.conjuncts(), m, then)
@@ -312,7 +322,8 @@ impl Relation {
     }
 }
 
-/// Takes tests and plain assignments in a loop. Only a conjunct that branches needs the rest as a continuation.
+/// Takes tests and plain assignments in a loop. Only a conjunct that branches needs the rest as a
+/// continuation.
 fn conjunction(mut parts: &[Relation], m: &mut Machine, then: Continuation<'_>) -> EvalResult<()> {
     let trail_length = m.assigned.len();
     let entered_before = m.entered.len();
@@ -354,8 +365,9 @@ fn assign(slot: usize, value: Value, m: &mut Machine) -> EvalResult<bool> {
 /// Runs the branch with this index.
 type Branch<'a> = &'a dyn Fn(usize, &mut Machine, Continuation<'_>) -> EvalResult<()>;
 
-/// Once all variables have a value, TLC stops at the first true branch. The later ones still run here, since their actions have this
-/// step too, but what they print and their errors do not count. `has_tlc_order` says whether TLC takes the branches in the same order.
+/// Once all variables have a value, TLC stops at the first true branch. The later ones still run here, since
+/// their actions have this step too, but what they print and their errors do not count. `has_tlc_order` says
+/// whether TLC takes the branches in the same order.
 fn branch_once_assigned(
     whole: &Relation,
     count: usize,
@@ -418,7 +430,8 @@ fn for_all(
     if m.has_assigned_all() {
         return for_all_once_assigned(slot, set, first, body, m, then);
     }
-    // An element stays open, on the call stack, while the rest of the action runs. Too many end the check without a verdict.
+    // An element stays open, on the call stack, while the rest of the action runs. Too many end the check
+    // without a verdict.
     if m.open_elements >= MAX_OPEN_ELEMENTS {
         return undefined(format!(r"an action within a `\A` over more than {MAX_OPEN_ELEMENTS} elements"));
     }
@@ -430,8 +443,9 @@ fn for_all(
     result
 }
 
-/// Continues [`for_all`] once all variables have a value. All true branches then have the same step, so their sites are collected, and
-/// their exponentially many combinations are not tried. The last element stays bound, for the arguments of actions.
+/// Continues [`for_all`] once all variables have a value. All true branches then have the same step, so their
+/// sites are collected, and their exponentially many combinations are not tried. The last element stays
+/// bound, for the arguments of actions.
 fn for_all_once_assigned(
     slot: usize,
     set: &Elements,

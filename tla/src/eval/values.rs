@@ -1,7 +1,8 @@
 //! The TLA+ evaluator's operations on computed values: sets, functions, sequences and division.
 //!
-//! A `Value` is reference-counted, and a set keeps its `items` sorted. An operation fails with `invalid` or a type `mismatch` if the spec is wrong
-//! and TLC would reject it too. It fails with `undefined` if this engine has no result but TLC may have one.
+//! A `Value` is reference-counted, and a set keeps its `items` sorted. An operation fails with `invalid` or a
+//! type `mismatch` if the spec is wrong and TLC would reject it too. It fails with `undefined` if this engine
+//! has no result but TLC may have one.
 use super::machine::{EvalResult, invalid, mismatch, undefined};
 use crate::{
     translate::did_you_mean,
@@ -31,7 +32,8 @@ pub(super) fn sequence(value: &Value) -> EvalResult<&[Value]> {
     if let View::Tuple(items) = value.view() { Ok(items) } else { mismatch("a sequence", value) }
 }
 
-/// Computes `one \cup other`. If the larger set gains nothing, the result shares its allocation, and is cheap to compare and to store.
+/// Computes `one \cup other`. If the larger set gains nothing, the result shares its allocation, and is cheap
+/// to compare and to store.
 pub(super) fn union(one: &Value, other: &Value) -> Value {
     let (large, small) = if one.items().len() < other.items().len() { (other, one) } else { (one, other) };
     let mut all = Vec::new();
@@ -114,7 +116,8 @@ fn outside_domain_error<T>(function: &Value, key: &Value) -> EvalResult<T> {
     }
 }
 
-/// Reports a key outside the domain of a function. `is_index_0` selects the hint for a sequence that was indexed from 0.
+/// Reports a key outside the domain of a function. `is_index_0` selects the hint for a sequence that was
+/// indexed from 0.
 pub(super) fn missing_key_error<T>(key: &Value, function: &str, is_index_0: bool) -> EvalResult<T> {
     let remedy =
         if is_index_0 { "the first item has the index 1" } else { r"guard it with `… \in DOMAIN …`" };

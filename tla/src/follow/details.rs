@@ -1,5 +1,5 @@
-//! Formats the details of a trace that its spec rejects: the false condition, the JSON event, and as much of the spec's state as fits on a
-//! screen.
+//! Formats the details of a trace that its spec rejects: the false condition, the JSON event, and as much of
+//! the spec's state as fits on a screen.
 use std::sync::Arc;
 
 use serde_json::Value as Json;
@@ -14,7 +14,8 @@ pub(super) const MAX_EVENT_CHARS: usize = 300;
 const MAX_LINES: usize = 20;
 const MAX_WIDTH: usize = 140;
 
-/// Describes a rejected event, and the state before it. `state` has one value for each of the spec's `variables`.
+/// Describes a rejected event, and the state before it. `state` has one value for each of the spec's
+/// `variables`.
 pub(super) fn details(
     failing_conjunct: Option<&str>,
     event: &Json,
@@ -22,7 +23,8 @@ pub(super) fn details(
     state: &[Value],
     drops_messages: bool,
 ) -> Vec<String> {
-    // An event with a `breach` reports an error that was found during recording, so the spec has no part in it.
+    // An event with a `breach` reports an error that was found during recording, so the spec has no part in
+    // it.
     if event["breach"].is_string() {
         return Vec::new();
     }
@@ -36,7 +38,8 @@ pub(super) fn details(
         ]);
     }
     lines.push("state of the spec:".to_owned());
-    // The spec's variable `msgs` is the set of sent messages. If validation drops old ones from it, its value would mislead.
+    // The spec's variable `msgs` is the set of sent messages. If validation drops old ones from it, its value
+    // would mislead.
     let mut state: Vec<_> =
         variables.iter().zip(state).filter(|(name, _)| !drops_messages || ***name != *"msgs").collect();
     // The variables of the condition come first.
@@ -54,8 +57,8 @@ pub(super) fn details(
     lines
 }
 
-/// Formats a value on one line. Of a function that is too long, this returns the entries whose keys are among the event's arguments.
-/// For example, an event of n2 shows `log["n2"] = …` instead of all logs.
+/// Formats a value on one line. Of a function that is too long, this returns the entries whose keys are among
+/// the event's arguments. For example, an event of n2 shows `log["n2"] = …` instead of all logs.
 fn format_variable(name: &str, value: &Value, event_arguments: &[Value]) -> Vec<String> {
     let whole = format!("{name} = {value}");
     if whole.chars().count() <= MAX_WIDTH {

@@ -1,7 +1,7 @@
 //! Exports a trace as a TLA+ module, so that TLC can validate it without Synod.
 //!
-//! A trace spec is a TLA+ module that steps through a recorded run: the constant `Trace` is the sequence of events, and the variable `l`
-//! the position in it.
+//! A trace spec is a TLA+ module that steps through a recorded run: the constant `Trace` is the sequence of
+//! events, and the variable `l` the position in it.
 use std::{fmt::Write, fs, path::Path};
 
 use serde_json::Value as Json;
@@ -12,10 +12,12 @@ use super::{
 };
 use crate::{Engine, SpecDir, TlaError, value::Value};
 
-/// Writes the trace spec, the modules that it needs, and the trace as `Run.tla` and `Run.cfg` into a folder. As in
-/// [`follow`](crate::follow()), `spec` is a name such as `raft/Raft`, whose trace spec is `raft/RaftTrace.tla` in `specs`.
+/// Writes the trace spec, the modules that it needs, and the trace as `Run.tla` and `Run.cfg` into a folder.
+/// As in [`follow`](crate::follow()), `spec` is a name such as `raft/Raft`, whose trace spec is
+/// `raft/RaftTrace.tla` in `specs`.
 ///
-/// `java -cp tla2tools.jar tlc2.TLC -deadlock Run` accepts the trace by finding the invariant `TraceNotAccepted` violated.
+/// `java -cp tla2tools.jar tlc2.TLC -deadlock Run` accepts the trace by finding the invariant
+/// `TraceNotAccepted` violated.
 ///
 /// # Errors
 /// The folder cannot be written, or the trace has a number that is too large for TLC.

@@ -1,7 +1,7 @@
 //! Speeds up trace validation by specialising the next-state relation to the events of one action.
 //!
-//! The relation steps through a recorded run, whose current event is `Trace[l]`, and has a disjunct for each action. Those of other actions
-//! are removed once, so that they are neither compiled nor tried:
+//! The relation steps through a recorded run, whose current event is `Trace[l]`, and has a disjunct for each
+//! action. Those of other actions are removed once, so that they are neither compiled nor tried:
 //!
 //! ```text
 //! (Trace[l].action = "Send" /\ A) \/ (Trace[l].action = "Drop" /\ B)    becomes, for Send,    TRUE /\ A
@@ -42,7 +42,8 @@ fn narrow_unless_false(formula: &Expr, action: &str) -> Option<Expr> {
 /// Returns whether this is `Trace[l].action`.
 fn is_current_action_field(expr: &Expr) -> bool {
     let is_variable = |expr: &Expr, name: &str| matches!(expr, Expr::Var(it) if **it == *name);
-    // Both `f[x]` and `r.field` are function applications (`FnApp`). `unshared` strips the wrappers for caching.
+    // Both `f[x]` and `r.field` are function applications (`FnApp`). `unshared` strips the wrappers for
+    // caching.
     let Expr::FnApp(event, field) = expr.unshared() else { return false };
     matches!(&**field, Expr::Lit(Literal::Str(it)) if **it == *"action")
         && matches!(event.unshared(), Expr::FnApp(trace, index) if is_variable(trace, TRACE) && is_variable(index, "l"))

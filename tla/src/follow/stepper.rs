@@ -1,7 +1,8 @@
 //! Validates a recorded run against a trace spec, one event at a time.
 //!
-//! The spec reads the events from its constant `Trace`, at the position in its variable `l`. An event may leave the spec a choice, so
-//! `Stepper` keeps all states that fit the events so far. The run is rejected when none is left.
+//! The spec reads the events from its constant `Trace`, at the position in its variable `l`. An event may
+//! leave the spec a choice, so `Stepper` keeps all states that fit the events so far. The run is rejected
+//! when none is left.
 use std::collections::{BTreeMap, HashMap, HashSet};
 
 use serde_json::Value as Json;
@@ -51,8 +52,8 @@ pub(super) enum StepOutcome {
 /// The invariant by which TLC finds the end of a trace.
 const NOT_ACCEPTED: &str = "TraceNotAccepted";
 
-/// After this many events, the state is tidied, and messages that no later event handles are forgotten. An action that adds to a set copies
-/// it, so sets have to stay small.
+/// After this many events, the state is tidied, and messages that no later event handles are forgotten. An
+/// action that adds to a set copies it, so sets have to stay small.
 const FORGET_EVERY: usize = 8;
 
 /// The engine gives up after `STATES_PER_EVENT` states for each event of a trace, and `EXTRA_STATES` more.
@@ -66,7 +67,8 @@ impl<'a> Stepper<'a> {
         events: &[Json],
     ) -> Result<Self, TlaError> {
         let mut evaluator = Evaluator::new(model, Budget::new(Limits::of_memory(Options::default().memory)));
-        // The reader converts JSON to TLA+ values, which have no null. An array becomes a set in a constant, and a sequence in an event.
+        // The reader converts JSON to TLA+ values, which have no null. An array becomes a set in a constant,
+        // and a sequence in an event.
         let mut json_reader = Reader::default();
         for (name, json) in spec.constants {
             evaluator.define(
@@ -85,8 +87,8 @@ impl<'a> Stepper<'a> {
             }
         }
         let invariants = model.spec.invariants.iter().filter(|(name, _)| **name != *NOT_ACCEPTED);
-        // `extra_definitions` has the optional operators that the trace spec defines. By defining `OnlyReceived`, a spec declares that it
-        // reads `msgs` only to receive a message.
+        // `extra_definitions` has the optional operators that the trace spec defines. By defining
+        // `OnlyReceived`, a spec declares that it reads `msgs` only to receive a message.
         let may_forget = model.extra_definitions.contains_key(ONLY_RECEIVED);
         let msgs_variable = model.spec.vars.iter().position(|name| **name == *"msgs").filter(|_| may_forget);
         // An event's field `m` is the message that it handles.
@@ -128,8 +130,8 @@ impl<'a> Stepper<'a> {
         }
     }
 
-    /// Validates the events from this index on. `on_states` receives the states before each event, and those after the last one.
-    /// The result is `Stuck` at the first event that no state fits, or else `Reached`.
+    /// Validates the events from this index on. `on_states` receives the states before each event, and those
+    /// after the last one. The result is `Stuck` at the first event that no state fits, or else `Reached`.
     pub(super) fn run(
         &mut self,
         mut fitting: Vec<State>,
@@ -161,7 +163,8 @@ impl<'a> Stepper<'a> {
         Ok(ValidationEnd::Reached { states: state_count as u64 })
     }
 
-    /// Applies the event at this index. A state that violates a property does not fit, since the code may be in another one.
+    /// Applies the event at this index. A state that violates a property does not fit, since the code may be
+    /// in another one.
     pub(super) fn step(&mut self, before: &[State], event_index: usize) -> Result<StepOutcome, TlaError> {
         let mut all = Vec::new();
         for state in before {
@@ -178,7 +181,8 @@ impl<'a> Stepper<'a> {
         Ok(broken.filter(|_| fitting.is_empty()).unwrap_or(StepOutcome::To(fitting)))
     }
 
-    /// Finds a step that the spec would take if `event` were at this index, and returns the states before and after it.
+    /// Finds a step that the spec would take if `event` were at this index, and returns the states before and
+    /// after it.
     pub(super) fn try_instead<'s>(
         &mut self,
         before: &'s [State],
@@ -196,7 +200,8 @@ impl<'a> Stepper<'a> {
         step
     }
 
-    /// Describes a false conjunct of the next-state relation. That needs a translation which quotes the source text.
+    /// Describes a false conjunct of the next-state relation. That needs a translation which quotes the
+    /// source text.
     pub(super) fn failing_in_step(&mut self, state: &State, next: Option<&State>) -> Option<String> {
         let keeps_source_text = true;
         let formula = self.spec.translate(keeps_source_text).ok()?.spec.next?;
@@ -221,7 +226,8 @@ impl<'a> Stepper<'a> {
 
     fn successors(&mut self, state: &State, event_index: usize) -> Result<Vec<State>, TlaError> {
         let event = &self.trace.items()[event_index];
-        // The field `breach` reports an error that was found while the run was recorded, so no step fits such an event.
+        // The field `breach` reports an error that was found while the run was recorded, so no step fits such
+        // an event.
         let (Some(action), None) = (event.field("action").and_then(Value::as_str), event.field("breach"))
         else {
             return Ok(Vec::new());
@@ -277,7 +283,8 @@ impl<'a> Stepper<'a> {
         let of_action = self.evaluator.failed_action().map(|it| &model.actions[it].at);
         // The error points to the named definition, or else to the action that failed, or else to the model.
         let location = name.and_then(|it| model.places.get(it)).or(of_action).unwrap_or(&model.at);
-        // A spec is invalid if TLC would reject it too. Any other spec error may be a limitation of this engine.
+        // A spec is invalid if TLC would reject it too. Any other spec error may be a limitation of this
+        // engine.
         match stop.into_spec_error(name, location) {
             Ok(it) if it.is_invalid => {
                 self.spec.spec_error(format!("{}:{}: {}", it.at.file, it.at.line, it.what))

@@ -13,11 +13,12 @@ use crate::{
 /// The constant of every trace spec that holds the events.
 pub(super) const TRACE: &str = "Trace";
 
-/// A trace spec defines this name to promise that it reads `msgs`, the set of sent messages, only to check that a received message was
-/// sent. Validation may then drop old messages from that set.
+/// A trace spec defines this name to promise that it reads `msgs`, the set of sent messages, only to check
+/// that a received message was sent. Validation may then drop old messages from that set.
 pub(super) const ONLY_RECEIVED: &str = "OnlyReceived";
 
-/// An action that a trace spec may define to drop what no later event depends on. It is not part of the spec's behaviours.
+/// An action that a trace spec may define to drop what no later event depends on. It is not part of the
+/// spec's behaviours.
 pub(super) const TIDY: &str = "Tidy";
 
 /// The files of a trace spec, and the values that the caller gives to its constants.
@@ -36,7 +37,8 @@ impl<'a> TraceSpec<'a> {
         TraceSpec { module, tla, cfg, constants }
     }
 
-    /// Translates the spec for the evaluator. With `keeps_source_text`, conditions keep their text, so that a rejection can quote them.
+    /// Translates the spec for the evaluator. With `keeps_source_text`, conditions keep their text, so that a
+    /// rejection can quote them.
     pub(super) fn translate(&self, keeps_source_text: bool) -> Result<TranslatedModel, TlaError> {
         let supplied_constants: Vec<&str> =
             self.constants.iter().map(|(name, _)| *name).chain([TRACE]).collect();
@@ -66,7 +68,8 @@ impl<'a> TraceSpec<'a> {
 
 /// Converts an error of the translation. An unsupported construct is reported as a mistake in the trace spec.
 pub(super) fn to_tla_error(spec_error: SpecError) -> TlaError {
-    // Unless `is_invalid` already blames the spec, `what` names an unsupported construct. `at` is the source location.
+    // Unless `is_invalid` already blames the spec, `what` names an unsupported construct. `at` is the source
+    // location.
     let what = format!("trace validation does not support {}", spec_error.what);
     let mistake = if spec_error.is_invalid { spec_error } else { spec_error.at.invalid(what) };
     let why_tlc_is_unavailable = None;

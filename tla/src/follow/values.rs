@@ -1,4 +1,5 @@
-//! Converts the JSON of a recorded run's events and of a spec's constants to TLA+ values, for trace validation.
+//! Converts the JSON of a recorded run's events and of a spec's constants to TLA+ values, for trace
+//! validation.
 use std::collections::HashMap;
 
 use serde_json::Value as Json;
@@ -22,7 +23,8 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Arrays become sequences, objects records, and `{"$set": […]}` a set. A null, a float or too large an integer gives `None`.
+    /// Arrays become sequences, objects records, and `{"$set": […]}` a set. A null, a float or too large an
+    /// integer gives `None`.
     pub(super) fn value(&mut self, json: &'a Json) -> Option<Value> {
         Some(match json {
             Json::Null => return None,

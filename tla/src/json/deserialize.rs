@@ -1,7 +1,9 @@
-//! A serde `Deserializer` for TLA+ values, by which a test driver reads arguments and variables into its own Rust types.
+//! A serde `Deserializer` for TLA+ values, by which a test driver reads arguments and variables into its own
+//! Rust types.
 //!
-//! A detour through JSON would lose maps: a function on `1..n` or on no keys is also a sequence, and a key may be a tuple. Here the target
-//! Rust type decides whether such a value is a map or a sequence. A model value of the cfg (`View::Model`) is read as its name.
+//! A detour through JSON would lose maps: a function on `1..n` or on no keys is also a sequence, and a key
+//! may be a tuple. Here the target Rust type decides whether such a value is a map or a sequence. A model
+//! value of the cfg (`View::Model`) is read as its name.
 use serde::{
     Deserializer,
     de::{
@@ -66,7 +68,8 @@ impl<'de> Deserializer<'de> for ValueDeserializer {
         visitor.visit_string(super::key_text(&self.0))
     }
 
-    /// TLA+ has no null, so a string or model value named `null`, `nil` or `none`, in any letter case, stands for `None`.
+    /// TLA+ has no null, so a string or model value named `null`, `nil` or `none`, in any letter case, stands
+    /// for `None`.
     fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
         match self.0.view() {
             View::Str(name) | View::Model(name) if is_null(name) => visitor.visit_none(),

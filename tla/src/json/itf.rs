@@ -1,7 +1,8 @@
 //! Writes values in the Informal Trace Format (ITF) of Apalache's ADR-015.
 //!
-//! ITF has lists, records and maps, which are all functions in TLA+. A typed reader needs one form for a variable, but a map may be empty
-//! in one state, and have the keys `1..n` in the next. So a `Layout` first sees all values of a variable, and then writes them.
+//! ITF has lists, records and maps, which are all functions in TLA+. A typed reader needs one form for a
+//! variable, but a map may be empty in one state, and have the keys `1..n` in the next. So a `Layout` first
+//! sees all values of a variable, and then writes them.
 use std::collections::{BTreeMap, HashSet};
 
 use serde_json::{Value as Json, json};

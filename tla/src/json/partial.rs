@@ -1,7 +1,8 @@
 //! Compares JSON that describes only a part of a TLA+ value.
 //!
-//! An object may leave out fields and keys, but an empty one stands for an empty function. A set or a sequence has all its elements. `null`
-//! also stands for an empty collection, because Go writes a nil slice or map so.
+//! An object may leave out fields and keys, but an empty one stands for an empty function. A set or a
+//! sequence has all its elements. `null` also stands for an empty collection, because Go writes a nil slice
+//! or map so.
 use std::iter;
 
 use serde_json::Value as Json;
@@ -46,8 +47,8 @@ fn may_be_partial(json: &Json) -> bool {
     }
 }
 
-/// Returns each key of a function that the JSON has too, with both values. Returns `None` unless both are functions, and only an object
-/// may have other keys.
+/// Returns each key of a function that the JSON has too, with both values. Returns `None` unless both are
+/// functions, and only an object may have other keys.
 pub(crate) fn parts<'a>(json: &'a Json, value: &'a Value) -> Option<Vec<(Value, &'a Json, &'a Value)>> {
     if !value.is_function() {
         return None;

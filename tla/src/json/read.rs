@@ -1,4 +1,5 @@
-//! Compares JSON with a TLA+ value. Plain JSON is ambiguous, so the value decides what a string, an array or an object means.
+//! Compares JSON with a TLA+ value. Plain JSON is ambiguous, so the value decides what a string, an array or
+//! an object means.
 //!
 //! | JSON | stands for |
 //! |---|---|
@@ -44,7 +45,8 @@ pub(crate) fn json_matches(json: &Json, value: &Value) -> bool {
     }
 }
 
-/// The outermost part of a JSON value, with the forms of the Informal Trace Format (ITF), such as `#set`, recognised.
+/// The outermost part of a JSON value, with the forms of the Informal Trace Format (ITF), such as `#set`,
+/// recognised.
 pub(crate) enum Form<'a> {
     Null,
     Bool(bool),
@@ -162,12 +164,14 @@ fn perfect_matching(json_items: &[&Json], values: &[Value]) -> Option<Vec<usize>
     match_elements(json_items, values).ok()?.into_iter().collect()
 }
 
-/// Gives each JSON a value of its own, and returns the index of the JSON for each value. The error is the first JSON that gets none.
+/// Gives each JSON a value of its own, and returns the index of the JSON for each value. The error is the
+/// first JSON that gets none.
 pub(crate) fn match_elements<'a>(
     json_items: &[&'a Json],
     values: &[Value],
 ) -> Result<Vec<Option<usize>>, &'a Json> {
-    // Each JSON is compared only with the values of the same hash, so that large sets do not take quadratic time.
+    // Each JSON is compared only with the values of the same hash, so that large sets do not take quadratic
+    // time.
     let unkeyed_mask = values.iter().fold(0, |levels, it| levels | unkeyed_levels(it));
     let mut values_by_hash: HashMap<u64, Vec<usize>> = HashMap::new();
     for (index, value) in values.iter().enumerate() {
@@ -187,7 +191,8 @@ pub(crate) fn match_elements<'a>(
     Ok(matching.partners)
 }
 
-/// Returns whether JSON and values can be paired one to one by any comparison. No hash helps here, so the time is quadratic.
+/// Returns whether JSON and values can be paired one to one by any comparison. No hash helps here, so the
+/// time is quadratic.
 pub(crate) fn can_pair(json_items: &[Json], values: &[Value], fits: &dyn Fn(&Json, &Value) -> bool) -> bool {
     if json_items.len() != values.len() {
         return false;
@@ -228,10 +233,11 @@ impl Matching<'_> {
     }
 }
 
-/// Returns a mask whose bit n is set if the hash must ignore keys and positions at depth n, since JSON has several ways to write them.
+/// Returns a mask whose bit n is set if the hash must ignore keys and positions at depth n, since JSON has
+/// several ways to write them.
 ///
-/// For `<<{1, 2}, {3}>>` the mask is `0b10`: the order of the tuple matters, and that within its sets does not. The hash functions rotate
-/// the mask as they descend, so that bit 0 is always about the current depth.
+/// For `<<{1, 2}, {3}>>` the mask is `0b10`: the order of the tuple matters, and that within its sets does
+/// not. The hash functions rotate the mask as they descend, so that bit 0 is always about the current depth.
 fn unkeyed_levels(value: &Value) -> u64 {
     let has_one_json_form = |key: &Value| match key.view() {
         View::Int(number) => number != 0,

@@ -1,8 +1,10 @@
-//! Prepares a liveness check: negates a temporal property, and splits the negation into cases that are searched for one by one.
+//! Prepares a liveness check: negates a temporal property, and splits the negation into cases that are
+//! searched for one by one.
 //!
-//! The search for a violating cycle needs a tableau, which can be exponential in its formula. Each disjunct therefore gets a search of its
-//! own, and conjuncts such as `[]<>p` and `<>[]p` become conditions on the cycle, which need no tableau. For example, the property `[]p /\
-//! []<>q` gives two cases: the formula `<>~p`, and the condition `<>[]~q`.
+//! The search for a violating cycle needs a tableau, which can be exponential in its formula. Each disjunct
+//! therefore gets a search of its own, and conjuncts such as `[]<>p` and `<>[]p` become conditions on the
+//! cycle, which need no tableau. For example, the property `[]p /\ []<>q` gives two cases: the formula
+//! `<>~p`, and the condition `<>[]~q`.
 //!
 //! The leaves of a formula are state predicates (`State`) and action predicates (`Step`).
 

@@ -1,13 +1,15 @@
-//! The liveness checker's search for a fair strongly connected component in the product of state graph and tableau.
+//! The liveness checker's search for a fair strongly connected component in the product of state graph and
+//! tableau.
 //!
 //! A move is an edge of the product. Fairness is a list of Streett conditions `[]<>trigger => []<>response`.
-//! Triggers and responses are atoms: formulas that are true or false of a single move. A node's `location` is its state of the tableau,
-//! whose `obligations` are the formulas that must hold from there on. The `Meter` charges work and memory to the search's budget.
+//! Triggers and responses are atoms: formulas that are true or false of a single move. A node's `location` is
+//! its state of the tableau, whose `obligations` are the formulas that must hold from there on. The `Meter`
+//! charges work and memory to the search's budget.
 //!
-//! A cycle can take every move of a component, so a component is fair if it fulfils every eventuality `<>f` and has a
-//! response to each of its triggers. If a response is missing, a smaller cycle may still avoid the trigger:
-//! the search bans the trigger's moves and splits the component again. The refinement is from Emerson and
-//! Lei, "Modalities for Model Checking: Branching Time Logic Strikes Back" (1987).
+//! A cycle can take every move of a component, so a component is fair if it fulfils every eventuality `<>f`
+//! and has a response to each of its triggers. If a response is missing, a smaller cycle may still avoid the
+//! trigger: the search bans the trigger's moves and splits the component again. The refinement is from
+//! Emerson and Lei, "Modalities for Model Checking: Branching Time Logic Strikes Back" (1987).
 
 use super::cases::{FALSE, TRUE};
 use super::product::{BfsTree, Cursor, Product};
@@ -19,8 +21,9 @@ pub(super) struct Component<'a> {
     pub banned: Vec<&'a Formula>,
 }
 
-// `marks` is scratch space with an entry for each node, which says whether the node is in the set under examination. Every mark is
-// OUTSIDE between operations. During a split, INSIDE means unvisited, and a node on the stack has its height as its mark.
+// `marks` is scratch space with an entry for each node, which says whether the node is in the set under
+// examination. Every mark is OUTSIDE between operations. During a split, INSIDE means unvisited, and a node
+// on the stack has its height as its mark.
 const OUTSIDE: usize = 0;
 const INSIDE: usize = usize::MAX;
 
@@ -59,7 +62,8 @@ pub(super) fn nearest_fair<'a, B: Budget>(
             }
         }
     }
-    // From here on, a mark is the number of the node's fair component, from 1. `tree.nodes` lists the nearest nodes first.
+    // From here on, a mark is the number of the node's fair component, from 1. `tree.nodes` lists the nearest
+    // nodes first.
     for (index, component) in fair.iter().enumerate() {
         mark(&mut marks, component, index + 1);
     }
@@ -77,7 +81,8 @@ enum ComponentFairness<'a> {
     Avoid(Vec<&'a Formula>),
 }
 
-/// Decides whether a cycle through all moves of the component is fair. Exactly its nodes must be marked INSIDE.
+/// Decides whether a cycle through all moves of the component is fair. Exactly its nodes must be marked
+/// INSIDE.
 fn classify<'a, B: Budget>(
     product: &Product<'a>,
     component: &Component<'a>,
@@ -128,8 +133,9 @@ fn split<'a, B: Budget>(
     meter: &mut Meter<'_, B>,
 ) -> Result<(), B::Error> {
     nodes.clone().for_each(|node| marks[node] = INSIDE);
-    // `path` replaces recursion: it has each node of the depth-first path, with a cursor at that node's next move.
-    // The stack holds the nodes of unfinished components, and each boundary is the height at which one starts.
+    // `path` replaces recursion: it has each node of the depth-first path, with a cursor at that node's next
+    // move. The stack holds the nodes of unfinished components, and each boundary is the height at which one
+    // starts.
     let (mut path, mut stack, mut boundaries) = (Vec::new(), Vec::new(), Vec::new());
     for root in nodes {
         if marks[root] == INSIDE {

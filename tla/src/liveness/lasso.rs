@@ -1,16 +1,17 @@
-//! Builds the cycle of a liveness counterexample, within a fair strongly connected component of the product of state graph and tableau.
+//! Builds the cycle of a liveness counterexample, within a fair strongly connected component of the product
+//! of state graph and tableau.
 //!
-//! The cycle must fulfil each eventuality `<>f` of the tableau, and each fairness condition `[]<>trigger => []<>response`. Finding the
-//! shortest one is NP-hard, so the walk is greedy: it goes to the nearest edge (`Move`) that meets an open obligation, and returns to its
-//! start when none is left.
+//! The cycle must fulfil each eventuality `<>f` of the tableau, and each fairness condition
+//! `[]<>trigger => []<>response`. Finding the shortest one is NP-hard, so the walk is greedy: it goes to the
+//! nearest edge (`Move`) that meets an open obligation, and returns to its start when none is left.
 
 use super::cases::TRUE;
 use super::components::Component;
 use super::product::{Cursor, Move, Product};
 use super::{Budget, Lasso, Meter};
 
-/// Lists the states of a fair cycle that starts at the node `entry`. A move's `state` is the spec's state that it leaves, and its
-/// `target` is the product's node at which it arrives.
+/// Lists the states of a fair cycle that starts at the node `entry`. A move's `state` is the spec's state
+/// that it leaves, and its `target` is the product's node at which it arrives.
 pub(super) fn cycle<B: Budget>(
     product: &Product<'_>,
     component: &Component<'_>,
@@ -18,7 +19,8 @@ pub(super) fn cycle<B: Budget>(
     meter: &mut Meter<'_, B>,
 ) -> Result<Vec<usize>, B::Error> {
     let mut walk: Vec<Move> = Vec::new();
-    // A node of the product pairs a state with a location of the tableau, which lists the formulas that still have to hold.
+    // A node of the product pairs a state with a location of the tableau, which lists the formulas that still
+    // have to hold.
     let fulfils = |eventuality, step: &Move| !product.location(step.target).obligations.contains(eventuality);
     loop {
         // Obligations are listed anew for each leg, because even the way back can pass a new trigger.
@@ -56,11 +58,12 @@ fn shortest_path_to_goal<B: Budget>(
     is_goal: impl Fn(&Move) -> bool,
     meter: &mut Meter<'_, B>,
 ) -> Result<Vec<Move>, B::Error> {
-    // The entry of a node outside the component stays `None`. Vectors are allocated and freed through `meter`, which enforces the limits
-    // on memory and work.
+    // The entry of a node outside the component stays `None`. Vectors are allocated and freed through
+    // `meter`, which enforces the limits on memory and work.
     let mut seen = meter.filled(None, product.size())?;
     component.nodes.iter().for_each(|&node| seen[node] = Some(node == start));
-    // Each entry of this breadth-first queue has a move, and the index of the entry that precedes it on its path.
+    // Each entry of this breadth-first queue has a move, and the index of the entry that precedes it on its
+    // path.
     let mut queue: Vec<(Move, Option<usize>)> = Vec::new();
     let (mut node, mut parent) = (start, None);
     loop {
@@ -93,7 +96,8 @@ fn shortest_path_to_goal<B: Budget>(
 }
 
 impl Lasso {
-    /// Joins a path to a cycle that starts at the path's last state, and writes the behaviour in fewest states.
+    /// Joins a path to a cycle that starts at the path's last state, and writes the behaviour in fewest
+    /// states.
     pub(super) fn new(mut states: Vec<usize>, mut cycle: Vec<usize>) -> Self {
         cycle.dedup();
         if cycle.len() > 1 && cycle.first() == cycle.last() {

@@ -1,8 +1,9 @@
 //! The product of the state graph and a tableau, in which the liveness check looks for a counterexample.
 //!
-//! The tableau is an automaton for the behaviours that violate the property. Its states are called locations, and each has `obligations`:
-//! the formulas that the rest of the behaviour must satisfy. A node of the product is the number `location * state_count + state`. Its
-//! edges (`Move`) pair an edge of the graph with a transition whose guard holds, and are computed on demand.
+//! The tableau is an automaton for the behaviours that violate the property. Its states are called locations,
+//! and each has `obligations`: the formulas that the rest of the behaviour must satisfy. A node of the
+//! product is the number `location * state_count + state`. Its edges (`Move`) pair an edge of the graph with
+//! a transition whose guard holds, and are computed on demand.
 
 use super::Formula::{Always, And, Eventually, Not, Or, State, Step};
 use super::cases::Condition;
@@ -15,7 +16,8 @@ pub(super) struct Product<'a> {
     /// The truth of each atomic formula, by state or by edge.
     truth_tables: &'a [Vec<bool>],
     tableau: &'a Tableau<'a>,
-    /// A counterexample that meets the `trigger` of one of these infinitely often must also meet its `response` infinitely often.
+    /// A counterexample that meets the `trigger` of one of these infinitely often must also meet its
+    /// `response` infinitely often.
     pub conditions: &'a [Condition],
     state_count: usize,
 }
@@ -101,8 +103,9 @@ impl<'a> Product<'a> {
         })
     }
 
-    /// Finds the reachable nodes breadth first, and stops early at one where stuttering for ever is a counterexample. Vectors are
-    /// allocated through `meter`, which fails when the budget of memory or work runs out.
+    /// Finds the reachable nodes breadth first, and stops early at one where stuttering for ever is a
+    /// counterexample. Vectors are allocated through `meter`, which fails when the budget of memory or work
+    /// runs out.
     pub(super) fn explore<B: Budget>(&self, meter: &mut Meter<'_, B>) -> Result<BfsTree, B::Error> {
         let mut seen = meter.filled(false, self.size())?;
         let mut tree = BfsTree::default();
@@ -113,7 +116,8 @@ impl<'a> Product<'a> {
             }
             meter.tick(1)
         };
-        // The initial states and the initial location are numbered first, so a root's node, state and rank are the same number.
+        // The initial states and the initial location are numbered first, so a root's node, state and rank
+        // are the same number.
         for state in 0..self.graph.initial {
             visit(&mut tree, state, state)?;
         }

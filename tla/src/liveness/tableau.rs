@@ -1,9 +1,10 @@
 //! The automaton of a formula, after Gerth, Peled, Vardi and Wolper, "Simple On-the-fly Automatic
 //! Verification of Linear Temporal Logic" (1995).
 //!
-//! A location is the set of formulas that the rest of the behaviour must satisfy. Two laws divide these obligations between
-//! this step and the next: `[]f = f /\ next []f` and `<>f = f \/ next <>f`. The second law could postpone `f`
-//! for ever, so a cycle is accepted only if each `<>f` is absent from one of its locations.
+//! A location is the set of formulas that the rest of the behaviour must satisfy. Two laws divide these
+//! obligations between this step and the next: `[]f = f /\ next []f` and `<>f = f \/ next <>f`. The second
+//! law could postpone `f` for ever, so a cycle is accepted only if each `<>f` is absent from one of its
+//! locations.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -38,7 +39,8 @@ struct Branch<'a> {
 
 impl<'a> Tableau<'a> {
     /// Builds the tableau of a formula in which only atoms are negated.
-    /// `meter` charges the work (`tick`) and the memory (`bytes`, `push`) to the check's budget, and fails once that is spent.
+    /// `meter` charges the work (`tick`) and the memory (`bytes`, `push`) to the check's budget, and fails
+    /// once that is spent.
     pub(super) fn new<B: Budget>(formula: &'a Formula, meter: &mut Meter<'_, B>) -> Result<Self, B::Error> {
         let obligations: BTreeSet<_> =
             if let And(parts) = formula { parts.iter().collect() } else { [formula].into() };
@@ -72,7 +74,8 @@ impl<'a> Location<'a> {
         self.obligations.iter().copied().filter(|formula| matches!(formula, Eventually(_)))
     }
 
-    /// Only `[]` renews an obligation that was met, so no accepted cycle visits a location with other obligations alone.
+    /// Only `[]` renews an obligation that was met, so no accepted cycle visits a location with other
+    /// obligations alone.
     pub(super) fn may_recur(&self) -> bool {
         self.obligations.is_empty() || self.obligations.iter().any(|formula| matches!(formula, Always(_)))
     }

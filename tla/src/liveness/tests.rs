@@ -1,18 +1,20 @@
-//! Tests the liveness checker against an oracle that lists all short lassos and evaluates formulas by their definition.
+//! Tests the liveness checker against an oracle that lists all short lassos and evaluates formulas by their
+//! definition.
 //!
-//! The checker, `counterexample`, searches a state graph for a fair lasso (a path that ends in a cycle) that violates a temporal formula.
-//! Predicates are truth tables: `State(i)` holds in state `s` if `tables[i][s]`, and `Step(i)` on edge `e` if `tables[i][e]`. The numbers
-//! in a `Fairness` select tables too.
+//! The checker, `counterexample`, searches a state graph for a fair lasso (a path that ends in a cycle) that
+//! violates a temporal formula. Predicates are truth tables: `State(i)` holds in state `s` if `tables[i][s]`,
+//! and `Step(i)` on edge `e` if `tables[i][e]`. The numbers in a `Fairness` select tables too.
 //!
-//! The initial states of a `Graph` are `0..initial`. The successors of state `s` are `targets[starts[s]..starts[s + 1]]`, and include
-//! `s`.
+//! The initial states of a `Graph` are `0..initial`. The successors of state `s` are
+//! `targets[starts[s]..starts[s + 1]]`, and include `s`.
 
 use super::Formula::{And, Or, State, Step};
 use super::*;
 
 const SEEDS: u64 = 800;
 
-/// A random model has nine truth tables: three state predicates, then three actions, and then the states that enable each action.
+/// A random model has nine truth tables: three state predicates, then three actions, and then the states that
+/// enable each action.
 const FIRST_ACTION_TABLE: usize = 3;
 const FIRST_ENABLED_TABLE: usize = 6;
 
@@ -30,8 +32,8 @@ fn a_cycle_can_avoid_the_states_that_enable_a_strongly_fair_action() {
 
 #[test]
 fn random_models_agree_with_the_oracle() {
-    // This counts the models without a counterexample, with a proper cycle, and with one that ends in stuttering. All three must be
-    // common.
+    // This counts the models without a counterexample, with a proper cycle, and with one that ends in
+    // stuttering. All three must be common.
     let mut outcomes = [0; 3];
     for seed in 0..SEEDS {
         let model = ModelGenerator(seed).model();
@@ -93,12 +95,14 @@ struct Model {
     max_bytes: usize,
 }
 
-/// Builds a cycle of `len` states, in which weak fairness forbids stopping. `State(i)` holds in state `i`, for `i` below 32.
+/// Builds a cycle of `len` states, in which weak fairness forbids stopping. `State(i)` holds in state `i`,
+/// for `i` below 32.
 fn ring(len: usize, property: Formula) -> Model {
     let targets = (0..len).flat_map(|s| [s as u32, ((s + 1) % len) as u32]).collect();
     let graph = Graph { initial: 1, starts: (0..=len).map(|s| 2 * s).collect(), targets };
     let mut tables: Vec<Vec<_>> = (0..32).map(|i| (0..len).map(|s| s == i).collect()).collect();
-    // The fair action is enabled in every state. Of the two edges of a state, the first stutters, and the second takes the action.
+    // The fair action is enabled in every state. Of the two edges of a state, the first stutters, and the
+    // second takes the action.
     let (enabled, taken) = (tables.len(), tables.len() + 1);
     tables.extend([vec![true; len], [false, true].repeat(len)]);
     let fairness = vec![Fairness { is_weak: true, enabled, taken }];

@@ -1,4 +1,5 @@
-//! The accesses of a line to the state, and an index that finds the overlapping accesses of other lines in constant time.
+//! The accesses of a line to the state, and an index that finds the overlapping accesses of other lines in
+//! constant time.
 use std::collections::{BTreeMap, HashMap};
 
 use super::{
@@ -11,7 +12,8 @@ use crate::{
     value::{Value, mix},
 };
 
-/// A lookup visits each group of its variable. Beyond this many, new accesses count as overlapping everything.
+/// A lookup visits each group of its variable. Beyond this many, new accesses count as overlapping
+/// everything.
 const MAX_GROUPS: usize = 200;
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -24,7 +26,8 @@ pub(super) struct Access {
     pattern: Pattern,
     /// The digest of the element, if a step has shown it.
     pub(super) element: Option<u64>,
-    /// Whether this is a guard that all steps of the line share, so that it cannot allow further ones once it holds.
+    /// Whether this is a guard that all steps of the line share, so that it cannot allow further ones once it
+    /// holds.
     pub(super) is_common_guard: bool,
 }
 

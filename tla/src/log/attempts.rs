@@ -1,7 +1,9 @@
-//! Decides whether some behaviour has the lines of all logs, by running the `Search` with one strategy after another.
+//! Decides whether some behaviour has the lines of all logs, by running the `Search` with one strategy after
+//! another.
 //!
-//! No strategy suits every spec, so each first gets a little work, and then ten times as much. Between the two rounds, relaxed specs are
-//! tried. One of those may reject the logs without the variables that make the search large.
+//! No strategy suits every spec, so each first gets a little work, and then ten times as much. Between the
+//! two rounds, relaxed specs are tried. One of those may reject the logs without the variables that make the
+//! search large.
 use std::{collections::BTreeSet, rc::Rc};
 
 use super::{
@@ -19,7 +21,8 @@ const THOROUGH: usize = 10;
 /// A search may do this much work for each state of `max_states`, and for each line that fits.
 const WORK_PER_STATE: usize = 3;
 const WORK_PER_LINE: usize = 150;
-/// A short detour soon gives way to one before an earlier line, where an endless action such as a tick may be needed.
+/// A short detour soon gives way to one before an earlier line, where an endless action such as a tick may be
+/// needed.
 const SHORT_DETOUR: usize = 32;
 
 pub(super) struct Attempts<'a> {
@@ -80,7 +83,8 @@ impl<'a> Attempts<'a> {
             _ => {}
         }
 
-        // Lines that commute pass through other states in another order. So only a search without pruning proves a violation.
+        // Lines that commute pass through other states in another order. So only a search without pruning
+        // proves a violation.
         if self.all_rounds(!checks_properties)? == Ending::Exhausted {
             return Ok(Finding::DoesNotFit);
         }
@@ -204,7 +208,8 @@ impl<'a> Attempts<'a> {
         Ok(ending)
     }
 
-    /// Looks for a rejection that needs no variable that unlogged actions change, and then for one that needs no contended one either.
+    /// Looks for a rejection that needs no variable that unlogged actions change, and then for one that needs
+    /// no contended one either.
     fn rejecting_relaxation(&self) -> Result<Option<Self>, LogError> {
         let names = &self.stepper.evaluator.model.spec.vars;
         let mut candidates =
@@ -226,7 +231,8 @@ impl<'a> Attempts<'a> {
         Ok(None)
     }
 
-    /// Prepares the attempts under a stepper's relaxation, to which it adds each variable that depends on something unknown.
+    /// Prepares the attempts under a stepper's relaxation, to which it adds each variable that depends on
+    /// something unknown.
     fn relaxed(&self, run: Run, mut stepper: Stepper<'a>) -> Result<Self, LogError> {
         loop {
             let actions = run.actions().into_iter().chain([&None]);

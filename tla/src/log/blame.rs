@@ -1,7 +1,9 @@
-//! Explains why a TLA+ spec rejects a line of a program's log, by quoting the spec. The explanation never decides a verdict.
+//! Explains why a TLA+ spec rejects a line of a program's log, by quoting the spec. The explanation never
+//! decides a verdict.
 //!
-//! The search takes each path through the action from each possible state, and assigns variables as the evaluator does. Every path ends
-//! at a false conjunct or in a state other than the logged one, and the path that gets furthest is reported.
+//! The search takes each path through the action from each possible state, and assigns variables as the
+//! evaluator does. Every path ends at a false conjunct or in a state other than the logged one, and the path
+//! that gets furthest is reported.
 //!
 //! For example, if the log has `Withdraw(5)` at a balance of 3, and the spec has
 //! `Withdraw(n) == balance >= n /\ balance' = balance - n`, then the report (`RejectedLine`) says:
@@ -10,8 +12,8 @@
 //! false in Withdraw: balance >= n, which is 3 >= 5
 //! ```
 //!
-//! The searched formula is the next-state relation, which the module `narrow` has specialised to the logged action. That module inserts
-//! `Expr::HostQuery` nodes, which read the line's arguments and variables.
+//! The searched formula is the next-state relation, which the module `narrow` has specialised to the logged
+//! action. That module inserts `Expr::HostQuery` nodes, which read the line's arguments and variables.
 use std::{cmp::Reverse, iter};
 
 use serde_json::Value as Json;
@@ -39,8 +41,8 @@ use crate::{
 /// The search compiles each conjunct that it visits, so it settles for the best path after this many.
 const MAX_VISITS: usize = 300_000;
 
-/// Explains why none of the states `before` allows a line. `stepper` is the validator that rejected it, and lends its evaluator. In
-/// `model`, the conditions carry their source text (`Expr::Quoted`).
+/// Explains why none of the states `before` allows a line. `stepper` is the validator that rejected it, and
+/// lends its evaluator. In `model`, the conditions carry their source text (`Expr::Quoted`).
 pub(super) fn explain_line(
     stepper: &mut Stepper<'_>,
     model: &TranslatedModel,
@@ -53,7 +55,8 @@ pub(super) fn explain_line(
         .compile(|compiler| narrowed_formula(line.action.as_deref(), model, &stepper.queries, compiler));
     let (formula, _) = stepper.relaxation.apply(formula, &model.spec.vars, line.action.is_none());
     let mut search = Search::new(stepper, model, line);
-    // `line.action` is `None` for the initial state. No state precedes it, so the search starts from an empty one.
+    // `line.action` is `None` for the initial state. No state precedes it, so the search starts from an empty
+    // one.
     for state in before.iter().map(|it| &it.state[..]).chain(line.action.is_none().then_some(&[][..])) {
         // The evaluator's first slots hold the current and the next value of each variable.
         search.evaluator.machine.slots[..2 * model.spec.vars.len()].fill(None);
@@ -78,7 +81,8 @@ pub(super) fn explain_line(
     (score, RejectedLine { log: None, line: line.number, why, details, state: state_text(model, &state) })
 }
 
-/// Explains a line after which every possible state has violated some property. A property that all of them violate is preferred.
+/// Explains a line after which every possible state has violated some property. A property that all of them
+/// violate is preferred.
 pub(super) fn explain_violation(
     stepper: &mut Stepper<'_>,
     model: &TranslatedModel,
@@ -86,8 +90,8 @@ pub(super) fn explain_violation(
     states: &[PossibleState],
 ) -> RejectedLine {
     let formulas = properties(&model.spec);
-    // Each entry is one conjunct with its property's name, and its index is the key in a state's `violations`. The states need not
-    // violate the same conjunct of a property.
+    // Each entry is one conjunct with its property's name, and its index is the key in a state's
+    // `violations`. The states need not violate the same conjunct of a property.
     let property_name = |index: usize| formulas[index].0;
     let is_violated_in_all = |index: usize| {
         states
@@ -113,8 +117,8 @@ pub(super) fn explain_violation(
     RejectedLine { log: None, line: line.number, why, details, state: state_text(model, &violation.state) }
 }
 
-/// A path is better if it reached the end with fewer wrong variables, or else reached the action with the logged arguments, or
-/// else had more true conjuncts.
+/// A path is better if it reached the end with fewer wrong variables, or else reached the action with the
+/// logged arguments, or else had more true conjuncts.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct PathScore {
     differences: Option<Reverse<usize>>,
@@ -173,7 +177,8 @@ impl<'a, 'm> Search<'a, 'm> {
         Search { evaluator, queries, model, line, state: Vec::new(), visits: 0, best: None }
     }
 
-    /// Follows each path through `formula` and then through the conjuncts in `rest`, and keeps the best explanation of a failure.
+    /// Follows each path through `formula` and then through the conjuncts in `rest`, and keeps the best
+    /// explanation of a failure.
     fn walk(
         &mut self,
         formula: &'a Expr,
@@ -292,7 +297,8 @@ impl<'a, 'm> Search<'a, 'm> {
 
     /// Describes the smallest part that makes a false formula false.
     fn explain_false(&mut self, formula: &'a Expr, mut context: Context<'a>) -> Vec<String> {
-        // `unshared` strips the wrappers that cache values. `ValueOnly` marks a part that is evaluated without assigning.
+        // `unshared` strips the wrappers that cache values. `ValueOnly` marks a part that is evaluated
+        // without assigning.
         let part = match formula.unshared() {
             Expr::Quoted(quote, body) => return self.explain_false(body, context.within(quote)),
             Expr::And(one, _) if self.is_false(one) => one,
@@ -348,7 +354,8 @@ impl<'a, 'm> Search<'a, 'm> {
 
     /// Describes a quantifier that has no value for its name.
     fn explain_empty_bound(&mut self, name: &Name, set: &'a Expr) -> Vec<String> {
-        // For `name \in S`, the bound has the source text of `S`, and says whether `S` is the same in every state.
+        // For `name \in S`, the bound has the source text of `S`, and says whether `S` is the same in every
+        // state.
         let Some(bound) = self.model.bounds.get(name) else { return Vec::new() };
         let Some(Quote { text, place, .. }) = &bound.quote else { return Vec::new() };
         let name = source_name(name);
@@ -369,8 +376,8 @@ impl<'a, 'm> Search<'a, 'm> {
         all
     }
 
-    /// `narrow` rewrites a set or a choice to `IF the line has the value THEN use it ELSE the original`. Returns that logged value, if the
-    /// line has one, and the original expression.
+    /// `narrow` rewrites a set or a choice to `IF the line has the value THEN use it ELSE the original`.
+    /// Returns that logged value, if the line has one, and the original expression.
     fn logged_and_original(&self, expr: &'a Expr) -> (Option<&'a Json>, &'a Expr) {
         match expr {
             Expr::If(condition, _, otherwise) if let Expr::HostQuery(query, _) = **condition => {
@@ -392,7 +399,8 @@ impl<'a, 'm> Search<'a, 'm> {
         }
     }
 
-    /// Returns whether a formula assigns a variable or contains the logged action. Any other formula is a guard, and is judged whole.
+    /// Returns whether a formula assigns a variable or contains the logged action. Any other formula is a
+    /// guard, and is judged whole.
     fn is_action(&self, formula: &Expr) -> bool {
         match formula {
             Expr::HostQuery(..) | Expr::AssignFromSet(_) => true,
@@ -436,7 +444,8 @@ fn difference(line: &LogLine, path: &str, json: &Json, value: &Value) -> Option<
             (Form::Array(all) | Form::Set(all), View::Set(elements))
                 if line.is_strict() || !all.iter().any(Json::is_object) =>
             {
-                // The result has the logged partner, if any, of each of the spec's elements. The error is a logged element without one.
+                // The result has the logged partner, if any, of each of the spec's elements. The error is a
+                // logged element without one.
                 match match_elements(&all.iter().collect::<Vec<_>>(), elements) {
                     Err(extra) => format!("; the log has an extra {}", abbreviated(extra)),
                     Ok(found) => format!(

@@ -1,14 +1,17 @@
-//! Finds each `CHOOSE` that only orders the terms of a fold, so that all its candidates lead to the same result:
+//! Finds each `CHOOSE` that only orders the terms of a fold, so that all its candidates lead to the same
+//! result:
 //!
 //! ```tla
 //! Sum(S) == IF S = {} THEN 0 ELSE LET x == CHOOSE x \in S : TRUE IN f[x] + Sum(S \ {x})
 //! ```
 //!
-//! The order has no effect if one commutative and associative operation combines the terms, and no term depends on the elements that are
-//! left. The fold may also pass its result along in an accumulator, as in `Sum(S \ {x}, total + f[x])`.
+//! The order has no effect if one commutative and associative operation combines the terms, and no term
+//! depends on the elements that are left. The fold may also pass its result along in an accumulator, as in
+//! `Sum(S \ {x}, total + f[x])`.
 //!
-//! If a program's log does not fit the spec after a `CHOOSE` with several candidates, the program may just have chosen another one. That
-//! cannot be the cause in these folds. They are recognised by their syntax, because trying all orders would take exponential time.
+//! If a program's log does not fit the spec after a `CHOOSE` with several candidates, the program may just
+//! have chosen another one. That cannot be the cause in these folds. They are recognised by their syntax,
+//! because trying all orders would take exponential time.
 use std::{collections::BTreeSet, iter, sync::Arc};
 
 use crate::{
@@ -76,7 +79,8 @@ impl Fold<'_> {
         }
     }
 
-    /// Returns whether this is the recursive call on the set without the chosen element. Only the accumulator may change besides.
+    /// Returns whether this is the recursive call on the set without the chosen element. Only the accumulator
+    /// may change besides.
     fn is_call_on_the_rest(&self, expr: &Expr) -> bool {
         let Expr::Call(name, arguments) = unwrapped(expr) else { return false };
         let fits = |(parameter, argument): (&Name, &Expr)| {
@@ -93,8 +97,8 @@ impl Fold<'_> {
         *name == self.operator.name && iter::zip(&self.operator.parameters, arguments).all(fits)
     }
 
-    /// Returns whether an expression combines the result so far with any number of terms, always by the same operation.
-    /// The first operation that is found is stored in `common_operation`.
+    /// Returns whether an expression combines the result so far with any number of terms, always by the same
+    /// operation. The first operation that is found is stored in `common_operation`.
     fn combines_terms(
         &self,
         expr: &Expr,
@@ -121,8 +125,8 @@ impl Fold<'_> {
         }
     }
 
-    /// Returns whether an expression uses neither the remaining set, nor the accumulator, nor the recursive call.
-    /// The fold's own `CHOOSE` does not count as a use of the set.
+    /// Returns whether an expression uses neither the remaining set, nor the accumulator, nor the recursive
+    /// call. The fold's own `CHOOSE` does not count as a use of the set.
     fn is_order_independent(&self, expr: &Expr) -> bool {
         descendants(expr, Some(self.choice)).into_iter().all(|it| match it {
             Expr::Var(name) => name != self.set && Some(name) != self.accumulator,
@@ -141,7 +145,8 @@ enum Operation {
     Intersection,
     Minimum,
     Maximum,
-    /// An `EXCEPT` with the chosen element at this index of its path, so that each element changes an entry of its own.
+    /// An `EXCEPT` with the chosen element at this index of its path, so that each element changes an entry
+    /// of its own.
     Update(usize),
 }
 
@@ -185,7 +190,8 @@ fn is_choice(expr: &Expr, name: &Name) -> bool {
     matches!(unwrapped(expr), Expr::Choose(it) if it.name == *name)
 }
 
-/// Lists an expression and all its parts, except the `CHOOSE` that binds `skipped`. A shared part is listed once.
+/// Lists an expression and all its parts, except the `CHOOSE` that binds `skipped`. A shared part is listed
+/// once.
 pub(super) fn descendants<'a>(root: &'a Expr, skipped: Option<&Name>) -> Vec<&'a Expr> {
     let (mut all, mut to_visit, mut shared) = (Vec::new(), vec![root], BTreeSet::new());
     while let Some(expr) = to_visit.pop() {

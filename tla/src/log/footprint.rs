@@ -1,6 +1,8 @@
-//! Finds the parts of the state that an action reads and changes, so that the search can tell which lines commute.
+//! Finds the parts of the state that an action reads and changes, so that the search can tell which lines
+//! commute.
 //!
-//! A place is a variable with some keys. Sets and queues get finer kinds of access than read and write, since all nodes share the network:
+//! A place is a variable with some keys. Sets and queues get finer kinds of access than read and write, since
+//! all nodes share the network:
 //!
 //! ```text
 //! term' = [term EXCEPT ![n] = @ + 1]     Read and Write of term[n]
@@ -22,7 +24,8 @@ use facts::{Facts, Place, original_set};
 
 mod facts;
 
-/// Shared definitions are visited at each use. An action that takes more visits counts as changing everything.
+/// Shared definitions are visited at each use. An action that takes more visits counts as changing
+/// everything.
 const MAX_VISITS: usize = 200_000;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -82,7 +85,8 @@ pub(super) fn footprint(formula: &Expr, variables: &[Name]) -> Vec<Usage> {
     analysis.usages
 }
 
-/// Removes the accesses that give a function the domain that it has in every state. The footprints are those of all possible steps.
+/// Removes the accesses that give a function the domain that it has in every state. The footprints are those
+/// of all possible steps.
 pub(super) fn drop_fixed_domains(footprints: Vec<&mut Vec<Usage>>, init: &Expr, variables: &[Name]) {
     // For each variable, this is the least depth at which some step may change a domain.
     let mut changing_depth = vec![usize::MAX; variables.len()];
@@ -129,8 +133,8 @@ struct Analysis {
 }
 
 impl Analysis {
-    /// Visits a formula that may assign, and returns the variables that it does assign. `chosen` has the enclosing bound names, or is
-    /// `None` within a disjunction.
+    /// Visits a formula that may assign, and returns the variables that it does assign. `chosen` has the
+    /// enclosing bound names, or is `None` within a disjunction.
     fn action<'a>(
         &mut self,
         formula: &'a Expr,
@@ -391,8 +395,8 @@ fn nonempty_sequence(condition: &Expr) -> Option<&Expr> {
     }
 }
 
-/// Wraps the `S` of each `x' = x \cup S` and `x' = x \ S` in a [`Query::Change`]. A comparison of the states would miss an element that
-/// is added again.
+/// Wraps the `S` of each `x' = x \cup S` and `x' = x \ S` in a [`Query::Change`]. A comparison of the states
+/// would miss an element that is added again.
 pub(super) fn with_recorded_changes(formula: &Expr, queries: &LogQueries) -> Expr {
     match formula {
         Expr::Eq(left, new) if matches!(**left, Expr::Prime(_)) => {

@@ -1,7 +1,8 @@
-//! Streams the JSON objects of a program's log for validation against a spec, each with the number of the line in which it begins.
+//! Streams the JSON objects of a program's log for validation against a spec, each with the number of the
+//! line in which it begins.
 //!
-//! An object may span lines, and the log may be one array. The text is UTF-8 or UTF-16, with any line endings. A logger's output may
-//! also have plain text between and before the objects.
+//! An object may span lines, and the log may be one array. The text is UTF-8 or UTF-16, with any line
+//! endings. A logger's output may also have plain text between and before the objects.
 use std::{
     io::{self, BufReader, Cursor, Read},
     iter::Peekable,
@@ -112,7 +113,8 @@ impl<'a> Objects<'a> {
         }
     }
 
-    /// Reads the rest of a line of text, and returns the object at its end, as in `INFO:root:{"action": "Send"}`.
+    /// Reads the rest of a line of text, and returns the object at its end, as in
+    /// `INFO:root:{"action": "Send"}`.
     fn object_after_text(&mut self) -> Result<Option<(u64, Object)>, LogError> {
         let line = self.line;
         let mut text = Vec::new();
@@ -189,7 +191,8 @@ fn bad_line(line: u64, why: impl Into<String>) -> LogError {
     LogError::BadLine { line, why: why.into() }
 }
 
-/// Converts UTF-16 to UTF-8. JSON has non-ASCII characters only in strings, so a surrogate becomes an escape, which the parser checks.
+/// Converts UTF-16 to UTF-8. JSON has non-ASCII characters only in strings, so a surrogate becomes an escape,
+/// which the parser checks.
 fn from_utf16(mut bytes: Bytes<'_>, decode_unit: fn([u8; 2]) -> u16) -> Bytes<'_> {
     let units = std::iter::from_fn(move || {
         let first = bytes.next()?;

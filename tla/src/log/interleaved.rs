@@ -181,7 +181,8 @@ impl Validation<'_, '_> {
         Ok(())
     }
 
-    /// Explains the next line of each log. The one that comes closest to fitting is blamed, since the others usually wait for its messages.
+    /// Explains the next line of each log. The one that comes closest to fitting is blamed, since the others
+    /// usually wait for its messages.
     fn explain_frontier(&mut self, outcome: &mut Outcome) -> Result<(), LogError> {
         let Attempts { run, stepper, frontier, .. } = &self.attempts;
         let model = self.task.model_with_source_text()?;

@@ -95,7 +95,8 @@ impl<'a> Legend<'a> {
         })
     }
 
-    /// Returns what the user has declared for a message. A declaration that ends in `*` is about its beginning, and the longest counts.
+    /// Returns what the user has declared for a message. A declaration that ends in `*` is about its
+    /// beginning, and the longest counts.
     pub(super) fn declared_action(&self, message: &str) -> Option<&Option<String>> {
         self.actions.get(message).or_else(|| {
             let fitting = self
@@ -189,7 +190,8 @@ pub(super) fn as_key(json: &Json) -> String {
     json.as_str().map_or_else(|| json.to_string(), Into::into)
 }
 
-/// Returns the object that has the member with this path, and the member's name. That may have dots too, as a field of `tracing` does.
+/// Returns the object that has the member with this path, and the member's name. That may have dots too, as a
+/// field of `tracing` does.
 pub(super) fn locate<'o, 'p>(object: &'o mut Object, path: &'p str) -> Option<(&'o mut Object, &'p str)> {
     if object.contains_key(path) {
         return Some((object, path));

@@ -1,6 +1,7 @@
 //! Describes one line of a program's log for `synod conform`, which validates the log against a TLA+ spec.
 //!
-//! A line names an action of the spec, and may give its arguments and the values of variables. All names must exist in the spec:
+//! A line names an action of the spec, and may give its arguments and the values of variables. All names must
+//! exist in the spec:
 //!
 //! ```text
 //! {"action": "Acquire", "args": ["ann"], "state": {"token": 4}}
@@ -92,7 +93,8 @@ pub(super) struct Vocabulary<'a> {
 }
 
 impl<'a> Vocabulary<'a> {
-    /// Collects the actions that the model's next-state relation calls, under their full names, such as `Instance!Send`.
+    /// Collects the actions that the model's next-state relation calls, under their full names, such as
+    /// `Instance!Send`.
     pub(super) fn of(model: &'a TranslatedModel) -> Self {
         let mut actions = BTreeMap::<_, Vec<_>>::new();
         let mut parameters = BTreeMap::new();
@@ -109,7 +111,8 @@ impl<'a> Vocabulary<'a> {
         Vocabulary { model, actions, parameters }
     }
 
-    /// Returns the one action whose name differs from this text only in case and word separators, as `request_vote` and `RequestVote` do.
+    /// Returns the one action whose name differs from this text only in case and word separators, as
+    /// `request_vote` and `RequestVote` do.
     pub(super) fn action_like(&self, text: &str) -> Option<&String> {
         if let Some((name, _)) = self.actions.get_key_value(text) {
             return Some(name);
@@ -120,7 +123,8 @@ impl<'a> Vocabulary<'a> {
         if alike.next().is_none() { first } else { None }
     }
 
-    /// Returns the full name of an action. The name of its instance may be left out where only one instance has the action.
+    /// Returns the full name of an action. The name of its instance may be left out where only one instance
+    /// has the action.
     pub(super) fn action(&self, name: &str) -> Result<String, String> {
         if self.actions.contains_key(name) {
             return Ok(name.into());
@@ -138,7 +142,8 @@ impl<'a> Vocabulary<'a> {
         }
     }
 
-    /// Checks that the spec calls the action with this many arguments somewhere. `None` is the initial state, which takes no arguments.
+    /// Checks that the spec calls the action with this many arguments somewhere. `None` is the initial state,
+    /// which takes no arguments.
     pub(super) fn check_argument_count(&self, action: Option<&str>, count: usize) -> Result<(), String> {
         let counts = action.map_or(&[Some(0)][..], |it| &self.actions[it]);
         let name = action.unwrap_or(INIT);

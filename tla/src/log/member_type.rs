@@ -1,7 +1,7 @@
 //! Decodes a JSON value from a program's log as a member of a TLA+ set that may be infinite.
 //!
-//! The `MemberType` of the set says whether an array is a set or a sequence, and whether a string is a model value. If it allows both, the
-//! JSON has several decodings.
+//! The `MemberType` of the set says whether an array is a set or a sequence, and whether a string is a model
+//! value. If it allows both, the JSON has several decodings.
 //!
 //! ```text
 //! [1, 2] as a member of SUBSET Nat                   {1, 2}
@@ -25,7 +25,8 @@ const MAX_DECODINGS: usize = 10_000;
 /// In a larger set, a quick test rules out most records before they are compared.
 const MAX_UNFILTERED: usize = 8;
 
-/// The structure of a set without its ranges and filters. The type may have more values, so a test of membership must follow.
+/// The structure of a set without its ranges and filters. The type may have more values, so a test of
+/// membership must follow.
 pub(super) enum MemberType {
     /// A finite set that has to be evaluated, given by its index in `explicit_sets`.
     Explicit(usize),
@@ -41,9 +42,11 @@ pub(super) enum MemberType {
 }
 
 impl MemberType {
-    /// Derives the type from the expression of a set. Subexpressions that have to be evaluated are appended to `explicit_sets`.
+    /// Derives the type from the expression of a set. Subexpressions that have to be evaluated are appended
+    /// to `explicit_sets`.
     pub(super) fn of(set: &Expr, explicit_sets: &mut Vec<Expr>) -> MemberType {
-        // `unshared` strips the wrappers that mark an expression for caching. An implicit set is given by a rule, as `Nat` or `a..b` is.
+        // `unshared` strips the wrappers that mark an expression for caching. An implicit set is given by a
+        // rule, as `Nat` or `a..b` is.
         match set.unshared() {
             Expr::Union(one, other) => {
                 MemberType::Union([one, other].map(|it| MemberType::of(it, explicit_sets)).into())
@@ -98,7 +101,8 @@ pub(super) struct Decoder<'a> {
 }
 
 impl<'a> Decoder<'a> {
-    /// Returns the members that JSON of a line may stand for. `sets` has the explicit sets of the type, and last the whole set.
+    /// Returns the members that JSON of a line may stand for. `sets` has the explicit sets of the type, and
+    /// last the whole set.
     pub(super) fn members(
         member_type: &MemberType,
         json: &Json,
@@ -113,7 +117,8 @@ impl<'a> Decoder<'a> {
 
     fn decode(&mut self, member_type: &MemberType, json: &Json) -> EvalResult<Vec<Value>> {
         let sequence_domain = |count: usize| Value::sorted_set((1..=count as i64).map(Value::int).collect());
-        // Besides plain JSON, `Form` recognises the tagged objects `#set`, `#tup` and `#map` of the Informal Trace Format.
+        // Besides plain JSON, `Form` recognises the tagged objects `#set`, `#tup` and `#map` of the Informal
+        // Trace Format.
         match (member_type, Form::of(json)) {
             (MemberType::Explicit(index), _) => self.matching_elements(json, *index),
             (MemberType::Numbers, Form::Int(number)) => Ok(vec![Value::int(number)]),
@@ -242,7 +247,8 @@ impl<'a> Decoder<'a> {
     }
 }
 
-/// Returns a test that fails for a record in which one of the object's numbers or strings differs. It compares only digests.
+/// Returns a test that fails for a record in which one of the object's numbers or strings differs. It
+/// compares only digests.
 fn may_have_fields(members: &Map<String, Json>) -> impl Fn(&&Value) -> bool {
     let mut fields = Vec::new();
     for (name, json) in members {

@@ -20,7 +20,8 @@ const LEVELS: [&str; 2] = ["level", "levelname"];
 /// A parameter of such a name is the line's node. PlusCal calls it `self`.
 const NODE_PARAMETERS: [&str; 2] = ["node", "self"];
 
-/// Reads a step of an action. `group` is the path of the object that named the action, and is empty for the line itself.
+/// Reads a step of an action. `group` is the path of the object that named the action, and is empty for the
+/// line itself.
 pub(super) fn read_step(
     legend: &Legend<'_>,
     object: &mut Object,
@@ -163,7 +164,8 @@ impl Step<'_> {
         Ok(())
     }
 
-    /// Reads the members that are named like a parameter, or else like a variable. The member `m.term` is a field of `m`.
+    /// Reads the members that are named like a parameter, or else like a variable. The member `m.term` is a
+    /// field of `m`.
     fn read_by_name(&mut self, members: &mut Object) -> Result<(), String> {
         for (path, json) in mem::take(members) {
             let mut parts = path.split('.');
@@ -183,7 +185,8 @@ impl Step<'_> {
         Ok(())
     }
 
-    /// Uses the line's node, which comes with its path: as an argument, and as the key of the entries that are its own.
+    /// Uses the line's node, which comes with its path: as an argument, and as the key of the entries that
+    /// are its own.
     fn apply_node(&mut self, node: Option<(&str, Json)>, object: &mut Object) -> Result<(), String> {
         if let Some((path, node)) = &node
             && let Some(index) = NODE_PARAMETERS.iter().find_map(|name| position(self.parameters, name))
@@ -206,8 +209,8 @@ impl Step<'_> {
         Ok(())
     }
 
-    /// Fails if the line's node is in no argument while the first parameter is open. Another node could then take the step, and the line's
-    /// own entries would fit by staying as they are.
+    /// Fails if the line's node is in no argument while the first parameter is open. Another node could then
+    /// take the step, and the line's own entries would fit by staying as they are.
     fn check_node_is_bound(&self, path: &str, node: &Json) -> Result<(), String> {
         let legend = self.legend;
         let (Some(action), Some(first)) = (self.action, self.parameters.first()) else { return Ok(()) };

@@ -1,11 +1,12 @@
-//! Specialises the next-state relation to one action, to validate the entries of a program's log that name that action.
+//! Specialises the next-state relation to one action, to validate the entries of a program's log that name
+//! that action.
 //!
-//! The first pass keeps the steps in which the action occurs with the logged arguments, with all guards and quantifiers around it. Other
-//! actions are then never evaluated. The second pass takes the value for each `\E x \in S` and `x' \in S` (`AssignFromSet`) from the log if
-//! it is there, so that `S` is not enumerated.
+//! The first pass keeps the steps in which the action occurs with the logged arguments, with all guards and
+//! quantifiers around it. Other actions are then never evaluated. The second pass takes the value for each
+//! `\E x \in S` and `x' \in S` (`AssignFromSet`) from the log if it is there, so that `S` is not enumerated.
 //!
-//! The result is compiled once, so it reads the current entry at run time, through `Expr::HostQuery` nodes that `LogQueries` answers. A
-//! `LogField` is an argument or variable in that entry, or a part of one.
+//! The result is compiled once, so it reads the current entry at run time, through `Expr::HostQuery` nodes
+//! that `LogQueries` answers. A `LogField` is an argument or variable in that entry, or a part of one.
 //!
 //! ```text
 //! Next             \E k \in Keys : Put(k) \/ Delete(k)
@@ -41,8 +42,8 @@ pub(super) fn narrowed_formula(
     narrowing.with_logged_choices(&formula.unwrap_or(FALSE), compiler)
 }
 
-/// Returns the direct parts of a formula that may assign variables. `Scope`, `Action` and `Quoted` only wrap their body, with a cache, an
-/// action's label or the source text.
+/// Returns the direct parts of a formula that may assign variables. `Scope`, `Action` and `Quoted` only wrap
+/// their body, with a cache, an action's label or the source text.
 pub(super) fn subactions(formula: &Expr) -> Vec<&Expr> {
     match formula {
         Expr::And(one, other) | Expr::Or(one, other) | Expr::If(_, one, other) => vec![one, other],
@@ -75,7 +76,8 @@ pub(super) fn map_subactions(formula: &Expr, replace: &mut dyn FnMut(&Expr) -> E
     }
 }
 
-/// Returns the index of the variable that the left side of `=` or `\in` assigns, in the initial predicate or in an action.
+/// Returns the index of the variable that the left side of `=` or `\in` assigns, in the initial predicate or
+/// in an action.
 pub(super) fn assigned_variable(left: &Expr, is_initial: bool, model: &TranslatedModel) -> Option<usize> {
     let ((Expr::Var(name), true) | (Expr::Prime(name), false)) = (left, is_initial) else { return None };
     model.spec.vars.iter().position(|it| it == name)
@@ -121,8 +123,9 @@ impl Narrowing<'_> {
         }
     }
 
-    /// Adds the condition that the action's arguments equal the logged ones. An argument such as `Head(queue)` or `x'` may have a value
-    /// only after the action's conjuncts, so it is compared there again.
+    /// Adds the condition that the action's arguments equal the logged ones. An argument such as
+    /// `Head(queue)` or `x'` may have a value only after the action's conjuncts, so it is compared there
+    /// again.
     fn with_argument_checks(&self, label: &Label, action: Expr) -> Expr {
         let arguments = label.arguments.clone().unwrap_or_default();
         // `register` returns the `HostQuery` expression that asks the query about these operands.
@@ -146,7 +149,8 @@ impl Narrowing<'_> {
                 and(is_nonempty(name, set), self.with_logged_choices(body, compiler))
             }
             Expr::Exists(name, set, body) if let Some(bound) = self.model.bounds.get(name) => {
-                // The log gives the bound name's value if the body assigns it to a variable, or passes it to the logged action.
+                // The log gives the bound name's value if the body assigns it to a variable, or passes it to
+                // the logged action.
                 let fields_in_state = log_fields(body, &|it| match it {
                     Expr::Eq(left, right) => log_field_of_name(right, name, variable(left)?),
                     _ => None,
@@ -159,7 +163,8 @@ impl Narrowing<'_> {
                         .find_map(|(it, position)| log_field_of_name(it, name, LogField::Argument(position))),
                     _ => None,
                 });
-                // Each source wraps the set in an `IF`, so the arguments are tried first, then the state, and then the whole set.
+                // Each source wraps the set in an `IF`, so the arguments are tried first, then the state, and
+                // then the whole set.
                 let set = [fields_in_state, fields_in_arguments].into_iter().flatten().fold(
                     set.clone(),
                     |otherwise, log_fields| {
@@ -175,7 +180,8 @@ impl Narrowing<'_> {
             Expr::AssignFromSet(operands) if let Some(log_field) = variable(&operands[0]) => {
                 let [left, set, is_in_set] = (**operands).clone();
                 let (is_logged, logged_values) = self.decoding_queries(vec![log_field], &set);
-                // This builds `x' \in logged_values /\ x' \in S`, whose first conjunct assigns, and whose second only tests.
+                // This builds `x' \in logged_values /\ x' \in S`, whose first conjunct assigns, and whose
+                // second only tests.
                 let logged = and(
                     Expr::AssignFromSet([left, logged_values, is_in_set.clone()].into()),
                     Expr::ValueOnly(is_in_set.into()),
@@ -186,9 +192,11 @@ impl Narrowing<'_> {
         }
     }
 
-    /// Returns two expressions: whether the entry has these fields, and the values of the type of `set` that their JSON may stand for.
+    /// Returns two expressions: whether the entry has these fields, and the values of the type of `set` that
+    /// their JSON may stand for.
     fn decoding_queries(&self, log_fields: Vec<LogField>, set: &Expr) -> (Expr, Expr) {
-        // For `Seq(S)`, the member type is a sequence, and `S` is collected as an explicit set, which the query evaluates.
+        // For `Seq(S)`, the member type is a sequence, and `S` is collected as an explicit set, which the
+        // query evaluates.
         let mut explicit_sets = Vec::new();
         let member_type = MemberType::of(set, &mut explicit_sets);
         // A partial value leaves several members possible, which only the set itself can list.
@@ -198,7 +206,8 @@ impl Narrowing<'_> {
     }
 }
 
-/// Returns the log field that fixes a choice in each alternative of a formula, or `None` if an alternative has no conjunct with one.
+/// Returns the log field that fixes a choice in each alternative of a formula, or `None` if an alternative
+/// has no conjunct with one.
 fn log_fields(formula: &Expr, of_conjunct: &dyn Fn(&Expr) -> Option<LogField>) -> Option<Vec<LogField>> {
     let mut inner = subactions(formula).into_iter().map(|it| log_fields(it, of_conjunct));
     match formula {
@@ -211,10 +220,11 @@ fn log_fields(formula: &Expr, of_conjunct: &dyn Fn(&Expr) -> Option<LogField>) -
     }
 }
 
-/// Returns where the log has the value of a bound name, given that it has `expr` in the field `whole`. The expression may be the name, or a
-/// record or tuple with it.
+/// Returns where the log has the value of a bound name, given that it has `expr` in the field `whole`. The
+/// expression may be the name, or a record or tuple with it.
 fn log_field_of_name(expr: &Expr, name: &Name, whole: LogField) -> Option<LogField> {
-    // `unshared` strips the wrappers that only cache a value. `ValueOnly` forbids assignments, and keeps the value too.
+    // `unshared` strips the wrappers that only cache a value. `ValueOnly` forbids assignments, and keeps the
+    // value too.
     let mut fields: Vec<_> = match expr.unshared() {
         Expr::Var(it) => return (it == name).then_some(whole),
         Expr::ValueOnly(inner) => return log_field_of_name(inner, name, whole),

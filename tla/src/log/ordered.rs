@@ -1,7 +1,9 @@
-//! Validates one ordered log as a stream: it feeds each line to the `Stepper`, which tracks all states that fit the lines so far.
+//! Validates one ordered log as a stream: it feeds each line to the `Stepper`, which tracks all states that
+//! fit the lines so far.
 //!
-//! A `RejectedLine` is the first line that the spec or a property rejects. It counts as a violation only if no possible state can have been
-//! missed. After a `CHOOSE` with several candidates, a relaxed spec runs alongside to tell whether another candidate could have helped.
+//! A `RejectedLine` is the first line that the spec or a property rejects. It counts as a violation only if
+//! no possible state can have been missed. After a `CHOOSE` with several candidates, a relaxed spec runs
+//! alongside to tell whether another candidate could have helped.
 use std::{mem, rc::Rc};
 
 use super::{
@@ -15,14 +17,15 @@ use super::{
 };
 use crate::Status;
 
-/// Taking all unlogged steps decides the properties for every behaviour. It may cost this much work for each state of `max_states`, and
-/// for each line.
+/// Taking all unlogged steps decides the properties for every behaviour. It may cost this much work for each
+/// state of `max_states`, and for each line.
 const WORK_PER_STATE: usize = 20;
 const WORK_PER_LINE: usize = 200;
 /// The relaxed spec may have this many more possible states than the real one.
 const MAX_OTHER_STATES: usize = 100;
 
-/// Validates the lines in order, up to the first one that does not fit. With unlogged actions, they are kept in `read` for a search.
+/// Validates the lines in order, up to the first one that does not fit. With unlogged actions, they are kept
+/// in `read` for a search.
 pub(super) fn validate(
     task: &Task<'_>,
     source: &mut Source<'_>,
@@ -58,12 +61,14 @@ pub(super) fn validate(
 struct Validation<'a> {
     task: &'a Task<'a>,
     stepper: Stepper<'a>,
-    /// The states that fit the lines so far. There are none before the first line, and after one that the spec does not allow.
+    /// The states that fit the lines so far. There are none before the first line, and after one that the
+    /// spec does not allow.
     possible_states: Vec<PossibleState>,
     relaxed_stepper: Stepper<'a>,
     other_choices: OtherChoices,
     steps: u64,
-    /// The last line that logged all variables. Such a line fixes the state, so earlier evaluation errors and `CHOOSE`s no longer matter.
+    /// The last line that logged all variables. Such a line fixes the state, so earlier evaluation errors and
+    /// `CHOOSE`s no longer matter.
     last_fully_logged_line: u64,
 }
 
@@ -76,7 +81,8 @@ enum OtherChoices {
 }
 
 impl Validation<'_> {
-    /// Advances the possible states by one line. Returns a rejection if none is left, or if each has violated a property.
+    /// Advances the possible states by one line. Returns a rejection if none is left, or if each has violated
+    /// a property.
     fn check_line(&mut self, line: Rc<LogLine>) -> Result<Option<RejectedLine>, LogError> {
         // A line whose `action` is `None` stands for `Init`. A log that begins without one gets an empty one.
         if line.action.is_some()
@@ -177,7 +183,8 @@ impl Validation<'_> {
             outcome.status = self.why_inconclusive().map_or(Status::Violated, Status::NotChecked);
         }
 
-        // A property counts as violated only if every behaviour that fits the log violates one of its conjuncts.
+        // A property counts as violated only if every behaviour that fits the log violates one of its
+        // conjuncts.
         let conjuncts = properties(&self.task.model.spec);
         for (name, ..) in &conjuncts {
             let line_of_violation = |state: &PossibleState| {

@@ -1,8 +1,10 @@
-//! Lets a compiled TLA+ action read the current line of a program's log, so that log validation compiles each action only once.
+//! Lets a compiled TLA+ action read the current line of a program's log, so that log validation compiles each
+//! action only once.
 //!
-//! For example, `\E v \in Nat : Write(v)` cannot be enumerated, but the line `{"action": "Write", "args": [5]}` leaves only one
-//! candidate. The formula therefore gets a placeholder (`Expr::HostQuery`) that asks for argument 0. Whenever the evaluator reaches a
-//! placeholder, it calls `LogQueries::answer`, which looks at the current line.
+//! For example, `\E v \in Nat : Write(v)` cannot be enumerated, but the line
+//! `{"action": "Write", "args": [5]}` leaves only one candidate. The formula therefore gets a placeholder
+//! (`Expr::HostQuery`) that asks for argument 0. Whenever the evaluator reaches a placeholder, it calls
+//! `LogQueries::answer`, which looks at the current line.
 use std::{cell::RefCell, collections::BTreeSet, iter, rc::Rc};
 
 use serde_json::Value as Json;
@@ -22,14 +24,17 @@ use crate::{
 
 /// A question about the current line. Its operands are the expressions that were registered with it.
 pub(super) enum Query {
-    /// Are the operands the logged arguments? An operand without a value is an error only after the action, which may assign it.
+    /// Are the operands the logged arguments? An operand without a value is an error only after the action,
+    /// which may assign it.
     HasArguments { is_after_action: bool },
     /// Does the line have all these fields?
     IsLogged(Vec<LogField>),
-    /// Which members of a set may the JSON in these fields stand for? `MemberType` gives the set's structure, such as `Seq(S)`, and the
-    /// operands are the enumerable sets within it, such as `S`, and last the whole set.
+    /// Which members of a set may the JSON in these fields stand for? `MemberType` gives the set's structure,
+    /// such as `Seq(S)`, and the operands are the enumerable sets within it, such as `S`, and last the whole
+    /// set.
     Decode(Vec<LogField>, MemberType),
-    /// The operand is a set that the step adds to a variable, or removes from it. It is recorded, and is the answer.
+    /// The operand is a set that the step adds to a variable, or removes from it. It is recorded, and is the
+    /// answer.
     Change,
 }
 
@@ -57,7 +62,8 @@ impl LogField {
         }
     }
 
-    /// Returns the JSON of this field. Returns `None` if the line lacks it, or has a record or tuple with other keys around it.
+    /// Returns the JSON of this field. Returns `None` if the line lacks it, or has a record or tuple with
+    /// other keys around it.
     fn read<'a>(&self, line: &'a LogLine) -> Option<&'a Json> {
         match self {
             LogField::Part { whole, keys, index } => match whole.read(line)? {
@@ -109,7 +115,8 @@ impl LogQueries {
 }
 
 impl Host for LogQueries {
-    /// Answers the evaluator's query. The operands are compiled expressions, and `machine` has the variables and bound names for them.
+    /// Answers the evaluator's query. The operands are compiled expressions, and `machine` has the variables
+    /// and bound names for them.
     fn answer(&self, query: usize, operands: &[Code], machine: &mut Machine) -> EvalResult<Value> {
         let line = self.line.borrow();
         match &self.queries.borrow()[query] {

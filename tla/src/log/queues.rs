@@ -1,7 +1,8 @@
 //! Derives the order in which several senders append to a queue from the log of its receiver.
 //!
-//! A wrong order would otherwise show only when the receiver gets to it, many lines later. But if only one log removes from a queue, and each
-//! such line removes exactly the head, then the item at index `i` is the one of that log's `i`th next removal.
+//! A wrong order would otherwise show only when the receiver gets to it, many lines later. But if only one
+//! log removes from a queue, and each such line removes exactly the head, then the item at index `i` is the
+//! one of that log's `i`th next removal.
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{
@@ -88,7 +89,8 @@ impl Queues {
         queues
     }
 
-    /// Returns the queues in a variable, unless a removal cannot be attributed to one queue with one receiver.
+    /// Returns the queues in a variable, unless a removal cannot be attributed to one queue with one
+    /// receiver.
     fn index_variable(
         &mut self,
         run: &Run,
@@ -137,7 +139,8 @@ impl Queues {
         Some(found)
     }
 
-    /// Returns the log and position of a line that expects another item than the one that a step has appended, and that item.
+    /// Returns the log and position of a line that expects another item than the one that a step has
+    /// appended, and that item.
     pub(super) fn contradiction<'a>(
         &self,
         head: Head<'_>,
@@ -151,7 +154,8 @@ impl Queues {
         })
     }
 
-    /// Returns whether no other log can usefully append before this push, because the receivers expect none of its items next.
+    /// Returns whether no other log can usefully append before this push, because the receivers expect none
+    /// of its items next.
     pub(super) fn is_next(&mut self, push: &Access, head: Head<'_>, successors: &[State]) -> bool {
         let is_watched = self.watched.contains(&push.variable);
         let queues: Vec<_> = self.all.values().filter(|queue| queue.place.overlaps(push)).collect();
@@ -174,7 +178,8 @@ impl Queues {
     }
 }
 
-/// Returns how many heads an action removes from the sequences in a variable, if that is the same in each step.
+/// Returns how many heads an action removes from the sequences in a variable, if that is the same in each
+/// step.
 fn pop_count(formula: &Expr, variable: &Name) -> Option<usize> {
     match formula {
         Expr::Eq(left, new) if matches!(&**left, Expr::Prime(name) if name == variable) => tail_count(new),

@@ -1,11 +1,13 @@
 //! Partial-order reduction: decides which orders of lines the search need not try.
 //!
-//! A line *may go first* if it can be moved in front of any remaining lines of the other logs, and of any unlogged steps. If such a line fits
-//! but leads nowhere, no other order helps. So independent lines do not multiply.
+//! A line *may go first* if it can be moved in front of any remaining lines of the other logs, and of any
+//! unlogged steps. If such a line fits but leads nowhere, no other order helps. So independent lines do not
+//! multiply.
 //!
-//! The text of a line rarely says which message it will send, so it would conflict with every receipt. But after the search has exhausted all
-//! that follows a line, it has *seen* each message that the others can send before that line. By induction on such a run: if its first steps
-//! commute with the line, they also run after it, and so does the next step, unless the line changes what that reads.
+//! The text of a line rarely says which message it will send, so it would conflict with every receipt. But
+//! after the search has exhausted all that follows a line, it has *seen* each message that the others can
+//! send before that line. By induction on such a run: if its first steps commute with the line, they also run
+//! after it, and so does the next step, unless the line changes what that reads.
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 use super::{
@@ -127,7 +129,8 @@ impl<'a> Reduction<'a> {
         })
     }
 
-    /// Returns the accesses of a line. `changes` has the elements that an evaluation of it has added and removed.
+    /// Returns the accesses of a line. `changes` has the elements that an evaluation of it has added and
+    /// removed.
     fn accesses(&self, line: &LogLine, changes: Option<&[(usize, Value)]>) -> Vec<Access> {
         let mut all = Access::of_logged_state(line);
         for usage in &self.footprints[&line.action] {

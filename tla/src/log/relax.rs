@@ -1,6 +1,7 @@
 //! Weakens an action so that it allows any value of some variables, and any result of some `CHOOSE`s.
 //!
-//! The relaxed spec has every behaviour of the real one. So if it rejects a log too, those values cannot be the cause.
+//! The relaxed spec has every behaviour of the real one. So if it rejects a log too, those values cannot be
+//! the cause.
 //!
 //! ```text
 //! Lead                     votes >= 2 /\ inbox # <<>> /\ last' = Head(inbox) /\ role' = "leader"

@@ -1,8 +1,9 @@
 //! Searches depth first for one behaviour that has the lines of all logs, each log in its own order.
 //!
-//! A node is a state of the spec and a position in each log. From a node, the search tries the next line of each log. Only when all of those
-//! lead nowhere does it make a `Detour` through unlogged steps. It remembers each node, and asks the `Reduction` only when it backtracks, so
-//! logs that fit at once cost little more than one ordered log.
+//! A node is a state of the spec and a position in each log. From a node, the search tries the next line of
+//! each log. Only when all of those lead nowhere does it make a `Detour` through unlogged steps. It remembers
+//! each node, and asks the `Reduction` only when it backtracks, so logs that fit at once cost little more
+//! than one ordered log.
 use std::{
     cmp::Reverse,
     collections::{BTreeSet, HashSet},
@@ -24,8 +25,8 @@ use detour::Detour;
 
 mod detour;
 
-/// States that grow would take quadratic memory. So the path keeps only its latest states and every one in this many, and computes the
-/// others again.
+/// States that grow would take quadratic memory. So the path keeps only its latest states and every one in
+/// this many, and computes the others again.
 const CHECKPOINT: usize = 128;
 /// A rejection is explained from this many states.
 const MAX_FRONTIER: usize = 100;
@@ -72,8 +73,8 @@ pub(super) struct Strategy {
     pub(super) finds_all: bool,
     /// The number of states that a detour may expand.
     pub(super) detour_states: usize,
-    /// The search may do this much work, and `work_per_line` more for each line that has fitted. It may spend only a tenth of the second
-    /// amount without getting further.
+    /// The search may do this much work, and `work_per_line` more for each line that has fitted. It may spend
+    /// only a tenth of the second amount without getting further.
     pub(super) work: usize,
     pub(super) work_per_line: usize,
 }
@@ -82,7 +83,8 @@ pub(super) struct Strategy {
 pub(super) enum Pruning {
     Never,
     OnBacktracking,
-    /// Each node is tested for a line that never will fit, and for one that may go first. Queues get their receivers' order.
+    /// Each node is tested for a line that never will fit, and for one that may go first. Queues get their
+    /// receivers' order.
     InAdvance,
 }
 
@@ -190,7 +192,8 @@ impl<'s, 'm> Search<'s, 'm> {
         Ok(if self.is_incomplete { Ending::GaveUp } else { Ending::Exhausted })
     }
 
-    /// Takes lines from the frontier on, as long as one fits and contradicts no receiver. Pruning may have stopped short of them.
+    /// Takes lines from the frontier on, as long as one fits and contradicts no receiver. Pruning may have
+    /// stopped short of them.
     pub(super) fn push_frontier(&mut self) -> Result<(), LogError> {
         let Some(PossibleState { mut state, .. }) = self.frontier.states.first().cloned() else {
             return Ok(());
@@ -316,7 +319,8 @@ impl<'s, 'm> Search<'s, 'm> {
         logs
     }
 
-    /// Settles the last frame on a line that may go first. If that line does not fit, the frame is a dead end.
+    /// Settles the last frame on a line that may go first. If that line does not fit, the frame is a dead
+    /// end.
     fn look_ahead(&mut self) -> Result<(), LogError> {
         let state = self.current_state()?;
         let mut logs = self.top().untried.clone();
@@ -367,7 +371,8 @@ impl<'s, 'm> Search<'s, 'm> {
         Ok(())
     }
 
-    /// Returns the successors that violate no property. The step is the next line of `log`, or an unlogged one before it.
+    /// Returns the successors that violate no property. The step is the next line of `log`, or an unlogged
+    /// one before it.
     fn successors(&mut self, line: &Rc<LogLine>, log: usize, state: State) -> Result<Vec<State>, LogError> {
         let all = self.stepper.successors(line, Some(&state))?;
         self.is_incomplete |= all.len() > self.stepper.max_states;
@@ -401,7 +406,8 @@ impl<'s, 'm> Search<'s, 'm> {
         self.bytes += bytes;
     }
 
-    /// Returns the state of the last frame. If it was dropped, the steps from the latest checkpoint are taken again.
+    /// Returns the state of the last frame. If it was dropped, the steps from the latest checkpoint are taken
+    /// again.
     fn current_state(&mut self) -> Result<State, LogError> {
         let checkpoint = self
             .path

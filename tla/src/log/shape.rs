@@ -1,10 +1,11 @@
 //! Tells a log of another shape from a wrong one.
 //!
-//! A rejected line is tried again, with a comparison that overlooks what a logger may cause: missing or extra fields, a node's own entry in
-//! the place of a function, a number in quotes, another spelling. If the line fits then, the user gets an option to pass, and no verdict.
+//! A rejected line is tried again, with a comparison that overlooks what a logger may cause: missing or extra
+//! fields, a node's own entry in the place of a function, a number in quotes, another spelling. If the line
+//! fits then, the user gets an option to pass, and no verdict.
 //!
-//! TLA+ has no types, so the initial state stands in for them. A function whose keys have changed since then is data, and a missing key in
-//! it is the program's fault.
+//! TLA+ has no types, so the initial state stands in for them. A function whose keys have changed since then
+//! is data, and a missing key in it is the program's fault.
 use std::{cell::RefCell, collections::BTreeSet, mem::discriminant, rc::Rc};
 
 use serde_json::{Map, Value as Json};
@@ -151,7 +152,8 @@ impl Diagnosis {
                     remedy = Some(self.remedy_for(json, part, initial.and_then(|whole| whole.get(key)))?);
                 }
             }
-            // A logger may write one struct for all types of messages. In the plain form, a key of the spec is the program's doing.
+            // A logger may write one struct for all types of messages. In the plain form, a key of the spec
+            // is the program's doing.
             let is_known = |key: &str| self.words.contains(key) || self.fields.contains(key);
             return match Form::of(json) {
                 Form::Object(members)
@@ -202,7 +204,8 @@ impl Diagnosis {
     }
 }
 
-/// Returns the remedy for an object with other keys than a function. `shared` has the keys that they have in common.
+/// Returns the remedy for an object with other keys than a function. `shared` has the keys that they have in
+/// common.
 fn remedy_for_keys(
     members: &Map<String, Json>,
     shared: &[(Value, &Json, &Value)],

@@ -28,7 +28,8 @@ pub(super) struct Source<'a> {
     objects: Objects<'a>,
     node: Option<Json>,
     has_lines: bool,
-    /// Whether some step has a variable, or an action other than the whole `Next`. A log without such a step proves nothing.
+    /// Whether some step has a variable, or an action other than the whole `Next`. A log without such a step
+    /// proves nothing.
     pub(super) has_specific_step: bool,
     /// Whether some line has had arguments or variables.
     pub(super) has_values: bool,
@@ -259,7 +260,8 @@ impl<'a> Source<'a> {
         }
     }
 
-    /// Fails if a skipped line is damaged, or may stand for an action that this log has no line of. A rejection may be due to that.
+    /// Fails if a skipped line is damaged, or may stand for an action that this log has no line of. A
+    /// rejection may be due to that.
     pub(super) fn check_skipped_messages(&self, unlogged: &[String]) -> Result<(), LogError> {
         if let Some(line) = self.objects.broken_line {
             let why =
@@ -321,7 +323,8 @@ impl<'a> Source<'a> {
     }
 }
 
-/// Returns whether some word of a message begins with the name of an action, as in "became leader" for `Lead`.
+/// Returns whether some word of a message begins with the name of an action, as in "became leader" for
+/// `Lead`.
 fn mentions(message: &str, action: &str) -> bool {
     let begins_with_name =
         |word: &str| word.get(..action.len()).is_some_and(|start| start.eq_ignore_ascii_case(action));

@@ -1,9 +1,11 @@
 //! Validates a program's log against a TLA+ spec, one line at a time, for `synod conform`.
 //!
-//! A line names an action, and perhaps its arguments and some variables, so several states may fit it. `Stepper` computes the states that
-//! are possible after a line from those before it, and keeps no earlier ones.
+//! A line names an action, and perhaps its arguments and some variables, so several states may fit it.
+//! `Stepper` computes the states that are possible after a line from those before it, and keeps no earlier
+//! ones.
 //!
-//! A state that violates a property stays possible and remembers that, because a later line may show that the program went through it.
+//! A state that violates a property stays possible and remembers that, because a later line may show that the
+//! program went through it.
 use std::{
     collections::{BTreeMap, BTreeSet, HashSet},
     rc::Rc,
@@ -125,11 +127,14 @@ pub(super) struct Stepper<'a> {
     pub(super) peak_states: usize,
     /// For each action of the translation, whether a step that fits a line went through it.
     is_taken: Vec<bool>,
-    /// The line and text of the latest evaluation error in an action. Possible states may be missing after one.
+    /// The line and text of the latest evaluation error in an action. Possible states may be missing after
+    /// one.
     pub(super) evaluation_error: Option<(u64, String)>,
-    /// The place of the latest `CHOOSE` that an action may have depended on. Possible states may be missing after it too.
+    /// The place of the latest `CHOOSE` that an action may have depended on. Possible states may be missing
+    /// after it too.
     pub(super) open_choice: Option<Location>,
-    /// The first such place in each action. A cached `CHOOSE` is not reported again, so it counts for all later steps of its action.
+    /// The first such place in each action. A cached `CHOOSE` is not reported again, so it counts for all
+    /// later steps of its action.
     first_choose_by_action: BTreeMap<Option<String>, Location>,
     /// The properties that could not be evaluated, each with the reason.
     pub(super) unchecked: BTreeMap<&'a Name, String>,
@@ -151,7 +156,8 @@ impl<'a> Stepper<'a> {
                     return Err(at.invalid("this ASSUME is false for the constants of the cfg").into());
                 }
                 Err(spec_error) => {
-                    // The conversion above gives no spec error if the evaluation has reached a resource limit.
+                    // The conversion above gives no spec error if the evaluation has reached a resource
+                    // limit.
                     return Err(spec_error.unwrap_or(at.unsupported("an ASSUME this large")).into());
                 }
             }
@@ -218,14 +224,16 @@ impl<'a> Stepper<'a> {
         action
     }
 
-    /// Adds each `CHOOSE` that has had several candidates to the relaxation. Returns whether one of them is new.
+    /// Adds each `CHOOSE` that has had several candidates to the relaxation. Returns whether one of them is
+    /// new.
     pub(super) fn relax_open_choices(&mut self) -> bool {
         let count_before = self.relaxation.choices.len();
         self.relaxation.choices.extend(self.queries.open_names.take());
         self.relaxation.choices.len() > count_before
     }
 
-    /// Returns the states that are possible after a line. A line without an action describes the initial state.
+    /// Returns the states that are possible after a line. A line without an action describes the initial
+    /// state.
     pub(super) fn states_after(
         &mut self,
         line: &Rc<LogLine>,
@@ -264,8 +272,8 @@ impl<'a> Stepper<'a> {
     /// Returns the actions of the spec that no logged step can have taken.
     pub(super) fn never_taken(&self) -> Vec<String> {
         let model = self.evaluator.model;
-        // The relations so far cover only the logged actions. Compiling the whole next-state relation lists every use of an action, in
-        // `sites`.
+        // The relations so far cover only the logged actions. Compiling the whole next-state relation lists
+        // every use of an action, in `sites`.
         let mut full_compiler = Evaluator::new(model, self.evaluator.machine.meter.budget.clone()).compiler;
         if let Some(next) = &model.spec.next {
             full_compiler.relation(next, Position::Top);
@@ -274,7 +282,8 @@ impl<'a> Stepper<'a> {
         never_fired(&full_compiler.sites, &has_fired, &model.actions)
     }
 
-    /// Adds the successors of `from` that fit the line to `found`, or the initial states if `from` is `None`. Fails if they are too many.
+    /// Adds the successors of `from` that fit the line to `found`, or the initial states if `from` is `None`.
+    /// Fails if they are too many.
     fn step(
         &mut self,
         line: &Rc<LogLine>,
@@ -325,7 +334,8 @@ impl<'a> Stepper<'a> {
             self.initial_state = from.or(all.first()).cloned();
         }
 
-        // The queries have recorded the place of a `CHOOSE` that several values may satisfy, if the step evaluated one.
+        // The queries have recorded the place of a `CHOOSE` that several values may satisfy, if the step
+        // evaluated one.
         if let Some(at) = self.queries.open_choice.take() {
             self.first_choose_by_action.entry(line.action.clone()).or_insert(at);
         }
@@ -342,7 +352,8 @@ impl<'a> Stepper<'a> {
                 return Err(LogError::Limit { line: line.number, why });
             }
             Err(stop) => {
-                // More detail in the log can help with a construct that the engine cannot evaluate, but not with a mistake in the spec.
+                // More detail in the log can help with a construct that the engine cannot evaluate, but not
+                // with a mistake in the spec.
                 let remedy = match &stop {
                     Stop::Failed(spec_error) if !spec_error.is_invalid && from.is_none() => LOG_INIT_REMEDY,
                     Stop::Failed(spec_error) if !spec_error.is_invalid => {
@@ -383,7 +394,8 @@ impl<'a> Stepper<'a> {
                 continue;
             }
 
-            // A property of steps reads the old state in its unprimed variables, and the new one in its primed variables.
+            // A property of steps reads the old state in its unprimed variables, and the new one in its
+            // primed variables.
             machine.load(before.unwrap_or(&state));
             machine.load_next(before.and(Some(&state)));
             match predicate(machine) {
@@ -429,7 +441,8 @@ const LOG_INIT_REMEDY: &str = r#". Begin the log with {"action": "Init", "state"
 
 /// Writes an evaluation error with its own place, or else with this one.
 fn error_text(stop: Stop, at: &Location) -> String {
-    // An `Undefined` error would be worded as a limitation of the engine. As `Invalid`, it gives only its reason.
+    // An `Undefined` error would be worded as a limitation of the engine. As `Invalid`, it gives only its
+    // reason.
     let stop = if let Stop::Undefined(why) = stop { Stop::Invalid(why) } else { stop };
     match stop.into_spec_error(None, at) {
         Ok(spec_error) => {

@@ -3,7 +3,8 @@ use serde_json::Value as Json;
 
 const SECOND: i128 = 1_000_000_000;
 
-/// Returns the time in nanoseconds. A number counts seconds, unless it is as large as a Unix time in a smaller unit.
+/// Returns the time in nanoseconds. A number counts seconds, unless it is as large as a Unix time in a
+/// smaller unit.
 pub(super) fn nanoseconds(json: &Json) -> Option<i128> {
     if let Some(text) = json.as_str() {
         return date(text).or_else(|| nanoseconds(&Json::Number(text.parse().ok()?)));

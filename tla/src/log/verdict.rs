@@ -1,4 +1,5 @@
-//! Chooses between streaming one log and searching through several, and builds the `LogReport` from the outcome of either.
+//! Chooses between streaming one log and searching through several, and builds the `LogReport` from the
+//! outcome of either.
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{
@@ -62,7 +63,8 @@ pub(super) struct Task<'a> {
 }
 
 impl Task<'_> {
-    /// Streams one log. If its unlogged actions leave that without a verdict, a search takes them only where a line needs them.
+    /// Streams one log. If its unlogged actions leave that without a verdict, a search takes them only where
+    /// a line needs them.
     fn validate_one(&self, sources: &mut [Source<'_>]) -> Result<Outcome, LogError> {
         let mut read = Vec::new();
         let streamed = ordered::validate(self, &mut sources[0], &mut read);
@@ -215,7 +217,8 @@ impl Outcome {
     }
 }
 
-/// Names the parameters that some log never gives. If one of them is the node, a line may pass as the step of another node.
+/// Names the parameters that some log never gives. If one of them is the node, a line may pass as the step of
+/// another node.
 fn note_on_open_parameters(sources: &[Source<'_>]) -> Option<String> {
     let open = sources.iter().flat_map(|source| &source.given_parameters).filter(|(_, is_given)| !**is_given);
     let open: BTreeSet<_> = open.map(|((action, parameter), _)| format!("{parameter} of {action}")).collect();
@@ -224,7 +227,8 @@ fn note_on_open_parameters(sources: &[Source<'_>]) -> Option<String> {
         .then(|| format!("any value was allowed for {list}; if a member has it, pass --member PATH=arg:NAME"))
 }
 
-/// Lists the members that were not compared. One that only some actions have left over is written `Action:member`.
+/// Lists the members that were not compared. One that only some actions have left over is written
+/// `Action:member`.
 fn not_compared(sources: &[Source<'_>]) -> Vec<String> {
     let mut everywhere = BTreeSet::new();
     for source in sources {

@@ -1,4 +1,5 @@
-//! Parses both syntaxes of PlusCal and expands macros. `None` means a syntax error, or a construct that is left out, such as a procedure.
+//! Parses both syntaxes of PlusCal and expands macros. `None` means a syntax error, or a construct that is
+//! left out, such as a procedure.
 use std::collections::BTreeMap;
 
 use super::tokens::{Arguments, Expr, Token, substitute};

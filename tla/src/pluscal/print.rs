@@ -2,8 +2,10 @@
 //!
 //! The translator prints the tree after translating, which has changed it in three ways:
 //! 1. The parts of a multiple assignment are sorted by variable.
-//! 2. Inside `if`, `either` and `with`, a jump has become an assignment to `pc`, and the other branches have got one too.
-//! 3. Inside those, a further `if` or `either` has lost its labelled statements, so the checksum misses edits to them.
+//! 2. Inside `if`, `either` and `with`, a jump has become an assignment to `pc`, and the other branches have
+//!    got one too.
+//! 3. Inside those, a further `if` or `either` has lost its labelled statements, so the checksum misses edits
+//!    to them.
 use super::{
     parse::{Algorithm, Binding, Process, Statement},
     tokens::{Token, lines},
@@ -182,7 +184,8 @@ impl Printer {
         format!("<< {printed} >>")
     }
 
-    /// An infix operator that starts a line continues or ends a bulleted list, depending on a column that may not be printed.
+    /// An infix operator that starts a line continues or ends a bulleted list, depending on a column that may
+    /// not be printed.
     fn loses_indentation(&self, expr: &[Token<'_>]) -> bool {
         let may_be_bullet =
             |token: &Token<'_>| token.is_junction() || matches!(token.text, r"\land" | r"\lor");
@@ -214,7 +217,8 @@ fn sequence(items: impl IntoIterator<Item = Option<String>>) -> Option<String> {
     Some(fill("<<%>>", &[&items.into_iter().collect::<Option<Vec<_>>>()?.join(", \n")]))
 }
 
-/// Replaces each `'` of the template by `"`, and each `%` by a value whose lines all start in the column of the `%`.
+/// Replaces each `'` of the template by `"`, and each `%` by a value whose lines all start in the column of
+/// the `%`.
 fn fill(template: &str, values: &[&str]) -> String {
     let mut text = String::new();
     for (literal, value) in template.split('%').zip(values.iter().chain(&[""])) {

@@ -1,4 +1,5 @@
-//! Splits an algorithm into the tokens that the translator sees, and substitutes the arguments of macros in expressions.
+//! Splits an algorithm into the tokens that the translator sees, and substitutes the arguments of macros in
+//! expressions.
 use std::collections::BTreeMap;
 
 /// These are the symbols of several characters. A symbol comes before its prefixes.
@@ -26,8 +27,8 @@ pub(super) fn lines<'e, 'a>(expr: &'e [Token<'a>]) -> impl Iterator<Item = &'e [
     expr.chunk_by(|_, next| next.newlines_before == 0)
 }
 
-/// Returns the tokens from byte `start` to the end of the enclosing comment. It stops early at a token in or after non-ASCII text on
-/// its line, because the checksum then depends on Java's character set.
+/// Returns the tokens from byte `start` to the end of the enclosing comment. It stops early at a token in or
+/// after non-ASCII text on its line, because the checksum then depends on Java's character set.
 pub(super) fn tokenize(text: &str, start: usize) -> Vec<Token<'_>> {
     let mut tokens = Vec::new();
     let (mut at, mut column, mut newlines_before, mut comment_depth) = (0, 0, 0, 0);
@@ -87,8 +88,8 @@ fn first_token(text: &str) -> Option<&str> {
     text.get(..length)
 }
 
-/// Replaces parameters by their arguments, and moves the first line right by `indent`. Each later line moves as far as the token under
-/// which it starts, so that bulleted lists stay aligned.
+/// Replaces parameters by their arguments, and moves the first line right by `indent`. Each later line moves
+/// as far as the token under which it starts, so that bulleted lists stay aligned.
 pub(super) fn substitute<'a>(expr: &[Token<'a>], arguments: &Arguments<'a>, indent: usize) -> Expr<'a> {
     if let [only] = expr
         && let Some(argument) = arguments.get(only.text)

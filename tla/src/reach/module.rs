@@ -1,4 +1,5 @@
-//! Splits a TLA+ module's tokens into definitions, so that the module `probes` can instrument them to measure coverage.
+//! Splits a TLA+ module's tokens into definitions, so that the module `probes` can instrument them to measure
+//! coverage.
 //!
 //! A definition begins in the first column, as in all specs here.
 use std::{
@@ -19,7 +20,8 @@ pub(super) struct Module {
     pub(super) text: String,
     pub(super) definitions: Vec<Definition>,
     extends: Vec<String>,
-    /// Where a further module to extend can be written: after `EXTENDS`, or else before the first declaration.
+    /// Where a further module to extend can be written: after `EXTENDS`, or else before the first
+    /// declaration.
     pub(super) extends_offset: usize,
 }
 
@@ -57,7 +59,8 @@ impl Module {
 }
 
 impl Definition {
-    /// Parses a top-level statement of the form `Name … == body`. Assumptions and instances of modules give `None`.
+    /// Parses a top-level statement of the form `Name … == body`. Assumptions and instances of modules give
+    /// `None`.
     fn parse(mut statement: Vec<Lexeme>) -> Option<Definition> {
         let body = statement.split_off(statement.iter().position(|token| token.text == "==")? + 1);
         let first = body.first()?;

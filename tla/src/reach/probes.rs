@@ -1,9 +1,9 @@
-//! Instruments a spec to measure its coverage: each part, which is an action, a disjunct or a branch of an `IF`, gets a probe. A probe is
-//! true, and prints its number the first time that TLC evaluates it. For example, `a \/ b` becomes
-//! `((a) /\ ReachProbe(0)) \/ ((b) /\ ReachProbe(1))`.
+//! Instruments a spec to measure its coverage: each part, which is an action, a disjunct or a branch of an
+//! `IF`, gets a probe. A probe is true, and prints its number the first time that TLC evaluates it. For
+//! example, `a \/ b` becomes `((a) /\ ReachProbe(0)) \/ ((b) /\ ReachProbe(1))`.
 //!
-//! Added text would move the bullets of lists out of their columns. So a definition with probes is written on one line, with parentheses
-//! where the columns were.
+//! Added text would move the bullets of lists out of their columns. So a definition with probes is written on
+//! one line, with parentheses where the columns were.
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::module::{Module, is_name_char};
@@ -31,9 +31,11 @@ pub(super) struct Probe {
 pub(super) struct Probes(Vec<Probe>);
 
 impl Probes {
-    /// Returns the text of the module, with probes in the chosen definitions. Each of those comes with whether it is an action.
+    /// Returns the text of the module, with probes in the chosen definitions. Each of those comes with
+    /// whether it is an action.
     pub(super) fn put_into(&mut self, name: &str, module: &Module, chosen: &BTreeMap<&str, bool>) -> String {
-        // The module must extend that of the probes. `extends_offset` lies after its `EXTENDS`, or else before its first declaration.
+        // The module must extend that of the probes. `extends_offset` lies after its `EXTENDS`, or else
+        // before its first declaration.
         let extends =
             if module.extends_any() { format!("{MODULE}, ") } else { format!("EXTENDS {MODULE}\n") };
         let mut text = format!("{}{extends}", &module.text[..module.extends_offset]);
@@ -102,7 +104,8 @@ pub(super) fn taken_in(printed: &str) -> impl Iterator<Item = usize> {
     printed.lines().filter_map(|line| line.strip_prefix("<<\"taken\", ")?.strip_suffix(">>")?.parse().ok())
 }
 
-/// A recursive-descent parser for the body of one definition. Each rule returns the text that it has read, with probes inserted.
+/// A recursive-descent parser for the body of one definition. Each rule returns the text that it has read,
+/// with probes inserted.
 struct Instrumenter<'a> {
     probes: &'a mut Probes,
     module: &'a str,
@@ -114,7 +117,8 @@ struct Instrumenter<'a> {
     bullet_column: usize,
 }
 
-/// A piece that has been read: its text with probes, the token at which it began, and the number of its first probe.
+/// A piece that has been read: its text with probes, the token at which it began, and the number of its first
+/// probe.
 struct Piece {
     text: String,
     start: usize,
@@ -278,7 +282,8 @@ impl<'a> Instrumenter<'a> {
             let branch = self.take_token() + &self.expression();
             (branch, self.probe(&format!("the {keyword} of IF {}", source.trim()), first_probe))
         });
-        // Both probes go into the condition, because the branches need not be Boolean. A probe is true, so the condition keeps its value.
+        // Both probes go into the condition, because the branches need not be Boolean. A probe is true, so
+        // the condition keeps its value.
         text += &format!(" (IF {} THEN ReachProbe({if_true}) ELSE ~ReachProbe({if_false}))", condition.text);
         text + &then + &otherwise
     }

@@ -1,7 +1,7 @@
 //! Reports the path on which a search or a simulation has met a violation or an error.
 //!
-//! For speed, the search keeps neither actions nor source text. So each step is generated again to find its action, and an error is
-//! provoked again in a second translation, whose expressions know their places.
+//! For speed, the search keeps neither actions nor source text. So each step is generated again to find its
+//! action, and an error is provoked again in a second translation, whose expressions know their places.
 use std::{iter, path::Path};
 
 use super::{
@@ -16,13 +16,15 @@ use crate::{
     translate::{Location, Purpose, is_temporal, temporal_parts, translate},
 };
 
-/// The limit on the work of a diagnosis amounts to some seconds. The error is known already, and the diagnosis only explains it.
+/// The limit on the work of a diagnosis amounts to some seconds. The error is known already, and the
+/// diagnosis only explains it.
 const MAX_DIAGNOSIS_WORK: u64 = 100_000_000;
 
 pub(crate) struct Failed<'f, 'a> {
     pub(crate) evaluator: &'f mut Evaluator<'a>,
     pub(crate) formulas: &'f Formulas,
-    /// The states from an initial one to that of the failure. An assumption or the initial predicate fails without any.
+    /// The states from an initial one to that of the failure. An assumption or the initial predicate fails
+    /// without any.
     pub(crate) path: Vec<State>,
     pub(crate) distinct: u64,
     pub(crate) printed: &'f [String],
@@ -122,7 +124,8 @@ impl Failed<'_, '_> {
         steps.into_iter().find(|step| step.state == self.path[to])
     }
 
-    /// Evaluates the formula of this name again at the end of the path, or else the steps from there, and returns where `stop` arises.
+    /// Evaluates the formula of this name again at the end of the path, or else the steps from there, and
+    /// returns where `stop` arises.
     fn diagnose(&self, stop: &Stop, name: Option<&str>) -> Option<FailedExpression> {
         let files = self.evaluator.model.files.as_ref()?;
         let model = translate(&files.tla, &files.cfg, Purpose::Diagnosis).ok()?;

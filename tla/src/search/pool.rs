@@ -1,6 +1,8 @@
-//! The thread pool of the TLA+ model checker. `Pool::map` processes a range of state indices in chunks, and returns the results in order.
+//! The thread pool of the TLA+ model checker. `Pool::map` processes a range of state indices in chunks, and
+//! returns the results in order.
 //!
-//! Each thread keeps its own `Worker`, an evaluator of the spec, because TLA+ values and compiled formulas cannot move between threads.
+//! Each thread keeps its own `Worker`, an evaluator of the spec, because TLA+ values and compiled formulas
+//! cannot move between threads.
 use std::{
     ops::Range,
     sync::{
@@ -14,11 +16,13 @@ use std::{
 use super::{SharedSearch, worker::Worker};
 use crate::stack::{max_threads, stack_bytes};
 
-/// A range is cut into this many chunks, whatever the number of threads, so that the results do not depend on that number.
+/// A range is cut into this many chunks, whatever the number of threads, so that the results do not depend on
+/// that number.
 const CHUNKS: usize = 128;
 const MIN_CHUNK: usize = 4;
 
-/// Each further thread compiles the spec again, which pays only after this many units of work on the evaluator's meter.
+/// Each further thread compiles the spec again, which pays only after this many units of work on the
+/// evaluator's meter.
 const WORK_BEFORE_THREADS: u64 = 50_000;
 
 type Job<'a> = Box<dyn FnOnce(&mut Worker<'a>) + Send + 'a>;
@@ -36,7 +40,8 @@ impl<'s, 'a> Pool<'s, 'a> {
         Pool { local_worker: Worker::new(shared), scope, job_queues: None }
     }
 
-    /// Runs `process_chunk` on each chunk of the range. The results end with the first for which `should_stop` holds.
+    /// Runs `process_chunk` on each chunk of the range. The results end with the first for which
+    /// `should_stop` holds.
     pub(super) fn map<T: Send + 'a>(
         &mut self,
         range: Range<usize>,
@@ -80,7 +85,8 @@ impl<'s, 'a> Pool<'s, 'a> {
         all.into_iter().map(|(_, result)| result).collect()
     }
 
-    /// Starts a thread, which ends when the pool is dropped. If the system refuses one, the search goes on with fewer.
+    /// Starts a thread, which ends when the pool is dropped. If the system refuses one, the search goes on
+    /// with fewer.
     fn spawn(&self) -> Option<Sender<Job<'a>>> {
         let (sender, jobs) = channel::<Job<'a>>();
         let shared = self.local_worker.shared;

@@ -1,7 +1,8 @@
 //! Applies the cfg's `SYMMETRY` and `VIEW`, with which several states count as one.
 //!
-//! As in TLC, the search keeps the first state that it meets of each class, and finds it by a key that the whole class shares. So every
-//! counterexample is a real behaviour. A cycle of classes need not be one, which is why liveness is never checked on them.
+//! As in TLC, the search keeps the first state that it meets of each class, and finds it by a key that the
+//! whole class shares. So every counterexample is a real behaviour. A cycle of classes need not be one, which
+//! is why liveness is never checked on them.
 //!
 //! ```text
 //! a plain row      [variables…]               the variables are the key
@@ -82,7 +83,8 @@ impl Worker<'_> {
         Ok(())
     }
 
-    /// Returns a warning if a sample of the states shows that the spec treats symmetric states differently. TLC just trusts the cfg.
+    /// Returns a warning if a sample of the states shows that the spec treats symmetric states differently.
+    /// TLC just trusts the cfg.
     pub(super) fn find_asymmetry(&mut self) -> Option<String> {
         let (name, _) = self.shared.model.symmetry.as_ref()?;
         let others = self.symmetry.as_ref()?.permutations() - 1;
@@ -123,7 +125,8 @@ impl Worker<'_> {
         Ok(differs.then(|| "an action or an action property".into()))
     }
 
-    /// Returns each canonical successor of a state, with the value of each action constraint and action property on the step to it.
+    /// Returns each canonical successor of a state, with the value of each action constraint and action
+    /// property on the step to it.
     fn canonical_steps(&mut self, state: &[u32]) -> EvalResult<BTreeSet<(Vec<u32>, Vec<bool>)>> {
         let Worker { evaluator, formulas, codec, symmetry, .. } = self;
         let mut all = BTreeSet::new();

@@ -1,10 +1,11 @@
 //! Symmetry reduction: maps all states that differ only by a permutation of model values to the same one.
 //!
-//! Each value gets the hash of its image under each permutation. The permutation with the least hashes, variable by variable, gives the
-//! canonical state. The hashes follow from those of a value's parts, so only one image is ever built. Two images with equal hashes could at
-//! worst make a state count twice.
+//! Each value gets the hash of its image under each permutation. The permutation with the least hashes,
+//! variable by variable, gives the canonical state. The hashes follow from those of a value's parts, so only
+//! one image is ever built. Two images with equal hashes could at worst make a state count twice.
 //!
-//! TLC applies a `VIEW` to the image that is least in its own order. With a view, that order therefore decides among the hashes.
+//! TLC applies a `VIEW` to the image that is least in its own order. With a view, that order therefore
+//! decides among the hashes.
 use std::{collections::HashSet, iter, rc::Rc};
 
 use hashbrown::HashTable;
@@ -96,7 +97,8 @@ impl<'a> Symmetry<'a> {
         self.group.len()
     }
 
-    /// Replaces a state by its canonical image. With TLC's order of the variables and of values, that is the one that TLC takes.
+    /// Replaces a state by its canonical image. With TLC's order of the variables and of values, that is the
+    /// one that TLC takes.
     pub(super) fn canonicalise(
         &mut self,
         state: &mut [u32],

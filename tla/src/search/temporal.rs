@@ -1,10 +1,12 @@
-//! Checks a TLA+ model's temporal properties on its finished state graph. This file computes the input of the module `liveness`, which
-//! searches for a counterexample that ends in a cycle (a `Lasso`).
+//! Checks a TLA+ model's temporal properties on its finished state graph. This file computes the input of the
+//! module `liveness`, which searches for a counterexample that ends in a cycle (a `Lasso`).
 //!
-//! Quantifiers around temporal formulas are expanded. Each remaining predicate or action is an atom, which all threads evaluate in every
-//! state or on every edge. An atom's truth values form its table, and the liveness checker sees only the tables.
+//! Quantifiers around temporal formulas are expanded. Each remaining predicate or action is an atom, which
+//! all threads evaluate in every state or on every edge. An atom's truth values form its table, and the
+//! liveness checker sees only the tables.
 //!
-//! For example, `\A n \in {1, 2} : <>Done(n)` becomes `<>table[0] /\ <>table[1]`, where each table has one Boolean for each state.
+//! For example, `\A n \in {1, 2} : <>Done(n)` becomes `<>table[0] /\ <>table[1]`, where each table has one
+//! Boolean for each state.
 use std::{
     collections::BTreeMap,
     mem,
@@ -27,7 +29,8 @@ use crate::{
 
 struct Atom<'a> {
     expr: &'a Expr,
-    /// The names that enclosing quantifiers bind, each with the id of its interned value, which every worker's `codec` can decode.
+    /// The names that enclosing quantifiers bind, each with the id of its interned value, which every
+    /// worker's `codec` can decode.
     bindings: Vec<(&'a Name, u32)>,
     kind: AtomKind,
 }
@@ -42,8 +45,8 @@ enum AtomKind {
     EnabledStep,
 }
 
-/// A worker's cache of compiled atoms, by the address of their expressions. Each entry has the evaluator's slots (its variables) for the
-/// atom's bound names, and the predicate that reads them.
+/// A worker's cache of compiled atoms, by the address of their expressions. Each entry has the evaluator's
+/// slots (its variables) for the atom's bound names, and the predicate that reads them.
 #[derive(Default)]
 pub(super) struct Atoms(BTreeMap<*const Expr, (Vec<usize>, Predicate)>);
 
@@ -59,8 +62,8 @@ struct Expansion<'w, 'a> {
 }
 
 impl<'a> Search<'_, 'a> {
-    /// Checks each liveness property on the finished state graph. Violations go into `violated` with their counterexamples, so that they
-    /// are kept if a later property reaches a limit.
+    /// Checks each liveness property on the finished state graph. Violations go into `violated` with their
+    /// counterexamples, so that they are kept if a later property reaches a limit.
     pub(super) fn liveness(&mut self, violated: &mut Vec<(Name, Lasso)>) -> Result<(), Cause> {
         let spec = &self.shared.model.spec;
         if !self.shared.checks_liveness() {
@@ -109,7 +112,8 @@ impl<'a> Search<'_, 'a> {
         let Expansion { atoms, fairness, .. } = expansion;
         let state_count = self.parents.len();
         for atom in &atoms {
-            // `graph.targets` has the target state of each edge. Each entry of a table counts as one byte against the memory limit.
+            // `graph.targets` has the target state of each edge. Each entry of a table counts as one byte
+            // against the memory limit.
             let entries = if atom.kind == AtomKind::State { state_count } else { graph.targets.len() };
             self.shared.take_memory(entries)?;
             tables.push(Vec::with_capacity(entries));
@@ -117,7 +121,8 @@ impl<'a> Search<'_, 'a> {
         let atoms = Arc::new(atoms);
         let graph = graph.clone();
         let work = move |worker: &mut Worker<'a>, chunk| worker.evaluate_atoms(&atoms, &graph, chunk);
-        // The pool splits each batch of states among its threads, and returns their results in order, up to the first error.
+        // The pool splits each batch of states among its threads, and returns their results in order, up to
+        // the first error.
         for start in (0..state_count).step_by(super::MAX_BATCH) {
             for chunk in
                 self.pool.map(start..state_count.min(start + super::MAX_BATCH), work.clone(), Result::is_err)
@@ -146,7 +151,8 @@ impl liveness::Budget for Machine {
 }
 
 impl<'a> Expansion<'_, 'a> {
-    /// Translates a formula, and collects its atoms. An unsupported shape fails as `undefined`, which leaves the verdict to TLC.
+    /// Translates a formula, and collects its atoms. An unsupported shape fails as `undefined`, which leaves
+    /// the verdict to TLC.
     fn expand(&mut self, formula: &'a Expr) -> EvalResult<Formula> {
         let not = |it| Formula::Not(Box::new(it));
         let always = |it| Formula::Always(Box::new(it));
@@ -202,7 +208,8 @@ impl<'a> Expansion<'_, 'a> {
 }
 
 impl Worker<'_> {
-    /// Returns the part of each atom's table that belongs to these states or their edges. An error comes with the number of its state.
+    /// Returns the part of each atom's table that belongs to these states or their edges. An error comes with
+    /// the number of its state.
     fn evaluate_atoms(
         &mut self,
         atoms: &[Atom<'_>],
@@ -227,7 +234,8 @@ impl Worker<'_> {
             let (slots, predicate) = compiled.entry(ptr::from_ref(*expr)).or_insert_with(|| {
                 let slots =
                     bindings.iter().map(|(name, it)| evaluator.define(name, codec.decode(*it))).collect();
-                // TLC may evaluate an atom in another order or not at all, so the compiler must not assume TLC's order.
+                // TLC may evaluate an atom in another order or not at all, so the compiler must not assume
+                // TLC's order.
                 (slots, evaluator.compile(|it| it.in_uncertain_order(|it| it.compile_predicate(expr))))
             });
             let machine = &mut evaluator.machine;

@@ -1,12 +1,15 @@
-//! One thread of the TLA+ checker's breadth-first search. A `Worker` generates successors, and checks states and steps.
+//! One thread of the TLA+ checker's breadth-first search. A `Worker` generates successors, and checks states
+//! and steps.
 //!
-//! The checks run in TLC's order: first the invariants of a newly generated state, and then the action properties of the step to it. A
-//! state outside a `CONSTRAINT` is checked too, but has no successors.
+//! The checks run in TLC's order: first the invariants of a newly generated state, and then the action
+//! properties of the step to it. A state outside a `CONSTRAINT` is checked too, but has no successors.
 //!
-//! A state is stored as a row, which has one number for the value of each variable. The `Codec` converts between the two, and `Rows` is a
-//! table of them. A chunk is the part of a batch of states that a thread takes at once.
+//! A state is stored as a row, which has one number for the value of each variable. The `Codec` converts
+//! between the two, and `Rows` is a table of them. A chunk is the part of a batch of states that a thread
+//! takes at once.
 //!
-//! Formulas run on the evaluator's `Machine`, which holds the current and the next state. A `Stop` is an error or a reached limit.
+//! Formulas run on the evaluator's `Machine`, which holds the current and the next state. A `Stop` is an
+//! error or a reached limit.
 use std::{mem, ops::Range, sync::atomic::Ordering::Relaxed};
 
 use super::{SharedSearch, symmetry::Symmetry, temporal::Atoms};
@@ -19,13 +22,15 @@ use crate::{
     value::Value,
 };
 
-/// The evaluator's `meter` counts abstract units of work. A successor costs some for each variable, and some for its newly stored bytes.
+/// The evaluator's `meter` counts abstract units of work. A successor costs some for each variable, and some
+/// for its newly stored bytes.
 const WORK_PER_VARIABLE: usize = 2;
 const BYTES_PER_WORK_UNIT: usize = 32;
 
 type NamedPredicates = Vec<(Name, Predicate)>;
 
-/// The compiled formulas of a model. A `Relation` enumerates the states that satisfy its formula, whereas a `Predicate` only tests.
+/// The compiled formulas of a model. A `Relation` enumerates the states that satisfy its formula, whereas a
+/// `Predicate` only tests.
 pub(crate) struct Formulas {
     pub(super) init: Relation,
     pub(super) next: Relation,
@@ -80,7 +85,8 @@ pub(super) enum Target {
     New(u32),
 }
 
-/// The results of expanding or checking one chunk, which the search then merges with those of the other chunks.
+/// The results of expanding or checking one chunk, which the search then merges with those of the other
+/// chunks.
 #[derive(Default)]
 pub(super) struct ChunkResult {
     /// The successors that were not known before the batch.
@@ -155,7 +161,8 @@ impl<'a> Worker<'a> {
             formulas.view = None;
         }
 
-        // A site is an occurrence of an action in the spec. Its flag says whether any step has passed through it.
+        // A site is an occurrence of an action in the spec. Its flag says whether any step has passed through
+        // it.
         shared.has_fired.get_or_init(|| evaluator.compiler.sites.iter().map(|_| false.into()).collect());
         let limits = &shared.budget.limits;
         let codec = Codec::new(&shared.store, &evaluator.compiler.literals, limits.memory / limits.threads);
@@ -189,7 +196,8 @@ impl<'a> Worker<'a> {
         self.codec.added_bytes + chunk.new.len() * self.shared.state_bytes()
     }
 
-    /// Adds the successors of the state with the number `from` to the chunk. Fails at a violation, an error or a limit.
+    /// Adds the successors of the state with the number `from` to the chunk. Fails at a violation, an error
+    /// or a limit.
     fn expand_one(
         &mut self,
         from: Option<usize>,
@@ -250,7 +258,8 @@ impl<'a> Worker<'a> {
         let variable_count = shared.model.spec.vars.len();
         let mut count = 0;
         successors.clear();
-        // The closure runs for each successor. `generated` then has its values, and `entered` the action sites that led to it.
+        // The closure runs for each successor. `generated` then has its values, and `entered` the action
+        // sites that led to it.
         evaluator.machine.generate(
             if from.is_some() { &formulas.next } else { &formulas.init },
             from,
@@ -260,7 +269,8 @@ impl<'a> Worker<'a> {
                     successors.push(codec.encode(value)?);
                 }
                 count += 1;
-                // An atomic write would take the cache line from the other cores, so each flag is written only once.
+                // An atomic write would take the cache line from the other cores, so each flag is written
+                // only once.
                 for flag in
                     machine.entered.iter().map(|site| &has_fired[*site]).filter(|it| !it.load(Relaxed))
                 {
@@ -276,7 +286,8 @@ impl<'a> Worker<'a> {
         Ok(count)
     }
 
-    /// Checks a step, and notes its state if that is new. Returns its target, unless it stutters or is outside the constraints.
+    /// Checks a step, and notes its state if that is new. Returns its target, unless it stutters or is
+    /// outside the constraints.
     fn check_and_record_step(
         &mut self,
         from: Option<(usize, &[Value])>,
@@ -305,7 +316,8 @@ impl<'a> Worker<'a> {
         }
 
         let mut state = None;
-        // This closure names the first predicate that is false on the step from `before`, or with `None` in the new state alone.
+        // This closure names the first predicate that is false on the step from `before`, or with `None` in
+        // the new state alone.
         let mut first_failing = |checks: &NamedPredicates, before: Option<&[Value]>| {
             if checks.is_empty() {
                 return Ok(None);
@@ -347,8 +359,8 @@ impl<'a> Worker<'a> {
         fail_if_violated(first_failing(properties, before)?).map(|()| target)
     }
 
-    /// Fails if a variable has values of incomparable types in a state and its successors. For liveness, TLC puts these states into a
-    /// hash table, where any two may collide and be compared.
+    /// Fails if a variable has values of incomparable types in a state and its successors. For liveness, TLC
+    /// puts these states into a hash table, where any two may collide and be compared.
     fn check_comparable(
         &mut self,
         current: &[Value],
@@ -360,7 +372,8 @@ impl<'a> Worker<'a> {
             Target::Known(number) => states.get(number as usize),
             Target::New(number) => chunk.new.get(number as usize),
         };
-        // The check is needed only if the translation has found that the model may compare values of different types.
+        // The check is needed only if the translation has found that the model may compare values of
+        // different types.
         for (variable, own) in current.iter().enumerate().filter(|_| self.shared.model.mixes_types) {
             let values = targets.iter().map(|it| self.codec.decode(row(it)[variable])).filter(|it| it != own);
             self.evaluator.machine.comparable(&values.chain([own.clone()]).collect::<Vec<_>>())?;

@@ -1,12 +1,14 @@
 //! Chooses the paths of a model-based test, so that together they take every transition, or a sample of them.
 //!
-//! The code under test need not show all its variables, so the search is over nodes that each stand for the set of model states which the
-//! code may be in. Every path (`run_path`) starts the code afresh at the node `ROOT`, before an initial state is chosen. In each step,
-//! `Cover` plans an edge of the model, and `Walk` applies its action to the code. The code misses the plan if it produces another result
-//! that the action allows.
+//! The code under test need not show all its variables, so the search is over nodes that each stand for the
+//! set of model states which the code may be in. Every path (`run_path`) starts the code afresh at the node
+//! `ROOT`, before an initial state is chosen. In each step, `Cover` plans an edge of the model, and `Walk`
+//! applies its action to the code. The code misses the plan if it produces another result that the action
+//! allows.
 //!
-//! A path goes by a shortest known route to a node with an untried edge, and goes on while its node has one. Routes consist of steps that
-//! the code has taken, so no path depends on a result that the code never chooses.
+//! A path goes by a shortest known route to a node with an untried edge, and goes on while its node has one.
+//! Routes consist of steps that the code has taken, so no path depends on a result that the code never
+//! chooses.
 use std::{
     collections::{BTreeMap, BTreeSet},
     iter,
@@ -26,7 +28,8 @@ const EDGES_PER_STEP: usize = 4;
 /// The test gives up a node, or the other results of an action, when the code has missed them this often.
 const MAX_MISSES: usize = 16;
 
-/// A path may search one node for a detour for each this many steps of its route. Paths through shallow models thus stay short.
+/// A path may search one node for a detour for each this many steps of its route. Paths through shallow
+/// models thus stay short.
 const STEPS_PER_DETOUR_NODE: usize = 8;
 
 /// An index into `Cover::nodes`.
@@ -65,7 +68,8 @@ struct Cover {
 }
 
 impl Walk<'_, '_> {
-    /// Runs the whole test, and returns which transitions the code took. A mismatch or an error halts it early.
+    /// Runs the whole test, and returns which transitions the code took. A mismatch or an error halts it
+    /// early.
     pub(super) fn cover(&mut self) -> Result<Coverage, Halt> {
         let test = self.test;
         let progress_timer = test.options.progress.map(|(after, _)| (Instant::now(), after));
@@ -89,7 +93,8 @@ impl Walk<'_, '_> {
             progress_timer,
             ..Cover::default()
         };
-        // The first step of each path only chooses an initial state, so an action was taken if there are more steps than paths.
+        // The first step of each path only chooses an initial state, so an action was taken if there are more
+        // steps than paths.
         let is_sampled = match cover.run_or_sample(self) {
             Err(Halt::Error(TestError::Spec(TlaError::LimitReached { .. })))
                 if self.coverage.steps > self.coverage.paths =>
@@ -100,7 +105,8 @@ impl Walk<'_, '_> {
         };
         self.coverage.sampled_by = is_sampled.then_some(test.seed);
         if self.coverage.steps == self.coverage.paths {
-            // A sampled test has stopped at its limit. A step is ambiguous if several edges fit the variables that the code shows.
+            // A sampled test has stopped at its limit. A step is ambiguous if several edges fit the variables
+            // that the code shows.
             let why = match self.coverage {
                 Coverage { sampled_by: Some(_), .. } => "raise the limit of steps",
                 Coverage { ambiguous: 1.., .. } => "show the variables that tell the initial states apart",
@@ -111,7 +117,8 @@ impl Walk<'_, '_> {
         Ok(Coverage { is_counted, ..self.count_coverage()? })
     }
 
-    /// Walks at random. The action is drawn before its arguments, so that one with many arguments does not crowd out the others.
+    /// Walks at random. The action is drawn before its arguments, so that one with many arguments does not
+    /// crowd out the others.
     pub(super) fn walk_randomly(&mut self, initial_edges: &[EdgeIndex]) -> Result<(), Halt> {
         self.take(initial_edges[self.random(0) % initial_edges.len()])?;
         while self.path.len() <= self.test.depth && self.coverage.steps < self.test.max_steps {
@@ -151,7 +158,8 @@ impl Walk<'_, '_> {
     }
 
     fn count_coverage(&mut self) -> Result<Coverage, TestError> {
-        // `START` is a pseudo-state whose edges lead to the initial states, so they do not count as transitions.
+        // `START` is a pseudo-state whose edges lead to the initial states, so they do not count as
+        // transitions.
         let initial_edges = self.graph.edges_of(START)?;
         let mut coverage = self.coverage.clone();
         for (number, edge) in self.graph.edges.iter().enumerate().filter(|(_, it)| it.is_within_constraints) {
@@ -182,7 +190,8 @@ impl Cover {
         Ok(true)
     }
 
-    /// Tries the edges of each node in breadth-first order. Returns `false` if the limit of steps was reached first.
+    /// Tries the edges of each node in breadth-first order. Returns `false` if the limit of steps was reached
+    /// first.
     fn run(&mut self, walk: &mut Walk<'_, '_>) -> Result<bool, Halt> {
         let mut next = 0;
         while let Some(&node) = self.queue.get(next) {
@@ -203,7 +212,8 @@ impl Cover {
         Ok(true)
     }
 
-    /// Runs one path: the route to the node, and then untried edges. Returns whether the code followed the route.
+    /// Runs one path: the route to the node, and then untried edges. Returns whether the code followed the
+    /// route.
     fn path_through(&mut self, walk: &mut Walk<'_, '_>, node: NodeIndex) -> Result<bool, Halt> {
         let route: Vec<_> =
             iter::successors(self.nodes[node].parent, |&(parent, _)| self.nodes[parent].parent).collect();
@@ -222,7 +232,8 @@ impl Cover {
             let from = walk.current_node;
             let Some(planned_edge) = self.untried(walk, from)?.pop() else { break };
             let matching = self.take(walk, planned_edge)?;
-            // Code that reads the planned target state can steer towards it, so misses count only for code that does not.
+            // Code that reads the planned target state can steer towards it, so misses count only for code
+            // that does not.
             if !matching.has_read_target && matching.edges != [planned_edge] {
                 self.note_miss(walk, from, planned_edge);
             }
@@ -240,8 +251,8 @@ impl Cover {
         Ok(())
     }
 
-    /// Returns the route to a near node with an untried edge, or an empty one. Starting afresh at each dead end would make the steps
-    /// grow with the square of the model's depth.
+    /// Returns the route to a near node with an untried edge, or an empty one. Starting afresh at each dead
+    /// end would make the steps grow with the square of the model's depth.
     fn detour(&self, start: NodeIndex, max_nodes: usize) -> Route {
         let mut parents = BTreeMap::from([(start, None)]);
         let mut queue = vec![start];
@@ -260,7 +271,8 @@ impl Cover {
         Route::new()
     }
 
-    /// Applies the planned edge's action to the code, and returns the edges of the model that fit the code's result.
+    /// Applies the planned edge's action to the code, and returns the edges of the model that fit the code's
+    /// result.
     fn take(&mut self, walk: &mut Walk<'_, '_>, planned_edge: EdgeIndex) -> Result<MatchingEdges, Halt> {
         let from = walk.current_node;
         let matching = walk.take(planned_edge)?;
@@ -270,7 +282,8 @@ impl Cover {
         Ok(matching)
     }
 
-    /// Records that the code went from one node to another. Only steps from finished nodes extend the routes, which keeps those shortest.
+    /// Records that the code went from one node to another. Only steps from finished nodes extend the routes,
+    /// which keeps those shortest.
     fn record_step(&mut self, from: NodeIndex, planned_edge: EdgeIndex, to: NodeIndex) {
         self.nodes[from].observed_steps.insert((planned_edge, to));
         if self.nodes[from].is_finished && self.nodes[to].parent.is_none() {
@@ -279,7 +292,8 @@ impl Cover {
         }
     }
 
-    /// Counts a miss. After `MAX_MISSES`, the other results of this action are no longer planned at this node.
+    /// Counts a miss. After `MAX_MISSES`, the other results of this action are no longer planned at this
+    /// node.
     fn note_miss(&mut self, walk: &Walk<'_, '_>, node: NodeIndex, planned_edge: EdgeIndex) {
         let label = |edge: EdgeIndex| walk.graph.edges[edge].label;
         let misses = self.misses.entry((node, label(planned_edge))).or_default();
@@ -300,7 +314,8 @@ impl Cover {
             let mut planned_edges = walk.candidate_edges(node)?;
             // The node and its edges count towards the test's memory limit.
             walk.graph.take_memory(2 * size_of::<Node>() + size_of_val(&*planned_edges))?;
-            // Steps that change nothing come first, so that the rest of the path shows any hidden damage from them.
+            // Steps that change nothing come first, so that the rest of the path shows any hidden damage from
+            // them.
             planned_edges.sort_by_cached_key(|it| (walk.graph.is_loop(*it), walk.random(*it as u64)));
             self.nodes[node].untried = Some(planned_edges);
         }

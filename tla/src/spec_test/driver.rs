@@ -1,7 +1,7 @@
 //! The `Driver` trait, which connects the user's code to a model-based test.
 //!
-//! `DrivenSystem` applies the action of a planned edge of the model's state graph through the driver, and finds the edges whose target
-//! matches the state that the code then shows.
+//! `DrivenSystem` applies the action of a planned edge of the model's state graph through the driver, and
+//! finds the edges whose target matches the state that the code then shows.
 use std::{
     cell::Cell,
     iter,
@@ -21,7 +21,8 @@ use crate::{expr::Name, json::json_matches};
 /// Any error of a driver or of the code under test.
 pub type DriverError = Box<dyn std::error::Error>;
 
-/// Connects the code under test to the actions and variables of a spec. [`SpecTest`](crate::SpecTest) has an example.
+/// Connects the code under test to the actions and variables of a spec. [`SpecTest`](crate::SpecTest) has an
+/// example.
 pub trait Driver {
     /// Performs an action, which the spec enables in the current state.
     ///
@@ -86,8 +87,9 @@ impl<'a, D, F> DrivenSystem<'a, D, F> {
 }
 
 impl<D: Driver, F: FnMut(&Step) -> Result<D, DriverError>> SystemUnderTest for DrivenSystem<'_, D, F> {
-    /// Applies the action of the planned edge, or creates the driver in the first step of a path. Returns the allowed edges whose target
-    /// matches the state of the code. If none does, the error has the differences from the closest one.
+    /// Applies the action of the planned edge, or creates the driver in the first step of a path. Returns the
+    /// allowed edges whose target matches the state of the code. If none does, the error has the differences
+    /// from the closest one.
     fn take(
         &mut self,
         graph: &mut Graph<'_>,
@@ -105,11 +107,13 @@ impl<D: Driver, F: FnMut(&Step) -> Result<D, DriverError>> SystemUnderTest for D
         // `was_read` says which variables of the planned target state the driver has looked at.
         let has_read_target = step.was_read.iter().any(Cell::get);
         let fits_plan = observed.iter().all(|(var, json)| json_matches(json, &step.state[*var]));
-        // A new driver is assumed to have the initial values that it read when it was created, even if `state` omits those variables.
+        // A new driver is assumed to have the initial values that it read when it was created, even if
+        // `state` omits those variables.
         let is_from_initial_state = |var: usize| is_first && fits_plan && step.was_read[var].get();
         let is_known =
             |var: usize| is_from_initial_state(var) || observed.iter().any(|(index, _)| *index == var);
-        // `allowed` has the edges with the planned action, as one range for each state that the code may be in.
+        // `allowed` has the edges with the planned action, as one range for each state that the code may be
+        // in.
         if fits_plan && allowed.len() == 1 && (allowed[0].len() == 1 || (0..self.vars.len()).all(is_known)) {
             return Ok(MatchingEdges { edges: vec![planned_edge], has_read_target });
         }
@@ -127,7 +131,8 @@ impl<D: Driver, F: FnMut(&Step) -> Result<D, DriverError>> SystemUnderTest for D
         let differences_by_edge =
             iter::once(planned_edge).chain(allowed_edges()).map(|edge| differences(graph, edge, &observed));
         let differences = differences_by_edge.min_by_key(Vec::len).unwrap_or_default();
-        // The code has left the spec, which ends the path. `results` counts the outcomes that the spec allows for this step.
+        // The code has left the spec, which ends the path. `results` counts the outcomes that the spec allows
+        // for this step.
         Err(Halt::Deviation(Deviation { differences, results: allowed_edges().count(), error: None }))
     }
 

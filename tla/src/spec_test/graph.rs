@@ -1,9 +1,11 @@
-//! The state graph that a model-based test walks: the states and labelled transitions of a model, computed on demand.
+//! The state graph that a model-based test walks: the states and labelled transitions of a model, computed on
+//! demand.
 //!
-//! States and labels are interned in `Rows`, as lists of the numbers that the `Codec` gives to their values. The `Store` holds each
-//! value once.
+//! States and labels are interned in `Rows`, as lists of the numbers that the `Codec` gives to their values.
+//! The `Store` holds each value once.
 //!
-//! Unlike the model checker's search, this graph keeps self-loops, parallel edges, and edges that violate the cfg's constraints.
+//! Unlike the model checker's search, this graph keeps self-loops, parallel edges, and edges that violate the
+//! cfg's constraints.
 use std::{
     collections::VecDeque,
     iter, mem,
@@ -116,7 +118,8 @@ impl<'a> Graph<'a> {
         Ok(graph)
     }
 
-    /// Explores breadth first, up to this number of edges or half of the memory. Returns whether that was the whole model.
+    /// Explores breadth first, up to this number of edges or half of the memory. Returns whether that was the
+    /// whole model.
     pub(super) fn explore(&mut self, max_edges: usize) -> Result<bool, TestError> {
         self.edges_of(START)?;
         let (mut next_edge, mut expanded) = (0, 1);
@@ -171,7 +174,8 @@ impl<'a> Graph<'a> {
         let level = self.states.get(state as usize).get(self.model.spec.vars.len());
         self.evaluator.machine.level = Some(level.copied().unwrap_or(0));
         if state == START {
-            // Without a state to start from, `states` lists the initial ones. Their edges all have the name `Init`, and no arguments.
+            // Without a state to start from, `states` lists the initial ones. Their edges all have the name
+            // `Init`, and no arguments.
             let all = self.evaluator.states(&self.init, None)?;
             return all
                 .iter()
@@ -181,7 +185,8 @@ impl<'a> Graph<'a> {
         let from = self.state(state);
         let mut edges = Vec::new();
         for step in self.evaluator.steps(&self.next, &from)? {
-            // One of the operator calls that the step passed through, such as `Send(n1)`, gives the edge its name and arguments.
+            // One of the operator calls that the step passed through, such as `Send(n1)`, gives the edge its
+            // name and arguments.
             let call = self.naming.call(&step);
             let arguments = call.map_or(Some(Vec::new()), |it| it.arguments.clone());
             edges.push(self.intern_edge(Some(&from), self.naming.index(call), arguments, &step.state)?);
@@ -189,7 +194,8 @@ impl<'a> Graph<'a> {
         Ok(edges)
     }
 
-    /// Numbers the label and the target of a step, and evaluates the constraints. `from` is `None` for an initial state.
+    /// Numbers the label and the target of a step, and evaluates the constraints. `from` is `None` for an
+    /// initial state.
     fn intern_edge(
         &mut self,
         from: Option<&[Value]>,
@@ -199,7 +205,8 @@ impl<'a> Graph<'a> {
     ) -> EvalResult<Edge> {
         let mut label = vec![name as u32];
         label.extend(arguments.map(|all| self.codec.encode(&Value::tuple(all))).transpose()?);
-        // The machine runs compiled formulas. `load` sets its unprimed variables, and `load_next` its primed ones.
+        // The machine runs compiled formulas. `load` sets its unprimed variables, and `load_next` its primed
+        // ones.
         let machine = &mut self.evaluator.machine;
         let mut is_within_constraints = true;
         let level = machine.level.unwrap_or(0);
@@ -249,7 +256,8 @@ impl<'a> Graph<'a> {
         }
     }
 
-    /// Returns the place of a `CHOOSE` with several candidates in the initial predicate, or in a step from the target of one of these edges.
+    /// Returns the place of a `CHOOSE` with several candidates in the initial predicate, or in a step from
+    /// the target of one of these edges.
     pub(super) fn open_choice(&mut self, edges: impl Iterator<Item = usize>) -> Option<String> {
         let spec = &self.model.spec;
         // The steps are evaluated again with the hooks of log validation, which record such a `CHOOSE`.
@@ -283,7 +291,8 @@ impl<'a> Graph<'a> {
         self.budget.used_bytes.load(Relaxed)
     }
 
-    /// Returns the states of a shortest path to this one, along the edges that are known and within the constraints.
+    /// Returns the states of a shortest path to this one, along the edges that are known and within the
+    /// constraints.
     pub(super) fn shortest_path_to(&mut self, goal: u32) -> Vec<Vec<Value>> {
         let mut parents = vec![None; self.states.len()];
         let mut queue = VecDeque::from([START]);

@@ -1,8 +1,9 @@
-//! Chooses the action name under which a model-based test passes a step to the user's `Driver`, among the definitions (`Call`s) that the
-//! step went through.
+//! Chooses the action name under which a model-based test passes a step to the user's `Driver`, among the
+//! definitions (`Call`s) that the step went through.
 //!
-//! TLC's name is the innermost definition that only disjunctions and `\E` enclose. For `Next == Guard /\ (A \/ B)` that is always `Next`,
-//! which tells a driver nothing. Such a step is named `A` or `B` here.
+//! TLC's name is the innermost definition that only disjunctions and `\E` enclose. For
+//! `Next == Guard /\ (A \/ B)` that is always `Next`, which tells a driver nothing. Such a step is named `A`
+//! or `B` here.
 use std::collections::BTreeSet;
 
 use crate::{
@@ -12,7 +13,8 @@ use crate::{
 };
 
 pub(super) struct Naming {
-    /// The name of each action of the translation, followed by those for unnamed steps and for initial states.
+    /// The name of each action of the translation, followed by those for unnamed steps and for initial
+    /// states.
     pub(super) names: Vec<Name>,
     /// The actions that the user has listed.
     requested: BTreeSet<usize>,
@@ -51,14 +53,15 @@ impl Naming {
         Ok(naming)
     }
 
-    /// Sorts the definitions in this formula into `dispatchers` and `alternatives`, and returns whether it found any. `is_in_branch` says
-    /// whether a disjunction, `IF`, `CASE` or `\E` encloses the formula.
+    /// Sorts the definitions in this formula into `dispatchers` and `alternatives`, and returns whether it
+    /// found any. `is_in_branch` says whether a disjunction, `IF`, `CASE` or `\E` encloses the formula.
     fn find_dispatchers(&mut self, expr: &Expr, is_in_branch: bool) -> bool {
-        // An `Action` wraps the call of a definition (`is_named`) or an unnamed disjunct, and `label.action` is its index in `names`.
-        // A `Scope` only delimits cached values.
+        // An `Action` wraps the call of a definition (`is_named`) or an unnamed disjunct, and `label.action`
+        // is its index in `names`. A `Scope` only delimits cached values.
         match expr {
             Expr::Action(label, body) if label.is_named => {
-                // Within a branch, a definition with a guard of its own is an action. So is one with arguments and an unnamed branch.
+                // Within a branch, a definition with a guard of its own is an action. So is one with
+                // arguments and an unnamed branch.
                 let has_no_arguments = label.arguments.as_ref().is_some_and(Vec::is_empty);
                 let may_dispatch = !is_in_branch
                     || has_only_named_alternatives(body)
@@ -85,8 +88,9 @@ impl Naming {
 
     /// Returns the call that names this step. An action that the user has listed comes first.
     pub(super) fn call<'s>(&self, step: &'s Step) -> Option<&'s Call> {
-        // The calls are in the order in which they were entered. A top-level call is one that only disjunctions, `\E` and definitions
-        // enclose. The last resort, `step.call()`, is the last such call, or else the first call of all.
+        // The calls are in the order in which they were entered. A top-level call is one that only
+        // disjunctions, `\E` and definitions enclose. The last resort, `step.call()`, is the last such call,
+        // or else the first call of all.
         let tlc_choice =
             step.calls.iter().rfind(|it| it.is_top_level).filter(|it| !self.dispatchers.contains(&it.action));
         let innermost = |among: &BTreeSet<usize>| step.calls.iter().rfind(|it| among.contains(&it.action));
@@ -98,7 +102,8 @@ impl Naming {
             .or(step.call())
     }
 
-    /// Returns the first index of a call's name, since a driver cannot tell two definitions of one name apart.
+    /// Returns the first index of a call's name, since a driver cannot tell two definitions of one name
+    /// apart.
     pub(super) fn index(&self, call: Option<&Call>) -> usize {
         let unnamed_step = self.init() - 1;
         let action = call.map_or(unnamed_step, |it| it.action);

@@ -1,7 +1,8 @@
-//! The results of a model-based test, and their text: the `Coverage` of one that passes, and the `TestError` of one that fails.
+//! The results of a model-based test, and their text: the `Coverage` of one that passes, and the `TestError`
+//! of one that fails.
 //!
-//! The test follows paths through a TLA+ model. For each path, the user's driver creates an object of the code under test, applies the
-//! path's actions to it, and shows its state as variables of the spec.
+//! The test follows paths through a TLA+ model. For each path, the user's driver creates an object of the
+//! code under test, applies the path's actions to it, and shows its state as variables of the spec.
 use std::{collections::BTreeMap, fmt};
 
 use thiserror::Error;
@@ -18,9 +19,11 @@ pub struct Coverage {
     pub is_counted: bool,
     /// The transitions that were certainly taken.
     pub taken: usize,
-    /// The number of the other transitions, by action. Initial states that no object was in are listed as `Init`.
+    /// The number of the other transitions, by action. Initial states that no object was in are listed as
+    /// `Init`.
     pub not_taken: BTreeMap<String, usize>,
-    /// The actions and disjuncts of the spec that no step certainly took, also those that the model never enables. A replay lists none.
+    /// The actions and disjuncts of the spec that no step certainly took, also those that the model never
+    /// enables. A replay lists none.
     pub never_taken: Vec<String>,
     /// The number of paths, each of which began with a new object.
     pub paths: usize,
@@ -37,8 +40,8 @@ pub struct Coverage {
 }
 
 impl Coverage {
-    /// Returns whether every initial state and every transition was taken. An action that the model never enables has no
-    /// transition, and shows only in `never_taken`.
+    /// Returns whether every initial state and every transition was taken. An action that the model never
+    /// enables has no transition, and shows only in `never_taken`.
     pub fn is_complete(&self) -> bool {
         self.is_counted && self.not_taken.is_empty()
     }
@@ -83,7 +86,8 @@ impl fmt::Display for Coverage {
     }
 }
 
-/// Why a test from a spec failed. `Debug` prints the same text as `Display`, so `unwrap` and `?` in a test show the path.
+/// Why a test from a spec failed. `Debug` prints the same text as `Display`, so `unwrap` and `?` in a test
+/// show the path.
 #[derive(Error)]
 #[non_exhaustive]
 pub enum TestError {
@@ -125,7 +129,8 @@ impl From<SpecError> for TestError {
     fn from(spec_error: SpecError) -> Self {
         let tlc_failure = None;
         TestError::Spec(match spec_error.error(tlc_failure) {
-            // The built-in engine refuses constructs that it does not support. The usual remedy is TLC, which does not help here.
+            // The built-in engine refuses constructs that it does not support. The usual remedy is TLC, which
+            // does not help here.
             TlaError::Refused { refusal, .. } => TlaError::BadModule {
                 path: format!("{}:{}", refusal.file, refusal.line).into(),
                 why: format!(

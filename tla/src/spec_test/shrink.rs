@@ -1,11 +1,13 @@
 //! Shrinks the failing path of a model-based test to a shortest one, and describes it as a `Mismatch`.
 //!
-//! The test (`Walk`) drives the user's code along edges of a TLA+ model's state graph. An action may have several outcomes, so each
-//! `Move` records both the edge that was planned and the one that the code has `taken`. The test cannot always tell the outcomes apart,
-//! so its position is a node: the set of states that the code may be in.
+//! The test (`Walk`) drives the user's code along edges of a TLA+ model's state graph. An action may have
+//! several outcomes, so each `Move` records both the edge that was planned and the one that the code has
+//! `taken`. The test cannot always tell the outcomes apart, so its position is a node: the set of states that
+//! the code may be in.
 //!
-//! The code may have state that the spec lacks, so another route to the same state of the model need not fail. Therefore each candidate
-//! runs on a fresh instance of the code. There are three phases, each with a limit of steps:
+//! The code may have state that the spec lacks, so another route to the same state of the model need not
+//! fail. Therefore each candidate runs on a fresh instance of the code. There are three phases, each with a
+//! limit of steps:
 //!
 //! 1. Cut pieces out of the failing path.
 //! 2. Search breadth first, with one route to each node. Without hidden state, that finds a shortest path.
@@ -71,7 +73,8 @@ impl Walk<'_, '_> {
             reproduces,
             changes,
             results,
-            // The report points to any `CHOOSE` with several candidates, because the code may have picked another one than the model.
+            // The report points to any `CHOOSE` with several candidates, because the code may have picked
+            // another one than the model.
             open_choice: self.graph.open_choice(shortest.path.iter().rev().skip(1).map(|it| it.taken)),
         })
     }
@@ -84,12 +87,14 @@ impl Walk<'_, '_> {
         self.search_shorter_paths(shortest, step_budget.min(STEPS_FOR_ALL_PATHS), Routes::All)
     }
 
-    /// Applies the actions of these edges to a fresh instance of the code, while the spec enables them. Returns the failure, if any.
+    /// Applies the actions of these edges to a fresh instance of the code, while the spec enables them.
+    /// Returns the failure, if any.
     fn replay_edges(&mut self, planned_edges: &[usize]) -> Result<Option<Failure>, TestError> {
         let result = self.run_path(|walk| {
             for &planned_edge in planned_edges {
-                // After a removal, the planned edge may start elsewhere. An edge with the same action and arguments then replaces it,
-                // preferably one with the same target. `allowed_edges` has a range of such edges for each state of the current node.
+                // After a removal, the planned edge may start elsewhere. An edge with the same action and
+                // arguments then replaces it, preferably one with the same target. `allowed_edges` has a
+                // range of such edges for each state of the current node.
                 let Some(allowed_edges) = walk.edges_with_same_label(planned_edge)? else { break };
                 let edges = &walk.graph.edges;
                 // An edge that violates the cfg's constraints is outside the model, and is never planned.
@@ -112,7 +117,8 @@ impl Walk<'_, '_> {
         }
     }
 
-    /// Removes ever smaller chunks of the path while it still fails, until the budget is spent. `coverage.steps` counts all steps so far.
+    /// Removes ever smaller chunks of the path while it still fails, until the budget is spent.
+    /// `coverage.steps` counts all steps so far.
     fn remove_chunks(&mut self, shortest: &mut Failure, step_budget: usize) -> Result<(), TestError> {
         let step_limit = self.coverage.steps.saturating_add(step_budget);
         let mut chunk_len = shortest.path.len() / 2;
@@ -132,7 +138,8 @@ impl Walk<'_, '_> {
         Ok(())
     }
 
-    /// Tries shorter paths in the order of their length, until one fails. Returns `false` if the budget ran out first.
+    /// Tries shorter paths in the order of their length, until one fails. Returns `false` if the budget ran
+    /// out first.
     fn search_shorter_paths(
         &mut self,
         shortest: &mut Failure,
@@ -140,7 +147,8 @@ impl Walk<'_, '_> {
         routes: Routes,
     ) -> Result<bool, TestError> {
         let step_limit = self.coverage.steps.saturating_add(step_budget);
-        // Each entry is a node with the edges that lead to it. Every path starts at `ROOT`, before the code is instantiated.
+        // Each entry is a node with the edges that lead to it. Every path starts at `ROOT`, before the code
+        // is instantiated.
         let mut frontier = vec![(ROOT, Vec::new())];
         let mut seen = BTreeSet::new();
         for _ in 1..shortest.path.len() {

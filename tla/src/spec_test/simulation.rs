@@ -1,7 +1,7 @@
 //! Simulation: checks the safety properties along random walks, for a model that is too large to search.
 //!
-//! The walks are those of a sampled test, and the `Checker` takes the place of the user's code. The graph starts afresh whenever it has
-//! grown large, so the number of steps is not limited by memory.
+//! The walks are those of a sampled test, and the `Checker` takes the place of the user's code. The graph
+//! starts afresh whenever it has grown large, so the number of steps is not limited by memory.
 use std::{
     ops::Range,
     time::{Duration, Instant},
@@ -22,15 +22,16 @@ use crate::{
     value::mix,
 };
 
-/// The size at which the graph starts afresh. Walks prefer edges that it has not seen taken, so a fixed size keeps them the same for any
-/// memory limit of at least twice as much.
+/// The size at which the graph starts afresh. Walks prefer edges that it has not seen taken, so a fixed size
+/// keeps them the same for any memory limit of at least twice as much.
 const GRAPH_BYTES: usize = 32 << 20;
 
 /// The result of [`SpecTest::simulate`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Simulation {
-    /// The counterexample, if a walk has found one. It need not be a shortest one, and its report counts no distinct states.
+    /// The counterexample, if a walk has found one. It need not be a shortest one, and its report counts no
+    /// distinct states.
     pub violation: Option<Report>,
     /// Each property is violated or not checked: random walks never show that one holds.
     pub verdicts: Vec<PropertyVerdict>,
@@ -45,9 +46,11 @@ pub struct Simulation {
 }
 
 impl SpecTest {
-    /// Looks for a violation of an invariant or an action property, or for a deadlock, in random walks through the model itself.
+    /// Looks for a violation of an invariant or an action property, or for a deadlock, in random walks
+    /// through the model itself.
     ///
-    /// The walks follow [`seed`](Self::seed), [`depth`](Self::depth) and [`max_steps`](Self::max_steps). Liveness is not checked.
+    /// The walks follow [`seed`](Self::seed), [`depth`](Self::depth) and [`max_steps`](Self::max_steps).
+    /// Liveness is not checked.
     ///
     /// # Errors
     /// The module has a mistake, or the built-in engine refuses it, or one walk exceeds the memory limit.
@@ -176,7 +179,8 @@ impl Walk<'_, '_> {
     }
 }
 
-/// Takes each step as it is planned, and checks it. A violation becomes the graph's `failure`, and halts the walk.
+/// Takes each step as it is planned, and checks it. A violation becomes the graph's `failure`, and halts the
+/// walk.
 struct Checker {
     formulas: Formulas,
     checks_deadlock: bool,

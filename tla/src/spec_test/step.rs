@@ -1,4 +1,5 @@
-//! A transition of a TLA+ model in a model-based test. The user's driver, which wraps the code under test, takes each `Step` in `apply`.
+//! A transition of a TLA+ model in a model-based test. The user's driver, which wraps the code under test,
+//! takes each `Step` in `apply`.
 use std::{any::type_name, cell::Cell, fmt, iter};
 
 use serde::de::DeserializeOwned;
@@ -20,12 +21,14 @@ pub struct Step {
 }
 
 impl Step {
-    /// Returns the name of the action. A step without a name of its own has that of the enclosing definition, such as `Next`.
+    /// Returns the name of the action. A step without a name of its own has that of the enclosing definition,
+    /// such as `Next`.
     pub fn action(&self) -> &str {
         &self.action
     }
 
-    /// Returns an argument, counted from 0. A model value reads as a string, a record as a struct, and a function as a map.
+    /// Returns an argument, counted from 0. A model value reads as a string, a record as a struct, and a
+    /// function as a map.
     ///
     /// # Errors
     /// The argument does not exist, or is no `T`.
@@ -38,8 +41,8 @@ impl Step {
 
     /// Returns a variable of the state that the test aims at with this step.
     ///
-    /// A driver learns here which initial state to make, or what an `\E` inside the action chose. A driver that copies the value into
-    /// its own state tests nothing.
+    /// A driver learns here which initial state to make, or what an `\E` inside the action chose. A driver
+    /// that copies the value into its own state tests nothing.
     ///
     /// # Errors
     /// The variable does not exist, or is no `T`.

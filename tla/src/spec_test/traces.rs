@@ -1,6 +1,7 @@
 //! Writes the paths of a model-based test as files in the Informal Trace Format (ITF) of Apalache's ADR-015.
 //!
-//! `TraceWriter` stands in for the code under test, the `SystemUnderTest`, and records each planned edge of the model's state graph.
+//! `TraceWriter` stands in for the code under test, the `SystemUnderTest`, and records each planned edge of
+//! the model's state graph.
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs::{self, File},
@@ -19,7 +20,8 @@ use super::{
 };
 use crate::{TlaError, Verdict, json::itf::Layout};
 
-/// The action and its arguments are variables, as in Quint's traces, since readers of ITF decode only variables.
+/// The action and its arguments are variables, as in Quint's traces, since readers of ITF decode only
+/// variables.
 const ACTION: &str = "mbt::actionTaken";
 const ARGUMENTS: &str = "mbt::args";
 
@@ -35,7 +37,8 @@ pub(super) struct TraceWriter<'a> {
     /// The start of each file's name, before its number.
     prefix: String,
     json_header: String,
-    /// The step of each edge that was taken. The files are written at the end, when the form of each variable is known.
+    /// The step of each edge that was taken. The files are written at the end, when the form of each variable
+    /// is known.
     steps: BTreeMap<usize, Step>,
     /// The edges of the finished paths, and of the current one.
     paths: Vec<Vec<usize>>,
@@ -68,7 +71,8 @@ impl<'a> TraceWriter<'a> {
         })
     }
 
-    /// Replaces the old traces with the new ones. The new ones come first, so that an old one that cannot be deleted costs none of them.
+    /// Replaces the old traces with the new ones. The new ones come first, so that an old one that cannot be
+    /// deleted costs none of them.
     pub(super) fn publish(mut self) -> Result<(), TestError> {
         self.write_files()?;
         for number in 1..=self.paths.len() {
@@ -128,7 +132,8 @@ impl<'a> TraceWriter<'a> {
         Ok(())
     }
 
-    /// Returns the index of the state at which a lasso's loop starts. The last state of the path repeats that one.
+    /// Returns the index of the state at which a lasso's loop starts. The last state of the path repeats that
+    /// one.
     fn loop_start(&self, path: &[usize]) -> Option<usize> {
         let state = |index: usize| &self.steps[&path[index]].state;
         let last = path.len() - 1;
@@ -142,7 +147,8 @@ impl<'a> TraceWriter<'a> {
 }
 
 impl SystemUnderTest for TraceWriter<'_> {
-    /// Appends the target state of the planned edge to the current path. Unlike real code, the writer always takes exactly that edge.
+    /// Appends the target state of the planned edge to the current path. Unlike real code, the writer always
+    /// takes exactly that edge.
     fn take(
         &mut self,
         graph: &mut Graph<'_>,
@@ -151,7 +157,8 @@ impl SystemUnderTest for TraceWriter<'_> {
     ) -> Result<MatchingEdges, Halt> {
         self.steps.entry(planned_edge).or_insert_with(|| graph.step(planned_edge));
         self.path.push(planned_edge);
-        // The result lists the edges that the system may have taken, and says whether it has looked at the planned edge's target state.
+        // The result lists the edges that the system may have taken, and says whether it has looked at the
+        // planned edge's target state.
         Ok(MatchingEdges { edges: vec![planned_edge], has_read_target: true })
     }
 
@@ -169,7 +176,8 @@ fn loop_length(test: &SpecTest) -> Option<usize> {
     Some(iter::zip(states, states.iter().cycle().skip(1)).filter(|(from, to)| from.state != to.state).count())
 }
 
-/// Lists the traces that an earlier export of this model left in the folder. Fails if another file has the name of such a trace.
+/// Lists the traces that an earlier export of this model left in the folder. Fails if another file has the
+/// name of such a trace.
 fn old_traces(folder: &Path, prefix: &str) -> Result<Vec<PathBuf>, TestError> {
     let mut old_files = Vec::new();
     for entry in fs::read_dir(folder).map_err(file_error(folder))? {

@@ -1,14 +1,16 @@
-//! Runs the steps of a model-based test, and tracks which states of the TLA+ model the system under test may be in.
+//! Runs the steps of a model-based test, and tracks which states of the TLA+ model the system under test may
+//! be in.
 //!
-//! Each step plans one edge of the model's state graph. The system may take any edge with the same label, that is, the same action and
-//! arguments. If the observed variables do not tell the targets apart, several states remain possible:
+//! Each step plans one edge of the model's state graph. The system may take any edge with the same label,
+//! that is, the same action and arguments. If the observed variables do not tell the targets apart, several
+//! states remain possible:
 //!
 //! ```text
 //! {s0} --Send--> {s1, s2} --Receive--> {s3}
 //! ```
 //!
-//! The walk numbers these sets of states, and calls them its nodes. An action is applied only if all states of the current node enable it,
-//! because correct code may refuse it otherwise.
+//! The walk numbers these sets of states, and calls them its nodes. An action is applied only if all states
+//! of the current node enable it, because correct code may refuse it otherwise.
 use std::ops::Range;
 
 use super::{
@@ -29,7 +31,8 @@ pub(super) type AllowedEdges = [Range<usize>];
 
 /// The receiver of the steps: the user's code, or a writer that saves the paths as test cases.
 pub(super) trait SystemUnderTest {
-    /// Applies the action of the edge `planned_edge`, which is among the `allowed` ones, and returns those that fit what the system did.
+    /// Applies the action of the edge `planned_edge`, which is among the `allowed` ones, and returns those
+    /// that fit what the system did.
     fn take(
         &mut self,
         graph: &mut Graph<'_>,
@@ -78,7 +81,8 @@ pub(super) struct Move {
 }
 
 pub(super) struct Walk<'w, 'a> {
-    /// The model's state graph, which is built on demand. Its pseudo-state `START` has an edge to each initial state.
+    /// The model's state graph, which is built on demand. Its pseudo-state `START` has an edge to each
+    /// initial state.
     pub(super) graph: Graph<'a>,
     pub(super) test: &'w SpecTest,
     system: &'w mut dyn SystemUnderTest,
@@ -105,7 +109,8 @@ impl<'w, 'a> Walk<'w, 'a> {
         }
     }
 
-    /// Replays the test's counterexample if it has one, and otherwise runs paths that cover the model's transitions.
+    /// Replays the test's counterexample if it has one, and otherwise runs paths that cover the model's
+    /// transitions.
     pub(super) fn run(&mut self) -> Result<Coverage, Halt> {
         match &self.test.replay {
             Some(report) => self.replay(report),
@@ -149,7 +154,8 @@ impl<'w, 'a> Walk<'w, 'a> {
             .collect())
     }
 
-    /// Returns the edges with this edge's label from each state of the current node, or `None` if one of those states has none.
+    /// Returns the edges with this edge's label from each state of the current node, or `None` if one of
+    /// those states has none.
     pub(super) fn edges_with_same_label(
         &mut self,
         edge: usize,
@@ -204,7 +210,8 @@ impl<'w, 'a> Walk<'w, 'a> {
             for (step, &planned_edge) in edges.iter().enumerate() {
                 let matching = walk.take(planned_edge)?;
                 let target = |edge: usize| walk.graph.edges[edge].target;
-                // The next action must be enabled in every possible state, and the last step must leave only the planned state possible.
+                // The next action must be enabled in every possible state, and the last step must leave only
+                // the planned state possible.
                 let is_certain = match edges.get(step + 1) {
                     Some(next) => walk.edges_with_same_label(*next)?.is_some(),
                     None => matching.edges.iter().all(|it| target(*it) == target(planned_edge)),
@@ -219,7 +226,8 @@ impl<'w, 'a> Walk<'w, 'a> {
             }
             Ok(())
         })?;
-        // The edge from `START` is no transition. `is_counted` says that the number of transitions is exact, and not a lower bound.
+        // The edge from `START` is no transition. `is_counted` says that the number of transitions is exact,
+        // and not a lower bound.
         let taken = edges.len() - 1;
         Ok(Coverage { transitions: taken, taken, is_counted: true, ambiguous: 0, ..self.coverage.clone() })
     }
@@ -246,7 +254,8 @@ impl<'w, 'a> Walk<'w, 'a> {
                 .get(index)
                 .and_then(|it| it.as_ref()?.iter().map(|it| parse_value(it)).collect());
             let edges = graph.edges_of(path.last().map_or(START, |it| graph.edges[*it].target))?;
-            // Among the edges to the reported state, prefer one with the reported action, and then one with the reported arguments.
+            // Among the edges to the reported state, prefer one with the reported action, and then one with
+            // the reported arguments.
             let best_match = edges
                 .map(|edge| (edge, graph.step(edge)))
                 .filter(|(_, step)| Some(&step.state) == state.as_ref())

@@ -1,7 +1,8 @@
-//! Adds to each step of TLC's counterexample the definitions that the step went through, with their arguments.
+//! Adds to each step of TLC's counterexample the definitions that the step went through, with their
+//! arguments.
 //!
-//! TLC may label a step only as `Acquire`. The built-in engine finds the transition between the same two states, and so recovers the
-//! whole chain of calls, such as `Next`, `Acquire(c1)`.
+//! TLC may label a step only as `Acquire`. The built-in engine finds the transition between the same two
+//! states, and so recovers the whole chain of calls, such as `Next`, `Acquire(c1)`.
 use super::parse_state;
 use crate::{
     Module, Options, Report, Verdict,
@@ -10,13 +11,16 @@ use crate::{
     translate::{Purpose, SpecError, translate, with_a_deep_stack},
 };
 
-/// The limit on evaluation steps, which amounts to a few seconds. The verdict is known already, and the calls only explain it.
+/// The limit on evaluation steps, which amounts to a few seconds. The verdict is known already, and the calls
+/// only explain it.
 const MAX_WORK: u64 = 100_000_000;
 
-/// Generates each step again with the built-in engine. A step that this engine cannot evaluate keeps what TLC printed.
+/// Generates each step again with the built-in engine. A step that this engine cannot evaluate keeps what TLC
+/// printed.
 pub(super) fn with_calls(module: &Module, mut report: Report) -> Report {
     let Verdict::Violated(violation) = &report.outcome.verdict else { return report };
-    // The trace lists the counterexample's states, each with the action that led to it. `report.arguments` has those actions' arguments.
+    // The trace lists the counterexample's states, each with the action that led to it. `report.arguments`
+    // has those actions' arguments.
     let trace = &violation.story;
     report.arguments.resize(trace.len(), None);
     let calls = with_a_deep_stack(&module.tla, || {
@@ -49,7 +53,8 @@ pub(super) fn with_calls(module: &Module, mut report: Report) -> Report {
             let has_tlc_name = |call: &&ActionCall| Some(&call.name) == trace[index].action.as_ref();
             let steps_to_target = steps.iter().filter(|step| Some(&step.state) == to.as_ref());
             // `ActionCall::all` lists the definitions that a step went through.
-            // Several steps may lead to the same state, so one through the action that TLC names is preferred.
+            // Several steps may lead to the same state, so one through the action that TLC names is
+            // preferred.
             let calls = steps_to_target
                 .map(|step| ActionCall::all(&model, step))
                 .min_by_key(|calls| !calls.iter().any(|call| has_tlc_name(&call)))?;

@@ -39,12 +39,14 @@ const INVARIANT_VIOLATED: [u32; 2] = [2107, 2110];
 const PROPERTY_VIOLATED: [u32; 2] = [2108, 2112];
 const TEMPORAL_PROPERTIES_VIOLATED: u32 = 2116;
 
-/// These warnings become notes, because the verdict is right but the model may not say what its author meant: a property is about the
-/// initial state only (2255) or repeats the fairness of the spec (2258), or a counterexample stutters for lack of fairness (2257, 2259).
+/// These warnings become notes, because the verdict is right but the model may not say what its author meant:
+/// a property is about the initial state only (2255) or repeats the fairness of the spec (2258), or a
+/// counterexample stutters for lack of fairness (2257, 2259).
 const EXPLAINS_THE_VERDICT: [u32; 4] = [2255, 2257, 2258, 2259];
 
-/// The warnings that invalidate a verdict, each with the reason. TLC's other warnings are harmless: they concern the JVM, a
-/// symmetry set that is too small to help, or, in newer versions, an invariant without variables (2149).
+/// The warnings that invalidate a verdict, each with the reason. TLC's other warnings are harmless: they
+/// concern the JVM, a symmetry set that is too small to help, or, in newer versions, an invariant without
+/// variables (2149).
 const SPOILS_THE_VERDICT: &[(u32, &str)] = &[
     (2139, "the next-state relation may leave out a variable"),
     (2140, "the next-state relation leaves out a variable"),
@@ -60,15 +62,17 @@ const SPOILS_THE_VERDICT: &[(u32, &str)] = &[
     (2402, "an operator is computed by Java code that was made for another one"),
 ];
 
-/// Parses TLC's output. Anything but a clear verdict is an error, with TLC's message. `name_of` maps TLC's description of a property that
-/// is not an invariant to its name.
+/// Parses TLC's output. Anything but a clear verdict is an error, with TLC's message. `name_of` maps TLC's
+/// description of a property that is not an invariant to its name.
 ///
-/// If the counterexample violates several temporal properties, the outcome names the first, and `verdicts` has all of them.
+/// If the counterexample violates several temporal properties, the outcome names the first, and `verdicts`
+/// has all of them.
 pub(super) fn read(output: &str, name_of: &dyn Fn(Option<&str>) -> Option<String>) -> Result<Report, String> {
     let messages = messages(output);
     // `Some(None)` is a violation of a property whose name is unknown.
     let mut violated: Option<Option<String>> = None;
-    // These are the states of the counterexample (`Violation::story`), each with the arguments of its action if TLC printed them.
+    // These are the states of the counterexample (`Violation::story`), each with the arguments of its action
+    // if TLC printed them.
     let mut states = Vec::new();
     let mut distinct = None;
     let mut depth = None;
@@ -100,7 +104,8 @@ pub(super) fn read(output: &str, name_of: &dyn Fn(Option<&str>) -> Option<String
                 let verdict = |property| PropertyVerdict { property, status: Status::Violated };
                 verdicts = names.into_iter().filter_map(|it| name_of(Some(it))).map(verdict).collect();
             }
-            // TLC evaluates postconditions after a violation too, and the counterexample belongs to that violation.
+            // TLC evaluates postconditions after a violation too, and the counterexample belongs to that
+            // violation.
             POSTCONDITION_FALSE => {
                 let name = message.text.split(' ').nth(1).unwrap_or_default();
                 violated.get_or_insert(Some(format!("the POSTCONDITION {name}")));
@@ -171,8 +176,8 @@ pub(super) fn read(output: &str, name_of: &dyn Fn(Option<&str>) -> Option<String
     Ok(Report { warnings, notes, verdicts, repeats_from, arguments, ..Report::new(Engine::Tlc, outcome) })
 }
 
-/// Returns the mistakes that the parser found. It writes them between the messages, and once for every module that
-/// extends the one with the mistake.
+/// Returns the mistakes that the parser found. It writes them between the messages, and once for every module
+/// that extends the one with the mistake.
 fn parser_errors(output: &str) -> String {
     const PROGRESS: [&str; 3] = ["Parsing file ", "Semantic processing of module ", "Linting of module "];
     let between_messages = output.split("@!@!@ENDMSG ").skip(1);
@@ -203,7 +208,8 @@ fn messages(output: &str) -> Vec<Message<'_>> {
     parts.filter_map(message).collect()
 }
 
-/// Returns the names in `Temporal property A was violated` or `Temporal properties A, B, and C were violated`. TLC 2.15 gives none.
+/// Returns the names in `Temporal property A was violated` or
+/// `Temporal properties A, B, and C were violated`. TLC 2.15 gives none.
 fn temporal_properties(text: &str) -> Vec<&str> {
     let words: Vec<_> = text.split_whitespace().map(|word| word.trim_end_matches(',')).collect();
     match &words[..] {

@@ -1,13 +1,14 @@
 //! Identifies the property that TLC found violated.
 //!
-//! TLC names a violated invariant. It names an action property only if its definition is a single `[][A]_v`. For a definition with several
-//! parts, such as `Refines == A!Init /\ [][A!Next]_v`, it gives the part's location. TLC 2.15 does not say which temporal property
-//! failed, and current versions do.
+//! TLC names a violated invariant. It names an action property only if its definition is a single `[][A]_v`.
+//! For a definition with several parts, such as `Refines == A!Init /\ [][A!Next]_v`, it gives the part's
+//! location. TLC 2.15 does not say which temporal property failed, and current versions do.
 use std::{fs, path::Path};
 
 /// Returns the name of the violated property, as far as it can be known.
 ///
-/// `reported` is TLC's description of it, `cfg` is the text of the model's cfg, and `folder` contains the modules.
+/// `reported` is TLC's description of it, `cfg` is the text of the model's cfg, and `folder` contains the
+/// modules.
 pub(super) fn name_of(reported: Option<&str>, cfg: &str, folder: &Path) -> Option<String> {
     let properties = properties(cfg);
     // With only one candidate, TLC's description does not matter.
@@ -29,7 +30,8 @@ fn properties(cfg: &str) -> Vec<&str> {
         .collect()
 }
 
-/// Returns the name of the definition that this place is in: `line 122, col 23 to line 122, col 41 of module TwoPhase`.
+/// Returns the name of the definition that this place is in:
+/// `line 122, col 23 to line 122, col 41 of module TwoPhase`.
 fn definition_at(place: &str, folder: &Path) -> Option<String> {
     let (line, rest) = place.strip_prefix("line ")?.split_once(',')?;
     let (_, module) = rest.rsplit_once(" of module ")?;

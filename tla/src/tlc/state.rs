@@ -1,4 +1,5 @@
-//! Parses a state of a counterexample as TLC prints it: a number, the label of the action in angle brackets, and the variables.
+//! Parses a state of a counterexample as TLC prints it: a number, the label of the action in angle brackets,
+//! and the variables.
 //!
 //! ```text
 //! 3: <Send(n1,<<1, "a">>) line 5, col 12 to line 5, col 51 of module M>
@@ -9,9 +10,11 @@ use crate::TraceState;
 
 /// Returns the state, and the arguments of its action if TLC printed them.
 ///
-/// An action may have arguments that are not shown: TLC 2.15 prints none, and later versions omit them if one depends on the state.
+/// An action may have arguments that are not shown: TLC 2.15 prints none, and later versions omit them if one
+/// depends on the state.
 pub(super) fn read(text: &str) -> (TraceState, Option<Vec<String>>) {
-    // A label may span several lines. A single `>` at the end of a line closes the label, whereas `>>` closes a tuple in an argument.
+    // A label may span several lines. A single `>` at the end of a line closes the label, whereas `>>` closes
+    // a tuple in an argument.
     let ends_label = |line: &str| line.trim_end().ends_with('>') && !line.trim_end().ends_with(">>");
     let lines: Vec<_> = text.lines().collect();
     let has_label = lines.first().is_some_and(|line| line.contains(": <"));
@@ -26,7 +29,8 @@ pub(super) fn read(text: &str) -> (TraceState, Option<Vec<String>>) {
     (trace_state, rest.and_then(parse_arguments))
 }
 
-/// Splits the list in parentheses at the start of `text`. Returns `None` if an argument is not TLA+, such as `<Operator Max>`.
+/// Splits the list in parentheses at the start of `text`. Returns `None` if an argument is not TLA+, such as
+/// `<Operator Max>`.
 fn parse_arguments(text: &str) -> Option<Vec<String>> {
     let text = text.strip_prefix('(')?;
     let mut unquoted = chars_with_quoting(text).filter(|(_, _, is_quoted)| !is_quoted).peekable();

@@ -1,4 +1,5 @@
-//! Parses a TLA+ value, or a state of a counterexample (`TraceState`), as TLC or the built-in engine prints it.
+//! Parses a TLA+ value, or a state of a counterexample (`TraceState`), as TLC or the built-in engine prints
+//! it.
 use crate::{TraceState, eval::State, expr::Name, value::Value};
 
 /// These limits keep the stack and the memory small, whatever the text.

@@ -1,7 +1,8 @@
-//! Numbers the actions of a model's next-state relation, and labels their translated expressions with those numbers.
+//! Numbers the actions of a model's next-state relation, and labels their translated expressions with those
+//! numbers.
 //!
-//! `Next == Send \/ (x' = 0)` has the named action `Send` and an unnamed one. The search uses the labels to name the steps of a
-//! counterexample, and to list the actions that never fire.
+//! `Next == Send \/ (x' = 0)` has the named action `Send` and an unnamed one. The search uses the labels to
+//! name the steps of a counterexample, and to list the actions that never fire.
 use super::{
     Location,
     lower::Lowering,
@@ -30,11 +31,14 @@ impl Action {
     }
 }
 
-/// `Lowering` turns the parser's syntax nodes into the evaluator's expressions, and `names` is its symbol table.
+/// `Lowering` turns the parser's syntax nodes into the evaluator's expressions, and `names` is its symbol
+/// table.
 impl Lowering<'_> {
-    /// Wraps a translated action in its label. The same syntax node in the same `INSTANCE` always gets the same number.
+    /// Wraps a translated action in its label. The same syntax node in the same `INSTANCE` always gets the
+    /// same number.
     ///
-    /// `scope` has the names that are visible at `node`. `arguments` are those of the action's call, if they can all be translated.
+    /// `scope` has the names that are visible at `node`. `arguments` are those of the action's call, if they
+    /// can all be translated.
     pub(super) fn label(
         &mut self,
         definition: Option<&Definition>,
@@ -58,7 +62,8 @@ impl Lowering<'_> {
     }
 }
 
-/// Returns whether each disjunct of an action is a named definition, so that the action needs no label of its own.
+/// Returns whether each disjunct of an action is a named definition, so that the action needs no label of its
+/// own.
 pub(crate) fn has_only_named_alternatives(action: &Expr) -> bool {
     match action {
         Expr::Or(one, other) => has_only_named_alternatives(one) && has_only_named_alternatives(other),

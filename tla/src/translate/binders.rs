@@ -1,12 +1,14 @@
-//! Lowers the syntax that binds names to the evaluator's expressions: quantifiers, `CHOOSE`, set and function constructors, and `EXCEPT`.
-//! Records are lowered here too.
+//! Lowers the syntax that binds names to the evaluator's expressions: quantifiers, `CHOOSE`, set and function
+//! constructors, and `EXCEPT`. Records are lowered here too.
 //!
-//! Most methods return `Lowered`: an expression with its inferred type. `types.unknown()` makes a type variable, which `unify`
-//! solves. Each bound name is replaced by a `fresh` one, so that inlining a definition cannot capture it.
+//! Most methods return `Lowered`: an expression with its inferred type. `types.unknown()` makes a type
+//! variable, which `unify` solves. Each bound name is replaced by a `fresh` one, so that inlining a
+//! definition cannot capture it.
 //!
-//! `self.at` is the current source location, for errors. `cx` carries the names in scope, whether the expression is under a prime, and its
-//! role, such as a plain value or a part of the next-state relation. `lower` and its Boolean form `formula` keep that role for a
-//! subexpression, whereas `lower_value` makes it a plain value of a given type.
+//! `self.at` is the current source location, for errors. `cx` carries the names in scope, whether the
+//! expression is under a prime, and its role, such as a plain value or a part of the next-state relation.
+//! `lower` and its Boolean form `formula` keep that role for a subexpression, whereas `lower_value` makes it
+//! a plain value of a given type.
 use std::sync::Arc;
 
 use super::{
@@ -69,7 +71,8 @@ impl<'a> Lowering<'a> {
     pub(super) fn lower_key(&mut self, function: Type, node: &'a Node, cx: Context) -> Lowered {
         let (key, ty) = self.lower_any(node, cx)?;
         let value = self.types.unknown();
-        // A literal key constrains only the type of that one field, because the fields of a record or tuple may differ in type.
+        // A literal key constrains only the type of that one field, because the fields of a record or tuple
+        // may differ in type.
         let expected_type = match &key {
             Expr::Lit(literal @ (Literal::Int(_) | Literal::Str(_))) => {
                 self.types.fields(ty, [(literal.clone(), value)])
@@ -111,7 +114,8 @@ impl<'a> Lowering<'a> {
         Ok((Expr::Except(function.into(), lowered_updates), function_type))
     }
 
-    /// Translates a form that binds names. `form` is `function`, `map`, `filter`, `\A` or `\E`, and any other stands for `CHOOSE`.
+    /// Translates a form that binds names. `form` is `function`, `map`, `filter`, `\A` or `\E`, and any other
+    /// stands for `CHOOSE`.
     pub(super) fn lower_binding(
         &mut self,
         form: &str,
@@ -144,17 +148,20 @@ impl<'a> Lowering<'a> {
                     .at
                     .unsupported("a temporal formula within a quantifier over a set that is not constant"));
             }
-            // In the guard of an action, TLC tries every element of an `\E`, even after a true one (`Visits::AllBranches`).
+            // In the guard of an action, TLC tries every element of an `\E`, even after a true one
+            // (`Visits::AllBranches`).
             let is_enabling_condition = self.evaluates_all_disjuncts(cx);
             let is_exists = form == r"\E";
             let is_value =
                 cx.role == Role::Value && self.level < Level::Temporal && self.purpose.is_model_check();
-            // This evaluator and TLC are sure to enumerate a set in the same order only if it holds numbers. Otherwise TLC may hit an
-            // error before it reaches the deciding element. The specs that are bundled with this crate are known to have no such error.
+            // This evaluator and TLC are sure to enumerate a set in the same order only if it holds numbers.
+            // Otherwise TLC may hit an error before it reaches the deciding element. The specs that are
+            // bundled with this crate are known to have no such error.
             let order_may_differ = (is_enabling_condition || is_value)
                 && !bound.iter().all(|(.., ty)| self.types.is(*ty, Type::NUMBER))
                 && !self.is_bundled_line();
-            // A strict quantifier may go on after its result is known, to find the errors that TLC would meet.
+            // A strict quantifier may go on after its result is known, to find the errors that TLC would
+            // meet.
             let quantify = |body: Expr, (name, set, _): BoundName| {
                 let make = if is_exists { Expr::Exists } else { Expr::Forall };
                 let quantifier = make(name, set.into(), body.into());
@@ -175,14 +182,15 @@ impl<'a> Lowering<'a> {
         if form == "filter" {
             return Ok((Expr::SetFilter(name, set.into(), condition.into()), self.types.set(ty)));
         }
-        // `CHOOSE` must normally pick the same candidate as TLC. Synod's own specs for trace validation are free to pick any: they do not
-        // depend on the choice, and TLC's order of a trace's strings is unknown.
+        // `CHOOSE` must normally pick the same candidate as TLC. Synod's own specs for trace validation are
+        // free to pick any: they do not depend on the choice, and TLC's order of a trace's strings is
+        // unknown.
         let is_free = !self.purpose.is_model_check() && self.is_bundled_line();
         Ok((Expr::Choose(Choice { at: self.at.clone(), name, set, condition, is_free }.into()), ty))
     }
 
-    /// Turns the binders of a function into one, which ranges over tuples if there are several. Returns its name, its set, the type of
-    /// its values, and the scope of the body.
+    /// Turns the binders of a function into one, which ranges over tuples if there are several. Returns its
+    /// name, its set, the type of its values, and the scope of the body.
     pub(super) fn as_one_binder(
         &mut self,
         binders: &'a [Binder],
@@ -205,7 +213,8 @@ impl<'a> Lowering<'a> {
         self.bind_to(binders, cx, &|_, name| name)
     }
 
-    /// Adds the binders' names to the scope. `substitute` maps the index and the fresh variable of each name to its expression in the body.
+    /// Adds the binders' names to the scope. `substitute` maps the index and the fresh variable of each name
+    /// to its expression in the body.
     fn bind_to(
         &mut self,
         binders: &'a [Binder],
@@ -220,7 +229,8 @@ impl<'a> Lowering<'a> {
             })?;
             for group in names.chunks(if *is_tuple { names.len() } else { 1 }) {
                 let name = self.fresh(&group[0]);
-                // `bounding_set` works like `lower_set`, and may also record `name \in S` for the validation of a log.
+                // `bounding_set` works like `lower_set`, and may also record `name \in S` for the validation
+                // of a log.
                 let (mut set, ty) = self.bounding_set(&name, set, cx)?;
                 let member = substitute(bound.len(), Expr::Var(name.clone()));
                 let mut parts = vec![(member.clone(), ty)];
@@ -228,14 +238,15 @@ impl<'a> Lowering<'a> {
                     let has_right_length =
                         |it: Expr| binary_op(Expr::Eq, unary_op(Expr::Len, it), int(group.len() as i64));
                     let length_error = self.at.unsupported("a tuple of names for a tuple of another length");
-                    // For `<<a, b>> \in S`, TLC rejects a member of another length even if the body uses neither name. A symbolic set,
-                    // such as `S \X T`, may be too large to check in advance.
+                    // For `<<a, b>> \in S`, TLC rejects a member of another length even if the body uses
+                    // neither name. A symbolic set, such as `S \X T`, may be too large to check in advance.
                     if self.purpose.is_model_check() && !is_symbolic(&set) {
                         let each = has_right_length(Expr::Var(name.clone()));
                         let all_fit = Expr::Forall(name.clone(), set.clone().into(), each.into());
                         set = guarded(all_fit, set, &length_error);
                     }
-                    // The tuple evaluates to `member` if the length is right, and otherwise ends the check with the error.
+                    // The tuple evaluates to `member` if the length is right, and otherwise ends the check
+                    // with the error.
                     let tuple = guarded(has_right_length(member.clone()), member, &length_error);
                     let part = |index: usize| {
                         (binary_op(Expr::FnApp, tuple.clone(), int(index as i64)), self.types.unknown())

@@ -1,6 +1,8 @@
-//! Records the `x \in S` of each quantifier in an action, while syntax is lowered to expressions for the validation of a program's log.
+//! Records the `x \in S` of each quantifier in an action, while syntax is lowered to expressions for the
+//! validation of a program's log.
 //!
-//! The log may give the value of `x`. A test of membership is then enough, and `S`, which may be infinite, need not be built.
+//! The log may give the value of `x`. A test of membership is then enough, and `S`, which may be infinite,
+//! need not be built.
 use super::{
     lower::{Context, Level, Lowered, Lowering, Role},
     syntax::Node,
@@ -20,11 +22,13 @@ pub(crate) struct Bound {
 impl<'a> Lowering<'a> {
     /// Lowers `node`, the `S` of `name \in S`. Returns its expression and the inferred type of its elements.
     pub(super) fn bounding_set(&mut self, name: &Name, node: &'a Node, cx: Context) -> Lowered {
-        // A bound is recorded only when a log is validated, and only in the parts of `Init` and `Next` that generate states.
+        // A bound is recorded only when a log is validated, and only in the parts of `Init` and `Next` that
+        // generate states.
         if !self.purpose.is_log() || cx.role == Role::Value {
             return self.lower_set(node, cx);
         }
-        // `self.level` is the highest TLA+ level (constant, state, …) met so far. It is reset here to find the level of `S` alone.
+        // `self.level` is the highest TLA+ level (constant, state, …) met so far. It is reset here to find
+        // the level of `S` alone.
         let outer_level = std::mem::take(&mut self.level);
         let (set, element_type) = self.lower_set(node, cx)?;
         let is_constant = self.level == Level::Constant;

@@ -1,4 +1,5 @@
-//! Shorthand constructors for `Expr`, the tree into which TLA+ syntax is translated for the built-in model checker.
+//! Shorthand constructors for `Expr`, the tree into which TLA+ syntax is translated for the built-in model
+//! checker.
 //!
 //! Some of them add run-time checks, so that an evaluation fails wherever TLC's would.
 use super::SpecError;
@@ -28,8 +29,8 @@ pub(super) fn if_else(condition: Expr, then: Expr, otherwise: Expr) -> Expr {
     Expr::If(condition.into(), then.into(), otherwise.into())
 }
 
-/// Wraps an expression so that it is only evaluated: within it, `x' = e` compares instead of assigning, and a disjunction does not
-/// branch.
+/// Wraps an expression so that it is only evaluated: within it, `x' = e` compares instead of assigning, and a
+/// disjunction does not branch.
 pub(super) fn non_assigning(expr: Expr) -> Expr {
     unary_op(Expr::ValueOnly, expr)
 }
@@ -39,12 +40,14 @@ pub(super) fn after_evaluating(operands: Vec<Expr>, test: Expr) -> Expr {
     if operands.is_empty() { test } else { and([Expr::Defined(operands), test]) }
 }
 
-/// Builds an expression that gives `then` if the condition holds, and otherwise ends the check with this error.
+/// Builds an expression that gives `then` if the condition holds, and otherwise ends the check with this
+/// error.
 pub(super) fn guarded(condition: Expr, then: Expr, error: &SpecError) -> Expr {
     if_else(condition, then, Expr::Fail(error.clone().into()))
 }
 
-/// Builds `function[key]`. As in TLC, a function constructor is computed only for that key, also behind an argument or a `LET`.
+/// Builds `function[key]`. As in TLC, a function constructor is computed only for that key, also behind an
+/// argument or a `LET`.
 pub(crate) fn applied(function: Expr, key: Expr) -> Expr {
     match function {
         // The application moves next to the constructor, where the compiler recognises it.

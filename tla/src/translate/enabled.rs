@@ -1,7 +1,8 @@
-//! Lowers `ENABLED`, and the fairness conditions that are defined by it, from syntax nodes to the evaluator's expressions.
+//! Lowers `ENABLED`, and the fairness conditions that are defined by it, from syntax nodes to the evaluator's
+//! expressions.
 //!
-//! `ENABLED A` binds the primed variables of the module that it is written in, so an `INSTANCE` does not substitute for them (Specifying
-//! Systems, §17.8). Each such variable gets a fresh primed name instead:
+//! `ENABLED A` binds the primed variables of the module that it is written in, so an `INSTANCE` does not
+//! substitute for them (Specifying Systems, §17.8). Each such variable gets a fresh primed name instead:
 //!
 //! ```text
 //! in module M:    CanFinish == ENABLED (done' = TRUE)
@@ -9,7 +10,8 @@
 //! CanFinish is:   ENABLED (done$7' = TRUE), which is true, and not ENABLED (FALSE = TRUE)
 //! ```
 //!
-//! `Lowering` is the translator's state, with the symbol table in `names`. The context `cx` describes the surroundings of the current node.
+//! `Lowering` is the translator's state, with the symbol table in `names`. The context `cx` describes the
+//! surroundings of the current node.
 use super::{
     SpecError,
     build::{and, binary_op, unary_op},
@@ -22,12 +24,14 @@ use crate::expr::{Expr, Name};
 /// The innermost `ENABLED` around an expression.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) struct EnabledScope {
-    /// The index of the `INSTANCE` whose module contains the `ENABLED`, or `None` for the root module and those that it extends.
+    /// The index of the `INSTANCE` whose module contains the `ENABLED`, or `None` for the root module and
+    /// those that it extends.
     instance: Option<usize>,
-    /// The length of the symbol table at the start of the `ENABLED`. Symbols with lower indices were declared outside it.
+    /// The length of the symbol table at the start of the `ENABLED`. Symbols with lower indices were declared
+    /// outside it.
     first_symbol: usize,
-    /// Whether the expression was written outside the `ENABLED`, as an argument or a `LET` definition. TLC applies an instance's
-    /// substitutions to such an expression before the `ENABLED` binds its primes.
+    /// Whether the expression was written outside the `ENABLED`, as an argument or a `LET` definition. TLC
+    /// applies an instance's substitutions to such an expression before the `ENABLED` binds its primes.
     is_from_outside: bool,
 }
 
@@ -80,7 +84,8 @@ impl<'a> Lowering<'a> {
         Ok([action, before, after].into())
     }
 
-    /// Returns the context in which to expand a symbol. An argument or a `LET` definition from outside the `ENABLED` is marked as such.
+    /// Returns the context in which to expand a symbol. An argument or a `LET` definition from outside the
+    /// `ENABLED` is marked as such.
     pub(super) fn context_for_symbol(&self, symbol: usize, mut cx: Context) -> Context {
         if let Some(enabled_scope) = &mut cx.enabled_scope {
             // Symbols are numbered as they are made.
@@ -90,16 +95,18 @@ impl<'a> Lowering<'a> {
         cx
     }
 
-    /// Translates a use of the variable `x` of a module that is instantiated `WITH x <- e`. The result is the expansion of `e`, unless an
-    /// enclosing `ENABLED` binds `x'`. `Lowered` holds the expression and its type.
+    /// Translates a use of the variable `x` of a module that is instantiated `WITH x <- e`. The result is the
+    /// expansion of `e`, unless an enclosing `ENABLED` binds `x'`. `Lowered` holds the expression and its
+    /// type.
     pub(super) fn substituted(&mut self, symbol: usize, variable: Substitution<'a>, cx: Context) -> Lowered {
         let Substitution { name, instance, value: substitute } = variable;
         // `call` expands a symbol, here `e`, which takes no arguments.
         let Some(enabled_scope) = cx.enabled_scope.filter(|_| cx.is_primed) else {
             return self.call(substitute, &[], cx);
         };
-        // Plain substitution is also right if the `ENABLED` is written in a module that contains this `INSTANCE`, directly or not, or if
-        // each variable of the instance stands for the root module's variable of the same name (`keeps_variables`).
+        // Plain substitution is also right if the `ENABLED` is written in a module that contains this
+        // `INSTANCE`, directly or not, or if each variable of the instance stands for the root module's
+        // variable of the same name (`keeps_variables`).
         if self.names.is_within(instance, enabled_scope.instance)
             || self.names.keeps_variables(Some(instance))
         {
@@ -108,14 +115,15 @@ impl<'a> Lowering<'a> {
         if enabled_scope.instance != Some(instance) || enabled_scope.is_from_outside {
             return Err(self.action_from_outside_error());
         }
-        // This `ENABLED` binds the primed variable, so it gets a name of its own. The substitute is translated only for its type.
+        // This `ENABLED` binds the primed variable, so it gets a name of its own. The substitute is
+        // translated only for its type.
         let (_, ty) = self.call(substitute, &[], Context { is_primed: false, ..cx })?;
         self.level = Level::Action;
         Ok((Expr::Prime(Name::from(format!("{name}${symbol}"))), ty))
     }
 
-    /// Refuses a primed variable of the root module within the `ENABLED` of an instance that substitutes for a variable. It can get there
-    /// only through an argument.
+    /// Refuses a primed variable of the root module within the `ENABLED` of an instance that substitutes for
+    /// a variable. It can get there only through an argument.
     pub(super) fn check_primed_root_variable(&self, cx: Context) -> Result<(), SpecError> {
         match cx.enabled_scope {
             Some(it) if cx.is_primed && !self.names.keeps_variables(it.instance) => {

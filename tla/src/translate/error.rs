@@ -1,7 +1,7 @@
 //! The errors of translating a TLA+ module for the built-in model checker.
 //!
-//! A module is either invalid, so that TLC would reject it too, or it uses a construct that this engine lacks. `SpecError` covers both
-//! cases within this crate, and users see the second one as a `Refusal`.
+//! A module is either invalid, so that TLC would reject it too, or it uses a construct that this engine
+//! lacks. `SpecError` covers both cases within this crate, and users see the second one as a `Refusal`.
 use std::{fmt, sync::Arc};
 
 use crate::TlaError;
@@ -12,7 +12,8 @@ pub(crate) struct Location {
     pub(crate) line: usize,
 }
 
-/// A construct that the built-in engine does not support, and its location. It may also be a mistake, which TLC will report.
+/// A construct that the built-in engine does not support, and its location. It may also be a mistake, which
+/// TLC will report.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Refusal {
     /// The file with the construct, which need not be the root module.
@@ -48,7 +49,8 @@ impl SpecError {
         Refusal { file: self.at.file.to_string(), line: self.at.line, construct }
     }
 
-    /// Converts this to the crate's public error. `no_tlc` says why the fallback to TLC failed, if it was tried.
+    /// Converts this to the crate's public error. `no_tlc` says why the fallback to TLC failed, if it was
+    /// tried.
     pub(crate) fn error(self, no_tlc: Option<String>) -> TlaError {
         match self.is_invalid {
             true => TlaError::BadModule {
@@ -66,7 +68,8 @@ impl fmt::Display for Refusal {
     }
 }
 
-/// Returns the end of a message with the known name that is nearest to a misspelled one, or nothing if none is near.
+/// Returns the end of a message with the known name that is nearest to a misspelled one, or nothing if none
+/// is near.
 pub(crate) fn did_you_mean<'a>(name: &str, known: impl IntoIterator<Item = &'a str>) -> String {
     let distance = |other: &str| strsim::osa_distance(&name.to_lowercase(), &other.to_lowercase());
     let others = known.into_iter().filter(|other| *other != name);

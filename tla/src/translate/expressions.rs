@@ -1,12 +1,14 @@
-//! The parser of expressions. It follows the rules of precedence and indentation of SANY, the parser of the TLA+ tools.
+//! The parser of expressions. It follows the rules of precedence and indentation of SANY, the parser of the
+//! TLA+ tools.
 //!
-//! The parser uses precedence climbing. `is`, `take` and `expect` test for, consume and require a *sign*: an operator, bracket or keyword.
-//! A construct of the language becomes a `Form::Builtin` with a tag, such as `"<<"` for a tuple or `"apply"` for `f[x]`. A name or an
-//! operator that modules can define becomes a `Form::Call`.
+//! The parser uses precedence climbing. `is`, `take` and `expect` test for, consume and require a *sign*: an
+//! operator, bracket or keyword. A construct of the language becomes a `Form::Builtin` with a tag, such as
+//! `"<<"` for a tuple or `"apply"` for `f[x]`. A name or an operator that modules can define becomes a
+//! `Form::Call`.
 //!
-//! `self.next` is the index of the next token, and `place` returns its file and line. `list` reads items with commas between them.
-//! `ahead(n)` and `is_ahead(n, sign)` look n tokens past the next one. `unexpected` returns the error for the next token, and its argument
-//! names what would fit there, if anything.
+//! `self.next` is the index of the next token, and `place` returns its file and line. `list` reads items with
+//! commas between them. `ahead(n)` and `is_ahead(n, sign)` look n tokens past the next one. `unexpected`
+//! returns the error for the next token, and its argument names what would fit there, if anything.
 use std::{collections::BTreeMap, mem, sync::LazyLock};
 
 use super::{
@@ -15,7 +17,8 @@ use super::{
     tokens::TokenKind,
 };
 
-/// An operator has a range of precedences. Two operators whose ranges overlap need parentheses, unless both are the same associative one.
+/// An operator has a range of precedences. Two operators whose ranges overlap need parentheses, unless both
+/// are the same associative one.
 #[derive(Clone, Copy)]
 struct Operator {
     sign: &'static str,
@@ -153,7 +156,8 @@ impl Parser<'_> {
         is_label
     }
 
-    /// Reads an operand up to its first infix operator, unless a prefix operator, bullet or keyword extends over that.
+    /// Reads an operand up to its first infix operator, unless a prefix operator, bullet or keyword extends
+    /// over that.
     fn prefix_expression(&mut self, left: Option<Operator>) -> Result<Node, SpecError> {
         let at = self.place();
         let form = if let Some(prefix) = self.peek_operator(&PREFIX) {
@@ -181,8 +185,8 @@ impl Parser<'_> {
         Ok(Node::new(at, form))
     }
 
-    /// Reads an aligned list of `/\` or `\/`. An item ends because `peek` hides a token at or left of `bullet_column`, while `ahead` still
-    /// sees it.
+    /// Reads an aligned list of `/\` or `\/`. An item ends because `peek` hides a token at or left of
+    /// `bullet_column`, while `ahead` still sees it.
     fn bulleted_list(&mut self, bullet: &'static str) -> Result<Form, SpecError> {
         let column = self.ahead(0).column;
         let outer = mem::replace(&mut self.bullet_column, column);
@@ -205,7 +209,8 @@ impl Parser<'_> {
             )
         } else if self.take("CASE") {
             let mut arms = vec![self.expression()?, self.expression_after("->")?];
-            // Guards and values alternate. `OTHER` has no guard, so it makes the length odd and ends the list.
+            // Guards and values alternate. `OTHER` has no guard, so it makes the length odd and ends the
+            // list.
             while arms.len().is_multiple_of(2) && self.take("[]") {
                 if !self.take("OTHER") {
                     arms.push(self.expression()?);
@@ -349,7 +354,8 @@ impl Parser<'_> {
         Ok(arguments)
     }
 
-    /// Reads a name with the instances before it, such as `I(a)!Op`. Returns the names, and the arguments of the instances.
+    /// Reads a name with the instances before it, such as `I(a)!Op`. Returns the names, and the arguments of
+    /// the instances.
     fn path(&mut self) -> Result<(Vec<String>, Vec<Node>), SpecError> {
         let mut path = vec![self.name()?];
         let mut arguments = Vec::new();
@@ -379,7 +385,8 @@ impl Parser<'_> {
         0
     }
 
-    /// Reads the `!2` of `Inv!2`, which selects an operand of the definition, and the `!:` of `Theorem!:`, which selects all of it.
+    /// Reads the `!2` of `Inv!2`, which selects an operand of the definition, and the `!:` of `Theorem!:`,
+    /// which selects all of it.
     fn with_selectors(&mut self, mut node: Node) -> Node {
         while self.is("!") {
             let token = self.ahead(1);
@@ -421,7 +428,8 @@ impl Parser<'_> {
         Ok(form)
     }
 
-    /// Reads the rest of a record, a function, a set of either, an `EXCEPT` or `[A]_v`, after the opening bracket.
+    /// Reads the rest of a record, a function, a set of either, an `EXCEPT` or `[A]_v`, after the opening
+    /// bracket.
     fn brackets(&mut self) -> Result<Form, SpecError> {
         if let Some(sign) = ["|->", ":"].into_iter().find(|sign| self.is_ahead(1, sign)) {
             let fields = self.list(|parser| Ok((parser.name()?, parser.expression_after(sign)?)))?;

@@ -1,6 +1,7 @@
 //! Finds and parses a root module and all that it imports.
 //!
-//! As in TLC, a module is a file beside the root, or else a further module in the root's file, or else one of the built-in `library`.
+//! As in TLC, a module is a file beside the root, or else a further module in the root's file, or else one of
+//! the built-in `library`.
 use std::{fs, path::Path, sync::Arc};
 
 use super::{
@@ -61,7 +62,8 @@ impl Reader<'_> {
             return Ok(());
         }
 
-        // A copy of a community module takes some operators from the built-in one, so that is read in any case.
+        // A copy of a community module takes some operators from the built-in one, so that is read in any
+        // case.
         let is_built_in = library::names().any(|other| other == name);
         if is_built_in {
             library::add(name, self.modules)?;

@@ -10,8 +10,8 @@ use super::{
 };
 
 impl<'a> SymbolTable<'a> {
-    /// Resolves a module, and returns the scope at its end and its exports. The root module and each `INSTANCE` have their own
-    /// `module_group`, which caches the exports of the modules that they extend.
+    /// Resolves a module, and returns the scope at its end and its exports. The root module and each
+    /// `INSTANCE` have their own `module_group`, which caches the exports of the modules that they extend.
     pub(super) fn resolve_module(
         &mut self,
         module: &'a Module,
@@ -159,8 +159,8 @@ impl<'a> SymbolTable<'a> {
             return Ok(false);
         }
 
-        // The names that the community modules export differ by version, so they give way to a name of the user's that TLC would reject,
-        // and to a file with the name of their module.
+        // The names that the community modules export differ by version, so they give way to a name of the
+        // user's that TLC would reject, and to a file with the name of their module.
         let is_accepted_by_sany = self.home_of(old).is_some_and(|home| !self.modules.contains_key(home))
             && self.home_of(new).is_some()
             && self.symbols[old].arities.len() == self.symbols[new].arities.len();

@@ -1,11 +1,14 @@
-//! Resolves each `INSTANCE`: which expressions stand for the constants and variables of its module, and which definitions it provides.
+//! Resolves each `INSTANCE`: which expressions stand for the constants and variables of its module, and which
+//! definitions it provides.
 //!
-//! For `R == INSTANCE Register WITH x <- y + 1`, the module `Register` is resolved anew. Its `VARIABLE x` then declares a symbol that
-//! stands for `y + 1`, and its definitions become `R!Read` and so on.
+//! For `R == INSTANCE Register WITH x <- y + 1`, the module `Register` is resolved anew. Its `VARIABLE x`
+//! then declares a symbol that stands for `y + 1`, and its definitions become `R!Read` and so on.
 //!
-//! An instance with parameters, or in a `LET`, is resolved again at each use, when the names around it have their values.
+//! An instance with parameters, or in a `LET`, is resolved again at each use, when the names around it have
+//! their values.
 //!
-//! Symbols and instances are referred to by their indices in the `SymbolTable`. The instance `None` is the root module.
+//! Symbols and instances are referred to by their indices in the `SymbolTable`. The instance `None` is the
+//! root module.
 use std::{
     collections::{BTreeMap, BTreeSet},
     iter, ptr,
@@ -23,7 +26,8 @@ pub(super) struct Instance {
     /// The instance whose module has this one.
     outer: Option<usize>,
     name: Option<String>,
-    /// Whether it substitutes for a constant or variable that the root module has too, because both extend the same module.
+    /// Whether it substitutes for a constant or variable that the root module has too, because both extend
+    /// the same module.
     rebinds_root: bool,
     /// Whether each variable stands for the root module's variable of the same name.
     keeps_variables: bool,
@@ -46,7 +50,8 @@ pub(super) struct ModuleGroup<'a> {
 }
 
 impl<'a> SymbolTable<'a> {
-    /// Returns the names that an `INSTANCE` adds to a scope: its own, or without one those of its definitions.
+    /// Returns the names that an `INSTANCE` adds to a scope: its own, or without one those of its
+    /// definitions.
     pub(super) fn define_instance(&mut self, unit: &'a Unit, outer: Scope) -> Result<Exports<'a>, SpecError> {
         let UnitKind::Instance { name: Some(name), parameters, .. } = &unit.what else {
             return self.instantiate(unit, outer);
@@ -59,7 +64,8 @@ impl<'a> SymbolTable<'a> {
         Ok(vec![(name, self.add_symbol(Meaning::Instance { definitions, unit, outer }, arities))])
     }
 
-    /// Resolves a path such as `I(a)!Op(b)`, whose arguments are symbols. Returns the symbol of `Op`, and the arguments that are left for it.
+    /// Resolves a path such as `I(a)!Op(b)`, whose arguments are symbols. Returns the symbol of `Op`, and the
+    /// arguments that are left for it.
     pub(super) fn resolve_with_arguments<'s>(
         &mut self,
         at: &Location,
@@ -100,7 +106,8 @@ impl<'a> SymbolTable<'a> {
         scope
     }
 
-    /// Resolves `INSTANCE module WITH …`, and returns the definitions that it provides, as pairs of a name and a symbol.
+    /// Resolves `INSTANCE module WITH …`, and returns the definitions that it provides, as pairs of a name
+    /// and a symbol.
     fn instantiate(&mut self, unit: &'a Unit, scope: Scope) -> Result<Exports<'a>, SpecError> {
         let Unit { at, what: UnitKind::Instance { name, module, with: substitutions, .. }, is_local } = unit
         else {
@@ -121,7 +128,8 @@ impl<'a> SymbolTable<'a> {
             return Err(at.invalid(format!("{module} has no constant or variable `{name}`{hint}")));
         }
         if module_group.has_variables {
-            // A module with variables accepts only constant expressions for its constants, so a higher level is an error.
+            // A module with variables accepts only constant expressions for its constants, so a higher level
+            // is an error.
             self.require_level(at, &module_group.constant_levels, Level::Constant)?;
         }
 
@@ -139,7 +147,8 @@ impl<'a> SymbolTable<'a> {
         Ok(exports)
     }
 
-    /// Declares the constant or variable whose declaration in the source is `unit`. In an instance, the name stands for its substitution.
+    /// Declares the constant or variable whose declaration in the source is `unit`. In an instance, the name
+    /// stands for its substitution.
     pub(super) fn declare(
         &mut self,
         unit: &'a Unit,
@@ -149,7 +158,8 @@ impl<'a> SymbolTable<'a> {
     ) -> Result<Exports<'a>, SpecError> {
         module_group.declared.push(name);
         let is_variable = matches!(unit.what, UnitKind::Variable(_));
-        // `add_symbol` takes the arity of each parameter. A constant may be an operator, but its parameters take no arguments themselves.
+        // `add_symbol` takes the arity of each parameter. A constant may be an operator, but its parameters
+        // take no arguments themselves.
         let Some((instance, substitutions, outer_scope)) = module_group.instance else {
             let meaning = if is_variable { Meaning::Variable(name) } else { Meaning::Constant(name) };
             let symbol = self.add_symbol(meaning, vec![0; arity]);
@@ -163,7 +173,8 @@ impl<'a> SymbolTable<'a> {
             return Ok(vec![(name, symbol)]);
         };
         let substitute = match substitutions.iter().find(|(replaced, _)| replaced == name) {
-            // The expression after `<-` is treated like an operator's argument, which keeps the scope that it was written in.
+            // The expression after `<-` is treated like an operator's argument, which keeps the scope that it
+            // was written in.
             Some((_, node)) => {
                 let level_info = self.check_argument(node, arity, outer_scope)?;
                 let symbol = self.add_symbol(Meaning::Argument(node, outer_scope), vec![0; arity]);
@@ -195,8 +206,8 @@ impl<'a> SymbolTable<'a> {
         Ok(vec![(name, symbol)])
     }
 
-    /// Checks that a variable's substitute is at most a state function. For a constant it only records the level, which must be constant
-    /// if the module turns out to have variables.
+    /// Checks that a variable's substitute is at most a state function. For a constant it only records the
+    /// level, which must be constant if the module turns out to have variables.
     fn note_level(
         &mut self,
         unit: &Unit,
@@ -229,8 +240,8 @@ impl<'a> SymbolTable<'a> {
         }
     }
 
-    /// Returns the instance whose module this scope is in. Every module gets its own symbol for `TRUE`, so looking that name up identifies
-    /// the module.
+    /// Returns the instance whose module this scope is in. Every module gets its own symbol for `TRUE`, so
+    /// looking that name up identifies the module.
     pub(super) fn instance_at(&self, scope: Scope) -> Option<usize> {
         self.symbols[self.lookup(scope, "TRUE")?].instance
     }
@@ -262,7 +273,8 @@ impl<'a> SymbolTable<'a> {
         self.symbols[symbol].copy_of.map_or(symbol, |(_, original)| original)
     }
 
-    /// A definition of a module without constants and variables means the same, however the module is imported.
+    /// A definition of a module without constants and variables means the same, however the module is
+    /// imported.
     pub(super) fn is_same_definition(&self, one: usize, other: usize) -> bool {
         match (&self.symbols[one].meaning, &self.symbols[other].meaning) {
             (Meaning::Defined { definition: first, .. }, Meaning::Defined { definition: second, .. }) => {
@@ -273,7 +285,8 @@ impl<'a> SymbolTable<'a> {
         }
     }
 
-    /// Returns whether the module of this definition, or one that it extends, declares a constant or a variable.
+    /// Returns whether the module of this definition, or one that it extends, declares a constant or a
+    /// variable.
     pub(super) fn has_parameters(&self, symbol: usize) -> bool {
         if matches!(self.symbols[symbol].meaning, Meaning::Standard(_)) {
             return false;

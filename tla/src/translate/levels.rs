@@ -12,7 +12,8 @@ use super::{
     syntax::Node,
 };
 
-/// The level of an expression if all parameters are constants, and the symbols of those parameters that can raise it.
+/// The level of an expression if all parameters are constants, and the symbols of those parameters that can
+/// raise it.
 #[derive(Clone, Default)]
 pub(super) struct LevelInfo {
     pub(super) level: Level,
@@ -67,8 +68,8 @@ impl SymbolTable<'_> {
         if all.level > max { Err(level_error(at)) } else { Ok(all) }
     }
 
-    /// Returns the level of a call: that of the body, raised by each argument whose parameter can raise it. Rejects an argument above its
-    /// parameter's limit.
+    /// Returns the level of a call: that of the body, raised by each argument whose parameter can raise it.
+    /// Rejects an argument above its parameter's limit.
     pub(super) fn level_of_call(
         &mut self,
         at: &Location,
@@ -96,8 +97,8 @@ impl SymbolTable<'_> {
         Ok(call)
     }
 
-    /// Returns the level of an expression whose built-in operator is spelled `sign`. `parts` has the levels of the `operands`. The sign
-    /// `(` stands for parentheses, and `::` for a label.
+    /// Returns the level of an expression whose built-in operator is spelled `sign`. `parts` has the levels
+    /// of the `operands`. The sign `(` stands for parentheses, and `::` for a label.
     pub(super) fn level_of_builtin(
         &mut self,
         at: &Location,

@@ -1,8 +1,9 @@
-//! The built-in modules that are written in TLA+: `Bags`, the community modules, and those of the proof system.
+//! The built-in modules that are written in TLA+: `Bags`, the community modules, and those of the proof
+//! system.
 //!
-//! Their texts are in `library/`. They give the results of TLC, which runs Java code for many of their operators, and they rest on the
-//! module `Primitives`, which `primitives` translates. Their names are in angle brackets, as in `<Folds>`, so a user's file never takes the
-//! place of one that they import.
+//! Their texts are in `library/`. They give the results of TLC, which runs Java code for many of their
+//! operators, and they rest on the module `Primitives`, which `primitives` translates. Their names are in
+//! angle brackets, as in `<Folds>`, so a user's file never takes the place of one that they import.
 use super::{
     Location, Modules, SpecError, files,
     instances::ModuleGroup,
@@ -21,8 +22,8 @@ const FILES: [&str; 6] = [
 ];
 const TOOLS: &str = include_str!("library/tools.tla");
 
-/// TLC's code for these operators has another result than their published definitions, or those cannot be evaluated. The same is true of
-/// all operators that do I/O.
+/// TLC's code for these operators has another result than their published definitions, or those cannot be
+/// evaluated. The same is true of all operators that do I/O.
 const REPLACED_IN_COPIES: &str = "FoldSet FoldFunction FoldFunctionOnSet FoldSeq FoldBag SetToSeq SetToSeqs SelectInSubSeq \
     SelectLastInSubSeq AllSubSeqs ReplaceAllSubSeqs SimplePath AreConnectedIn ConnectedComponents & | ^^ shiftR RandomSubset \
     RandomSetOfSubsets CausalOrder ChiSquare AssertError Trace CounterExample TLCModelValue TLCFP ToJson ToJsonArray ToJsonObject \
@@ -52,7 +53,8 @@ pub(crate) fn does_io(operator: &str) -> bool {
     TOOLS.contains(&format!("DoesIO(\"{operator}\")"))
 }
 
-/// Returns whether this is a built-in module whose operators call each other in another way than the published ones do.
+/// Returns whether this is a built-in module whose operators call each other in another way than the
+/// published ones do.
 pub(super) fn has_own_structure(module: &Module) -> bool {
     module.at.is_in_library()
         && module.name != "Bags"
@@ -87,7 +89,8 @@ pub(super) fn add(name: &str, modules: &mut Modules) -> Result<(), SpecError> {
 }
 
 impl<'a> SymbolTable<'a> {
-    /// Gives a definition in a copy of a community module the meaning that it has in TLC. A user's own module of that name keeps its own.
+    /// Gives a definition in a copy of a community module the meaning that it has in TLC. A user's own module
+    /// of that name keeps its own.
     pub(super) fn replace_if_copied(
         &mut self,
         module: &'a Module,

@@ -1,15 +1,16 @@
-//! Lowering: turns the parser's syntax nodes into the evaluator's expressions, and infers their types on the way.
+//! Lowering: turns the parser's syntax nodes into the evaluator's expressions, and infers their types on the
+//! way.
 //!
-//! Each call is replaced by the body of its definition, each bound name gets a unique number, and primes are pushed down to the variables.
-//! Only recursive definitions remain calls.
+//! Each call is replaced by the body of its definition, each bound name gets a unique number, and primes are
+//! pushed down to the variables. Only recursive definitions remain calls.
 //!
 //! ```text
 //! Inc(v) == v' = v + 1
 //! Next == Inc(x)          becomes   Eq(Prime(x), Add(Var(x), 1)), with a label for each action
 //! ```
 //!
-//! A name resolves to a symbol: an index into `names.symbols`, whose `Meaning` says what to put in its place. An argument gets a symbol
-//! too, and is lowered where it is used. Types are inferred by unification.
+//! A name resolves to a symbol: an index into `names.symbols`, whose `Meaning` says what to put in its place.
+//! An argument gets a symbol too, and is lowered where it is used. Types are inferred by unification.
 use std::{
     collections::{BTreeMap, BTreeSet},
     iter, mem,
@@ -33,7 +34,8 @@ use crate::{
     spec_dir::bundled_line_flags,
 };
 
-/// TLA+'s levels: an expression depends on no variable, on one state, on a step (it has primes), or on a whole behaviour.
+/// TLA+'s levels: an expression depends on no variable, on one state, on a step (it has primes), or on a
+/// whole behaviour.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Level {
     #[default]
@@ -43,7 +45,8 @@ pub(super) enum Level {
     Temporal,
 }
 
-/// TLC generates states from the conjuncts and disjuncts of `Init` and `Next`, and evaluates everything else to a value.
+/// TLC generates states from the conjuncts and disjuncts of `Init` and `Next`, and evaluates everything else
+/// to a value.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Role {
     Value,
@@ -86,7 +89,8 @@ const MAX_NODES: usize = 400_000;
 const MAX_SYMBOLS: usize = 1_000_000;
 const MAX_DEPTH: usize = 1_000;
 
-/// The state of lowering one model. This file handles names and calls, and its siblings add the methods for the other syntax.
+/// The state of lowering one model. This file handles names and calls, and its siblings add the methods for
+/// the other syntax.
 pub(super) struct Lowering<'a> {
     pub(super) names: SymbolTable<'a>,
     pub(super) types: TypeTable,
@@ -121,7 +125,8 @@ pub(super) struct Lowering<'a> {
     variable_types: BTreeMap<&'a str, Type>,
     /// The recursive definitions whose bodies are being lowered.
     pub(super) recursions: Vec<Recursion>,
-    /// Caches the lowered form of each argument and `LET` definition in scope, by symbol. A primed and an unprimed `Usage` differ.
+    /// Caches the lowered form of each argument and `LET` definition in scope, by symbol. A primed and an
+    /// unprimed `Usage` differ.
     pub(super) shared: BTreeMap<usize, Vec<(Usage, Term)>>,
     /// The cache of `is_bundled_line`, by file and line.
     bundled_lines: BTreeMap<&'a str, Vec<bool>>,
@@ -221,8 +226,8 @@ impl<'a> Lowering<'a> {
         let arguments: Vec<_> = arguments.iter().map(&mut add).collect();
         let (symbol, arguments) = self.names.resolve_with_arguments(self.at, cx.scope, path, &arguments)?;
 
-        // `with_shared_symbols` caches each argument for the length of the call, so that it is evaluated at most once. A recursive
-        // operator, or one of a standard module, ensures that by itself.
+        // `with_shared_symbols` caches each argument for the length of the call, so that it is evaluated at
+        // most once. A recursive operator, or one of a standard module, ensures that by itself.
         match self.names.symbols[symbol].meaning {
             Meaning::Standard(_) | Meaning::Defined { is_recursive: true, .. } => {
                 self.call(symbol, arguments, cx)
@@ -257,13 +262,15 @@ impl<'a> Lowering<'a> {
                 self.used_action_bodies.insert(&definition.body);
             }
         }
-        // Inside an `ENABLED`, the context records whether this symbol is an argument or a `LET` definition from outside it.
+        // Inside an `ENABLED`, the context records whether this symbol is an argument or a `LET` definition
+        // from outside it.
         let cx = self.context_for_symbol(symbol, cx);
         match self.names.symbols[symbol].meaning.clone() {
             // This is a variable of an instantiated module, which `INSTANCE … WITH` replaces.
             Meaning::Substituted(variable) => self.substituted(symbol, variable, cx),
             Meaning::Variable(name) => {
-                // An argument must not carry a primed variable into the `ENABLED` of an instance with substituted variables.
+                // An argument must not carry a primed variable into the `ENABLED` of an instance with
+                // substituted variables.
                 self.check_primed_root_variable(cx)?;
                 let ty = *self.variable_types.entry(name).or_insert_with(|| self.types.unknown());
                 self.level = self.level.max(if cx.is_primed { Level::Action } else { Level::State });
@@ -322,13 +329,14 @@ impl<'a> Lowering<'a> {
 
                 let validates_log = self.purpose.is_log();
                 match cx.role {
-                    // TLC computes a constant definition before the search, so it does not branch within one. `non_assigning` marks
-                    // the expression as a plain value, which generates no states.
+                    // TLC computes a constant definition before the search, so it does not branch within one.
+                    // `non_assigning` marks the expression as a plain value, which generates no states.
                     Role::Init | Role::Next if is_constant && self.purpose.is_model_check() => self
                         .call(symbol, &[], cx.with(Role::Value))
                         .map(|(expr, ty)| (non_assigning(expr), ty)),
                     _ if definition.body.at.is_in_library() => Ok((expr, ty)),
-                    // Only actions get a label, by which counterexamples and errors name them. A log may also name a read without primes.
+                    // Only actions get a label, by which counterexamples and errors name them. A log may also
+                    // name a read without primes.
                     Role::Next if self.level == Level::Action || validates_log => {
                         let arguments = self.lower_label_arguments(definition, arguments, cx);
                         Ok((self.label(Some(definition), arguments, &definition.body, scope, expr), ty))
@@ -336,8 +344,8 @@ impl<'a> Lowering<'a> {
                     _ => Ok((expr, ty)),
                 }
             }
-            // This arm matches a name that `RECURSIVE` has only declared, a parameter of a definition that is only being checked, and
-            // the `I` of `I == INSTANCE M`.
+            // This arm matches a name that `RECURSIVE` has only declared, a parameter of a definition that is
+            // only being checked, and the `I` of `I == INSTANCE M`.
             Meaning::ForwardDeclared | Meaning::Formal | Meaning::Instance { .. } => {
                 Err(self.at.unsupported("a name without a value"))
             }
@@ -356,7 +364,8 @@ impl<'a> Lowering<'a> {
         self.lower(body, cx.within(scope)).map(|term| (term.expr, term.ty))
     }
 
-    /// Translates the arguments of an action for its label. The action may never use them as values, so an error here does not count.
+    /// Translates the arguments of an action for its label. The action may never use them as values, so an
+    /// error here does not count.
     fn lower_label_arguments(
         &mut self,
         action: &Definition,
@@ -371,7 +380,8 @@ impl<'a> Lowering<'a> {
         })
     }
 
-    /// Translates something beside the current expression, whose translation goes on as before, also after an error.
+    /// Translates something beside the current expression, whose translation goes on as before, also after an
+    /// error.
     pub(super) fn tentatively<T>(&mut self, translate: impl FnOnce(&mut Self) -> T) -> T {
         let saved = (self.level, self.at, self.depth, self.is_in_action, self.purpose);
         let recursions = self.recursions.len();
@@ -390,8 +400,8 @@ impl<'a> Lowering<'a> {
         })
     }
 
-    /// Translates `UNCHANGED`. A tuple is taken apart, so that each variable in it gets its next value. For anything but a variable,
-    /// the equation is marked as `non_assigning`, so that it only compares.
+    /// Translates `UNCHANGED`. A tuple is taken apart, so that each variable in it gets its next value. For
+    /// anything but a variable, the equation is marked as `non_assigning`, so that it only compares.
     pub(super) fn unchanged(&mut self, node: &'a Node, cx: Context) -> Result<Expr, SpecError> {
         fn equal(after: &Expr, before: &Expr) -> Expr {
             // `unshared` strips the wrappers that only cache a value.
@@ -419,8 +429,9 @@ impl<'a> Lowering<'a> {
         Ok((self.lower_value(node, ty, Context { is_primed: true, ..cx })?, ty))
     }
 
-    /// Returns whether the current line is from a spec that ships with Synod, or is unchanged in a copy of one. TLC is known to evaluate
-    /// those lines without an error, so they need none of the checks that reject a construct on which TLC might fail.
+    /// Returns whether the current line is from a spec that ships with Synod, or is unchanged in a copy of
+    /// one. TLC is known to evaluate those lines without an error, so they need none of the checks that
+    /// reject a construct on which TLC might fail.
     pub(super) fn is_bundled_line(&mut self) -> bool {
         let Location { file, line } = self.at;
         let lines = self.bundled_lines.entry(file).or_insert_with(|| bundled_line_flags(Path::new(&**file)));

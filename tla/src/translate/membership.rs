@@ -1,13 +1,15 @@
-//! Rewrites `x \in S` by the structure of `S`, so that the evaluator need not build the set: `x \in SUBSET T` becomes `x \subseteq T`.
+//! Rewrites `x \in S` by the structure of `S`, so that the evaluator need not build the set: `x \in SUBSET T`
+//! becomes `x \subseteq T`.
 //!
-//! Much of this file mirrors TLC's order of evaluation, so that a model check fails on the same specs. That matters most with
-//! `mixes_types`, which says that the model may compare values of different types.
+//! Much of this file mirrors TLC's order of evaluation, so that a model check fails on the same specs. That
+//! matters most with `mixes_types`, which says that the model may compare values of different types.
 //!
-//! The functions here build expressions, and evaluate nothing. `after_evaluating(parts, test)` has the value of `test`, but fails if a part
-//! cannot be evaluated. `HasShape` tests the outermost form of a value, and `Shape::Model` is that of TLC's model values.
+//! The functions here build expressions, and evaluate nothing. `after_evaluating(parts, test)` has the value
+//! of `test`, but fails if a part cannot be evaluated. `HasShape` tests the outermost form of a value, and
+//! `Shape::Model` is that of TLC's model values.
 //!
-//! `Lowering` translates the syntax tree to `Expr`, and `self.at` is its place in the source. `SetEnum` is `{a, b}`, `SetFilter` is
-//! `{x \in S : p}`, `SetMap` is `{e : x \in S}`, and `BigUnion` is `UNION S`.
+//! `Lowering` translates the syntax tree to `Expr`, and `self.at` is its place in the source. `SetEnum` is
+//! `{a, b}`, `SetFilter` is `{x \in S : p}`, `SetMap` is `{e : x \in S}`, and `BigUnion` is `UNION S`.
 use std::collections::BTreeSet;
 
 use super::{
@@ -22,7 +24,8 @@ impl Lowering<'_> {
         after_evaluating(self.eager_parts_of(&set), self.bind_and_test_member(element, set))
     }
 
-    /// Works like `member`, but first binds a compound element to a name, so that the test does not evaluate it repeatedly.
+    /// Works like `member`, but first binds a compound element to a name, so that the test does not evaluate
+    /// it repeatedly.
     fn bind_and_test_member(&mut self, element: Expr, set: Expr) -> Expr {
         if matches!(element, Expr::Var(_) | Expr::Lit(_)) || !is_tested_by_parts(&set) {
             return self.member(&element, set);
@@ -41,7 +44,8 @@ impl Lowering<'_> {
         operands
     }
 
-    /// Translates `part \subseteq whole`. If `whole` may be too large to build, each element of `part` is tested for membership.
+    /// Translates `part \subseteq whole`. If `whole` may be too large to build, each element of `part` is
+    /// tested for membership.
     pub(super) fn subset(&mut self, part: Expr, whole: Expr) -> Expr {
         if !is_symbolic(&whole) {
             return binary_op(Expr::Subset, part, whole);
@@ -53,7 +57,8 @@ impl Lowering<'_> {
 
     /// Tests membership by the structure of the set, which may be infinite.
     pub(super) fn member(&mut self, element: &Expr, set: Expr) -> Expr {
-        // An argument is expanded at each of its uses here, so nested calls can make the test exponentially large.
+        // An argument is expanded at each of its uses here, so nested calls can make the test exponentially
+        // large.
         if let Err(too_large) = self.count_node() {
             return Expr::Fail(too_large.into());
         }
@@ -61,7 +66,8 @@ impl Lowering<'_> {
         let is_in = |set: Expr| binary_op(Expr::In, element.clone(), set);
         match set {
             _ if !is_tested_by_parts(&set) => is_in(set),
-            // `Shared` and `Scope` only mark subexpressions for caching, and have the value of `inner`. `unshared` strips both.
+            // `Shared` and `Scope` only mark subexpressions for caching, and have the value of `inner`.
+            // `unshared` strips both.
             Expr::Shared(_, inner) => self.member(element, (*inner).clone()),
             Expr::Scope(numbers, inner) => Expr::Scope(numbers, self.member(element, *inner).into()),
             Expr::Implicit(_, set) => self.member_of_implicit(element, *set),
@@ -147,10 +153,11 @@ impl Lowering<'_> {
         }
     }
 
-    /// Tests the shape of a value. If the value has another shape, TLC fails unless `is_comparable` holds. The evaluation of
-    /// `type_check` then fails if that is a plain type mistake.
+    /// Tests the shape of a value. If the value has another shape, TLC fails unless `is_comparable` holds.
+    /// The evaluation of `type_check` then fails if that is a plain type mistake.
     fn shape_test(&mut self, shape: Expr, is_comparable: Expr, type_check: Expr, what: &str) -> Expr {
-        // TLC is known to evaluate the unchanged lines of Synod's own specs without an error, so those need no guard.
+        // TLC is known to evaluate the unchanged lines of Synod's own specs without an error, so those need
+        // no guard.
         if !self.purpose.is_model_check() || self.is_bundled_line() {
             return shape;
         }
@@ -175,8 +182,9 @@ impl Lowering<'_> {
         Expr::SetFilter(name, enumerated.into(), test.into())
     }
 
-    /// Tests a record of the right size field by field, and stops at the first mismatch, as TLC does. A mismatch in an early field, such as
-    /// the type of a message, therefore hides type errors in later ones. If TLC's order is unknown, all fields are evaluated.
+    /// Tests a record of the right size field by field, and stops at the first mismatch, as TLC does. A
+    /// mismatch in an early field, such as the type of a message, therefore hides type errors in later ones.
+    /// If TLC's order is unknown, all fields are evaluated.
     fn test_fields_in_tlc_order(&mut self, element: &Expr, fields: Vec<(Name, Expr)>) -> Expr {
         let names = || unary_op(Expr::Domain, element.clone());
         let is_record = unary_op(Expr::Not, Expr::HasShape(element.clone().into(), Shape::Model));
@@ -243,8 +251,8 @@ fn is_enumerated_eagerly(base: &Expr) -> bool {
     true
 }
 
-/// Appends to `all` the subexpressions of `set` that TLC evaluates before any test of membership. `seen` has the shared
-/// expressions so far.
+/// Appends to `all` the subexpressions of `set` that TLC evaluates before any test of membership. `seen` has
+/// the shared expressions so far.
 fn collect_eager_parts(set: &Expr, mixes_types: bool, seen: &mut BTreeSet<usize>, all: &mut Vec<Expr>) {
     let parts: Vec<&Expr> = match set {
         Expr::Lit(_) | Expr::Var(_) => return,

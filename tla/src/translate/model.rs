@@ -1,11 +1,12 @@
 //! Builds the `TranslatedModel`, which the checker evaluates, from a parsed TLA+ module and its cfg.
 //!
-//! The translation takes the assumptions, the specification, the invariants, the constraints and the properties, in this order. `Lowering`
-//! turns the syntax tree (`Node`) of each into an `Expr`.
+//! The translation takes the assumptions, the specification, the invariants, the constraints and the
+//! properties, in this order. `Lowering` turns the syntax tree (`Node`) of each into an `Expr`.
 //!
-//! The `Role` says whether a formula generates states (`Init`, `Next`) or is only evaluated (`Value`). The `Purpose` says whether the model
-//! is for model checking, or for the validation of a recorded run. An error is `invalid` if TLC would reject the spec too, and
-//! `unsupported` if only this engine may be unable to check it.
+//! The `Role` says whether a formula generates states (`Init`, `Next`) or is only evaluated (`Value`). The
+//! `Purpose` says whether the model is for model checking, or for the validation of a recorded run. An error
+//! is `invalid` if TLC would reject the spec too, and `unsupported` if only this engine may be unable to
+//! check it.
 use std::mem;
 
 use super::{
@@ -19,7 +20,8 @@ use super::{
 };
 use crate::expr::{Expr, Name};
 
-/// Whether all comparisons get a run-time check of their types. Only a spec that may compare values of different types needs that.
+/// Whether all comparisons get a run-time check of their types. Only a spec that may compare values of
+/// different types needs that.
 enum Comparisons {
     Unchecked,
     Checked,
@@ -36,11 +38,13 @@ pub(super) fn translate(
     if !model.mixes_types {
         return Ok(model);
     }
-    // The formulas that were translated before the mixed types showed up lack the checks, so the translation starts over.
+    // The formulas that were translated before the mixed types showed up lack the checks, so the translation
+    // starts over.
     translate_once(modules, root, config, purpose, Comparisons::Checked)
 }
 
-/// Translates the model in one pass. The result has `mixes_types` set if values of different types may be compared.
+/// Translates the model in one pass. The result has `mixes_types` set if values of different types may be
+/// compared.
 fn translate_once(
     modules: &Modules,
     root: &Module,
@@ -50,12 +54,15 @@ fn translate_once(
 ) -> Result<TranslatedModel, SpecError> {
     let (symbol_table, scope) = SymbolTable::of(modules, &root.name)?;
     let overrides = symbol_table.overrides(scope, config, purpose)?;
-    // The symbol table becomes `lowering.names`. Each field `at` is a source location, from which errors are built.
+    // The symbol table becomes `lowering.names`. Each field `at` is a source location, from which errors are
+    // built.
     let mut lowering = Lowering::new(symbol_table, scope, overrides, purpose, &root.at);
     lowering.mixes_types = matches!(comparisons, Comparisons::Checked);
-    // TLC orders strings and model values by their first occurrence in the sources, and `CHOOSE` must follow that order.
+    // TLC orders strings and model values by their first occurrence in the sources, and `CHOOSE` must follow
+    // that order.
     lowering.ranks = Ranks::of(modules, &root.name, &config.words);
-    // Formulas begin in the scope of the root module, outside any prime or `ENABLED`. `with` changes the role, and `within` the scope.
+    // Formulas begin in the scope of the root module, outside any prime or `ENABLED`. `with` changes the
+    // role, and `within` the scope.
     let context = Context { scope, is_primed: false, role: Role::Value, enabled_scope: None };
     let mut model = TranslatedModel::empty(
         lowering.names.variables.iter().map(|name| Name::from(*name)).collect(),
@@ -88,8 +95,8 @@ fn translate_once(
     }
     // At this point, these are the names of the definitions that the specification's actions use.
     model.used = lowering.used_by_actions.iter().map(|name| (*name).to_owned()).collect();
-    // A property that shares an action with the specification is listed in `properties_using_actions`, so that mutation testing changes both
-    // together.
+    // A property that shares an action with the specification is listed in `properties_using_actions`, so
+    // that mutation testing changes both together.
     let spec_actions = mem::take(&mut lowering.used_action_bodies);
     let name_if_it_shares_an_action = |lowering: &mut Lowering<'_>, node| {
         (!mem::take(&mut lowering.used_action_bodies).is_disjoint(&spec_actions))
@@ -158,7 +165,8 @@ fn translate_once(
             model.extra_definitions.insert((*name).into(), body);
         }
     }
-    // The parser marks a body that it had to skip as `Unreadable`, which is an error only if the definition is used.
+    // The parser marks a body that it had to skip as `Unreadable`, which is an error only if the definition
+    // is used.
     let unparsed_definitions =
         modules.values().flat_map(|it| &it.units).filter_map(|unit| match &unit.what {
             UnitKind::Definition(it) if matches!(it.body.form, Form::Unreadable(_)) => Some(&*it.name),
@@ -202,7 +210,8 @@ const UNSUPPORTED_SPECIFICATION: &str =
     r"a SPECIFICATION that is not Init /\ [][Next]_vars with WF and SF conditions";
 
 impl<'a> Lowering<'a> {
-    /// Translates a `SYMMETRY` or a `VIEW`. A test or a simulation uses neither, so an error in one waits until it is evaluated.
+    /// Translates a `SYMMETRY` or a `VIEW`. A test or a simulation uses neither, so an error in one waits
+    /// until it is evaluated.
     fn reduction(
         &mut self,
         node: Option<&'a Node>,
@@ -234,7 +243,8 @@ impl<'a> Lowering<'a> {
         Ok(Some((name.into(), expr)))
     }
 
-    /// Warns of the variables that the specification's subscript lacks. With INIT and NEXT, a definition `vars` stands in for that.
+    /// Warns of the variables that the specification's subscript lacks. With INIT and NEXT, a definition
+    /// `vars` stands in for that.
     fn warn_of_missing_variables(&mut self, subscript: Option<Expr>, context: Context) {
         let mut variables = self.names.variables.clone();
         let mut whose = "the subscript of [][Next]_vars";

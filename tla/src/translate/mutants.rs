@@ -1,12 +1,16 @@
-//! Mutation testing of TLA+ specs: lists small edits of a module, and translates a model with one of them applied.
+//! Mutation testing of TLA+ specs: lists small edits of a module, and translates a model with one of them
+//! applied.
 //!
-//! A mutant replaces some tokens. All other tokens keep their lines and columns, so the lists of `/\` and `\/` keep their shape.
+//! A mutant replaces some tokens. All other tokens keep their lines and columns, so the lists of `/\` and
+//! `\/` keep their shape.
 //!
-//! The edits turn a guard into `TRUE`, flip a comparison, turn `\A` into `\E`, widen the set of an `\E`, and drop an assignment. The
-//! module `values` adds those that alter an assigned value. Spans are ranges of token indices.
+//! The edits turn a guard into `TRUE`, flip a comparison, turn `\A` into `\E`, widen the set of an `\E`, and
+//! drop an assignment. The module `values` adds those that alter an assigned value. Spans are ranges of token
+//! indices.
 //!
-//! The `Form` of a syntax node is `Builtin` for a construct of the language, `Binding` for a quantifier or set filter, and `Call` for a
-//! name or definable operator. The path of a call has several names if it goes through an instance, as `I!Op` does.
+//! The `Form` of a syntax node is `Builtin` for a construct of the language, `Binding` for a quantifier or
+//! set filter, and `Call` for a name or definable operator. The path of a call has several names if it goes
+//! through an instance, as `I!Op` does.
 use std::{
     collections::{BTreeMap, BTreeSet},
     ops::Range,
@@ -41,7 +45,8 @@ pub struct Mutant {
     pub before: String,
     /// The edited text, for display.
     pub after: String,
-    /// `Definition: before --> after`, with a number if the module has several of these. It does not depend on lines or blanks.
+    /// `Definition: before --> after`, with a number if the module has several of these. It does not depend
+    /// on lines or blanks.
     pub name: String,
     module: String,
     /// The edit replaces these tokens with the text `by`.
@@ -49,8 +54,8 @@ pub struct Mutant {
     by: String,
 }
 
-/// The modules of one folder by their names, each parsed once. The methods take a model as a `crate::Module`, which has
-/// the paths of its `.tla` and `.cfg` files. A plain `Module` is a syntax tree with its tokens.
+/// The modules of one folder by their names, each parsed once. The methods take a model as a `crate::Module`,
+/// which has the paths of its `.tla` and `.cfg` files. A plain `Module` is a syntax tree with its tokens.
 #[derive(Clone, Default)]
 pub(crate) struct ParsedModules(Modules);
 
@@ -80,8 +85,8 @@ impl ParsedModules {
         Ok(copy)
     }
 
-    /// Returns the files to mutate, each with its mutants in the order of the text. Modules named `MC…` only bound a spec for model
-    /// checking, so they are skipped unless there are no others.
+    /// Returns the files to mutate, each with its mutants in the order of the text. Modules named `MC…` only
+    /// bound a spec for model checking, so they are skipped unless there are no others.
     pub(crate) fn mutants(&self) -> Result<BTreeMap<Arc<str>, Vec<Mutant>>, SpecError> {
         let mut actions = BTreeSet::new();
         let mut mutants_by_file = BTreeMap::new();
@@ -98,8 +103,8 @@ impl ParsedModules {
         for module in specs.filter(|it| !(has_spec && it.name.starts_with("MC"))) {
             let (file, text) = read(module.at.file.as_ref().as_ref())?;
             let mut found = Vec::new();
-            // These are the strings and constants that the module uses for each variable or field, such as "leader" and "follower" for
-            // `role`. A mutant may assign one in place of another.
+            // These are the strings and constants that the module uses for each variable or field, such as
+            // "leader" and "follower" for `role`. A mutant may assign one in place of another.
             let enum_values = &EnumValues::of(&self.0, &module.name);
             for (definition, body) in definitions(module) {
                 let actions = actions.clone();
@@ -130,7 +135,8 @@ fn is_action(module: &Module, node: &Node, actions: &BTreeSet<&str>) -> bool {
     })
 }
 
-/// Walks the syntax tree of one definition, and adds its mutants to `found`. `actions` names the definitions that assign variables.
+/// Walks the syntax tree of one definition, and adds its mutants to `found`. `actions` names the definitions
+/// that assign variables.
 struct MutantFinder<'a, 'b> {
     module: &'a Module,
     text: &'a str,
@@ -142,8 +148,9 @@ struct MutantFinder<'a, 'b> {
 
 impl<'a> MutantFinder<'a, '_> {
     fn visit_definition(&mut self, name: &'a str, body: &'a Node) {
-        // A single token, or a set or tuple of single tokens, is treated as a constant. The value of any other definition that is not an
-        // action is mutated like an assigned value, because an action may assign it.
+        // A single token, or a set or tuple of single tokens, is treated as a constant. The value of any
+        // other definition that is not an action is mutated like an assigned value, because an action may
+        // assign it.
         let is_constant = body.span.len() <= 1
             || matches!(&body.form, Form::Builtin("{" | "<<", all) if all.iter().all(|it| it.span.len() == 1));
         if !is_constant && !is_action(self.module, body, &self.actions) {
@@ -156,11 +163,13 @@ impl<'a> MutantFinder<'a, '_> {
     /// Adds the mutants of a node and of its descendants.
     fn visit(&mut self, node: &'a Node) {
         match &node.form {
-            // An operator that is passed as a bare symbol, as in `Fold(+, S)`, is parsed as a lambda whose body has no tokens to edit.
+            // An operator that is passed as a bare symbol, as in `Fold(+, S)`, is parsed as a lambda whose
+            // body has no tokens to edit.
             Form::Lambda(_, body) if body.span.is_empty() => return,
             Form::Builtin(r"/\", conjuncts) => {
                 for conjunct in conjuncts {
-                    // A conjunct that assigns nothing is a guard. A nested list has its own guards replaced one by one.
+                    // A conjunct that assigns nothing is a guard. A nested list has its own guards replaced
+                    // one by one.
                     let is_list = matches!(conjunct.form, Form::Builtin(r"/\", _));
                     if !is_list && !is_action(self.module, conjunct, &self.actions) {
                         self.add_mutant(&conjunct.span, conjunct.span.clone(), "TRUE");
@@ -173,7 +182,8 @@ impl<'a> MutantFinder<'a, '_> {
                 self.mutate_comparison_or_assignment(node, operator, operands)
             }
             Form::Call(path, _) if self.actions.contains(&*path[0]) => {
-                // The arguments of an action may be assigned within it, but the variable that gets them is unknown here.
+                // The arguments of an action may be assigned within it, but the variable that gets them is
+                // unknown here.
                 let unknown_variable = "";
                 self.mutate_value(AssignedValue::new(node, unknown_variable, node))
             }
@@ -197,7 +207,8 @@ impl<'a> MutantFinder<'a, '_> {
         node.parts().into_iter().for_each(|part| self.visit(part));
     }
 
-    /// Flips a comparison. An assignment `x' = e` or `x' \in e` is instead replaced by `UNCHANGED x`, and has its `e` mutated.
+    /// Flips a comparison. An assignment `x' = e` or `x' \in e` is instead replaced by `UNCHANGED x`, and has
+    /// its `e` mutated.
     fn mutate_comparison_or_assignment(&mut self, node: &Node, operator: &str, operands: &'a [Node]) {
         let flip = FLIPS.iter().flat_map(|&(a, b)| [(a, b), (b, a)]).find(|(from, _)| *from == operator);
         if let (Some((_, flipped)), [left, right]) = (flip, operands) {
@@ -228,7 +239,8 @@ impl<'a> MutantFinder<'a, '_> {
         }
     }
 
-    /// Adds the mutant that replaces the tokens `replaced` with `replacement`. Its name quotes the enclosing tokens `context`.
+    /// Adds the mutant that replaces the tokens `replaced` with `replacement`. Its name quotes the enclosing
+    /// tokens `context`.
     fn add_mutant(&mut self, context: &Range<usize>, replaced: Range<usize>, replacement: &str) {
         if replaced.is_empty() {
             return;

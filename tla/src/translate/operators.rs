@@ -1,12 +1,14 @@
-//! Lowers the operators of TLA+ and of its standard modules from syntax nodes to `Expr`s, and infers their types by unification.
-//! An operator that the engine does not support is refused.
+//! Lowers the operators of TLA+ and of its standard modules from syntax nodes to `Expr`s, and infers their
+//! types by unification. An operator that the engine does not support is refused.
 //!
-//! The result depends on the formula's `Role`. In `Next`, `x' = 1` assigns to `x'`. In a `Value`, such as the condition of an `IF`, the
-//! same text only compares, so it is wrapped in `non_assigning`, which makes the engine evaluate it to a plain value. Sets such as
-//! `SUBSET S` stay `implicit`, so that a membership test does not have to enumerate them.
+//! The result depends on the formula's `Role`. In `Next`, `x' = 1` assigns to `x'`. In a `Value`, such as the
+//! condition of an `IF`, the same text only compares, so it is wrapped in `non_assigning`, which makes the
+//! engine evaluate it to a plain value. Sets such as `SUBSET S` stay `implicit`, so that a membership test
+//! does not have to enumerate them.
 //!
-//! `lower` translates an operand in the current role. Its variants translate one as a `Value`: `lower_value` requires a given type,
-//! `lower_any` returns the inferred type, and `lower_set` returns the type of the elements. Errors point to the source location `self.at`.
+//! `lower` translates an operand in the current role. Its variants translate one as a `Value`: `lower_value`
+//! requires a given type, `lower_any` returns the inferred type, and `lower_set` returns the type of the
+//! elements. Errors point to the source location `self.at`.
 //!
 //! A model check must fail wherever TLC does, so it gets more run-time checks than trace validation.
 use super::{
@@ -31,9 +33,11 @@ impl<'a> Lowering<'a> {
         Ok(term.expr)
     }
 
-    /// While a variable has no next value, TLC tries every disjunct, also of a guard that is already true. An error in any ends its run.
+    /// While a variable has no next value, TLC tries every disjunct, also of a guard that is already true. An
+    /// error in any ends its run.
     pub(super) fn evaluates_all_disjuncts(&self, cx: Context) -> bool {
-        // `self.level` is the highest TLA+ level (constant, state, action, temporal) among the operands translated so far.
+        // `self.level` is the highest TLA+ level (constant, state, action, temporal) among the operands
+        // translated so far.
         cx.role == Role::Next && self.level < Level::Action && self.purpose.is_model_check()
     }
 
@@ -129,7 +133,8 @@ impl<'a> Lowering<'a> {
                 let key = self.types.unknown();
                 // Any function, record or tuple fits this type, because it says nothing about the values.
                 let ty = self.types.fields(key, []);
-                // TLC computes the values of a function that is not recursive, also if only its domain is needed.
+                // TLC computes the values of a function that is not recursive, also if only its domain is
+                // needed.
                 let is_computed =
                     self.purpose.is_model_check() && self.recursive_function(function, cx.scope).is_none();
                 let function = self.lower_value(function, ty, cx)?;
@@ -159,7 +164,8 @@ impl<'a> Lowering<'a> {
     ) -> Result<Expr, SpecError> {
         Ok(match (operator, operands) {
             (r"/\" | r"\/", _) => {
-                // A label tells the engine which disjunct a step takes. Named actions and nested disjunctions have their own labels.
+                // A label tells the engine which disjunct a step takes. Named actions and nested disjunctions
+                // have their own labels.
                 let validates_program_log = self.purpose.is_log();
                 let has_labels = operator == r"\/"
                     && cx.role == Role::Next
@@ -214,14 +220,16 @@ impl<'a> Lowering<'a> {
                 };
                 let test = match operator {
                     "=" if assigns => return Ok(binary_op(Expr::Eq, left, non_assigning(right))),
-                    // `x' \in S` assigns each element of `S` in turn. If `x'` has a value already, the engine evaluates `test` instead.
+                    // `x' \in S` assigns each element of `S` in turn. If `x'` has a value already, the engine
+                    // evaluates `test` instead.
                     r"\in" if assigns => {
                         let test = self.membership(left.clone(), right.clone());
                         return Ok(Expr::AssignFromSet([left, right, test].into()));
                     }
                     "=" => binary_op(Expr::Eq, left, right),
                     "#" => binary_op(Expr::Neq, left, right),
-                    // A translation that quotes its source is used to explain rejections. That needs the operands, which `test` hides.
+                    // A translation that quotes its source is used to explain rejections. That needs the
+                    // operands, which `test` hides.
                     r"\in" if self.purpose.keeps_source_text() => {
                         let test = self.membership(left.clone(), right.clone());
                         non_assigning(Expr::AssignFromSet([left, right, test].into()))
@@ -235,7 +243,8 @@ impl<'a> Lowering<'a> {
                 let (part, element) = self.lower_set(part, cx)?;
                 let ty = self.types.set(element);
                 let whole = self.lower_value(whole, ty, cx)?;
-                // TLC evaluates these parts of the set first, so an error in one must show even if the subset test skips it.
+                // TLC evaluates these parts of the set first, so an error in one must show even if the subset
+                // test skips it.
                 let eager_parts = self.eager_parts_of(&whole);
                 non_assigning(after_evaluating(eager_parts, self.subset(part, whole)))
             }
@@ -300,7 +309,8 @@ impl<'a> Lowering<'a> {
         }
     }
 
-    /// Translates an operator of a standard module. `arguments` are indices into the symbol table, and `-.` is the unary minus.
+    /// Translates an operator of a standard module. `arguments` are indices into the symbol table, and `-.`
+    /// is the unary minus.
     pub(super) fn lower_standard(&mut self, name: &str, arguments: &[usize], cx: Context) -> Lowered {
         let cx = cx.with(Role::Value);
         let number = Type::NUMBER;
@@ -357,7 +367,8 @@ impl<'a> Lowering<'a> {
             self.unify(key, sequence);
         }
         if name == "SelectSeq" {
-            // The second argument is an operator. Applying it to a fresh variable gives the test for each item.
+            // The second argument is an operator. Applying it to a fresh variable gives the test for each
+            // item.
             let (bound, item) = self.bind_parameter(item);
             let (test, _) = self.call(arguments[1], &[item], cx)?;
             return Ok((Expr::SelectSeq(bound, values.remove(0).into(), test.into()), result));
@@ -365,8 +376,9 @@ impl<'a> Lowering<'a> {
         Ok((self.build_standard(name, values), result))
     }
 
-    /// Builds the expression for a standard operator from its translated arguments. The last two arms are for `Assert`.
-    /// `guarded(condition, value, error)` evaluates to the value if the condition holds, and otherwise ends the check with the error.
+    /// Builds the expression for a standard operator from its translated arguments. The last two arms are for
+    /// `Assert`. `guarded(condition, value, error)` evaluates to the value if the condition holds, and
+    /// otherwise ends the check with the error.
     fn build_standard(&self, name: &str, values: Vec<Expr>) -> Expr {
         let mut values = values.into_iter();
         let mut next = || values.next().unwrap_or(truth(false));

@@ -1,7 +1,9 @@
-//! Finds the symbols to which a cfg gives a value, as in `N = 3`, or another definition, as in `Seq <- BoundedSeq`.
+//! Finds the symbols to which a cfg gives a value, as in `N = 3`, or another definition, as in
+//! `Seq <- BoundedSeq`.
 //!
-//! The rules are TLC's. A plain entry replaces the name that the root module sees. If an `INSTANCE` provides that name, the uses within
-//! the instantiated module stay. An entry with `[Module]` replaces the body of that module's definition, and so every use of it.
+//! The rules are TLC's. A plain entry replaces the name that the root module sees. If an `INSTANCE` provides
+//! that name, the uses within the instantiated module stay. An entry with `[Module]` replaces the body of
+//! that module's definition, and so every use of it.
 use std::ptr;
 
 use super::{
@@ -12,7 +14,8 @@ use super::{
     scope::{Meaning, Scope, SymbolTable},
 };
 
-/// Each entry of the cfg with the symbol that it replaces. Those without a module come first, and so take precedence.
+/// Each entry of the cfg with the symbol that it replaces. Those without a module come first, and so take
+/// precedence.
 pub(super) type Overrides<'a> = Vec<(usize, &'a Setting)>;
 
 impl<'a> SymbolTable<'a> {
@@ -69,7 +72,8 @@ impl<'a> SymbolTable<'a> {
         })
     }
 
-    /// Refuses what TLC rejects or treats in another way. `replacement` has the name and the symbol after a `<-`.
+    /// Refuses what TLC rejects or treats in another way. `replacement` has the name and the symbol after a
+    /// `<-`.
     fn check_override(
         &self,
         entry: &Setting,

@@ -1,5 +1,5 @@
-//! Lowers the operators that TLA+ cannot define well: those of the module `Primitives`, on which the `library` rests, and the rest of the
-//! standard module `TLC`.
+//! Lowers the operators that TLA+ cannot define well: those of the module `Primitives`, on which the
+//! `library` rests, and the rest of the standard module `TLC`.
 use std::mem;
 
 use super::{
@@ -66,7 +66,8 @@ impl Lowering<'_> {
         Ok((Expr::Primitive(primitive, self.at.clone(), operands), result))
     }
 
-    /// Builds the refusal of an operator. A spec often calls one only after a violation, so the refusal waits until the call is reached.
+    /// Builds the refusal of an operator. A spec often calls one only after a violation, so the refusal waits
+    /// until the call is reached.
     fn refusal(&mut self, name: &str, arguments: &[usize], cx: Context) -> Result<Expr, SpecError> {
         let construct = match name {
             "DoesIO" => format!("the operator {}, which does I/O", self.literal_text(arguments[0], cx)?),
@@ -91,7 +92,8 @@ impl Lowering<'_> {
         Ok(value)
     }
 
-    /// Translates a fold, whose arguments are an operator, a start and the items, or a sort, which has the items and an operator.
+    /// Translates a fold, whose arguments are an operator, a start and the items, or a sort, which has the
+    /// items and an operator.
     fn lower_fold(&mut self, name: &str, arguments: &[usize], cx: Context) -> Lowered {
         let is_over_set = matches!(name, "FoldElements" | "SortElements");
         let item = self.types.unknown();
@@ -116,14 +118,16 @@ impl Lowering<'_> {
         Ok((Expr::Fold(fold.into()), result))
     }
 
-    /// Makes a fresh name, and its symbol, to which an operator can be applied. The symbol is a plain value, so a prime has no effect on it.
+    /// Makes a fresh name, and its symbol, to which an operator can be applied. The symbol is a plain value,
+    /// so a prime has no effect on it.
     pub(super) fn bind_parameter(&mut self, ty: Type) -> (Name, usize) {
         let name = self.fresh("item");
         let term = Term { expr: Expr::Var(name.clone()), ty, level: Level::Constant };
         (name, self.names.add_symbol(Meaning::Bound(term, None), Vec::new()))
     }
 
-    /// Gives a constant definition that draws random elements a seed of its own, so that all its uses have the same value.
+    /// Gives a constant definition that draws random elements a seed of its own, so that all its uses have
+    /// the same value.
     pub(super) fn seeded(&mut self, name: &str, body: Expr) -> Expr {
         if !mem::take(&mut self.has_unseeded_draw) {
             return body;

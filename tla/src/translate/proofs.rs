@@ -1,7 +1,8 @@
 //! Skips proofs, which say nothing to a model checker.
 //!
-//! Indentation means nothing in a proof, so its end follows from its structure: a proof is one `BY`, `OBVIOUS` or `OMITTED`, or steps up to
-//! a `QED` with a proof of its own. The end must be exact, because skipping too much could drop an `ASSUME`.
+//! Indentation means nothing in a proof, so its end follows from its structure: a proof is one `BY`,
+//! `OBVIOUS` or `OMITTED`, or steps up to a `QED` with a proof of its own. The end must be exact, because
+//! skipping too much could drop an `ASSUME`.
 use super::{
     SpecError,
     recovery::is_one_of,
@@ -10,7 +11,8 @@ use super::{
 };
 
 impl Parser<'_> {
-    /// Reads a theorem after its keyword. A named one defines its name, whose use gives `unreadable` unless it states a plain formula.
+    /// Reads a theorem after its keyword. A named one defines its name, whose use gives `unreadable` unless
+    /// it states a plain formula.
     pub(super) fn theorem_with_proof(&mut self, unreadable: SpecError) -> Result<Option<Unit>, SpecError> {
         let at = self.place();
         let name = if self.is_ahead(1, "==") { Some(self.head()?.0) } else { None };

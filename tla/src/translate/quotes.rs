@@ -1,7 +1,9 @@
-//! Keeps the TLA+ source text of each condition, so that a rejected trace or an error is explained in the words of its spec.
+//! Keeps the TLA+ source text of each condition, so that a rejected trace or an error is explained in the
+//! words of its spec.
 //!
-//! `Lowering` translates syntax nodes into the evaluator's expressions. It inlines definitions and renames bound variables, so the result
-//! means little to the spec's author. A condition is therefore wrapped in a `Quote`, with a text like `x < 3` and a place like `M.tla:12`.
+//! `Lowering` translates syntax nodes into the evaluator's expressions. It inlines definitions and renames
+//! bound variables, so the result means little to the spec's author. A condition is therefore wrapped in a
+//! `Quote`, with a text like `x < 3` and a place like `M.tla:12`.
 use std::path::Path;
 
 use super::{
@@ -20,12 +22,14 @@ use crate::expr::{Expr, Quote, Source};
 const MAX_TOKENS: usize = 80;
 
 impl<'a> Lowering<'a> {
-    /// Wraps `expr`, the translation of `node`, in a quote if it is a condition. Only the validation of traces and logs asks for quotes.
+    /// Wraps `expr`, the translation of `node`, in a quote if it is a condition. Only the validation of
+    /// traces and logs asks for quotes.
     pub(super) fn quoted(&self, node: &Node, expr: Expr, ty: Type, context: Context) -> Expr {
         if !self.purpose.keeps_source_text() {
             return expr;
         }
-        // The translation looks into variables, temporal formulas and the operand of `ENABLED`, so quotes must not hide those.
+        // The translation looks into variables, temporal formulas and the operand of `ENABLED`, so quotes
+        // must not hide those.
         let is_atom = matches!(expr, Expr::Var(_) | Expr::Prime(_) | Expr::Lit(_));
         let generates_next_states = context.role == Role::Next;
         let is_condition = generates_next_states || self.types.is(ty, Type::BOOLEAN) && !is_atom;
@@ -42,7 +46,8 @@ impl<'a> Lowering<'a> {
         }
     }
 
-    /// For the diagnosis of an error, wraps `expr` in its source, unless that would hide a structure on which its evaluation depends.
+    /// For the diagnosis of an error, wraps `expr` in its source, unless that would hide a structure on which
+    /// its evaluation depends.
     pub(super) fn located(&mut self, node: &'a Node, expr: Expr, context: Context) -> Expr {
         if !matches!(self.purpose, Purpose::Diagnosis) || self.level == Level::Temporal {
             return expr;
@@ -72,7 +77,8 @@ impl<'a> Lowering<'a> {
         self.with_source(node, expr, context)
     }
 
-    /// For the diagnosis of an error, makes an operand that must be a set fail in its own place if it is none.
+    /// For the diagnosis of an error, makes an operand that must be a set fail in its own place if it is
+    /// none.
     pub(super) fn located_set(&mut self, node: &'a Node, set: Expr, context: Context) -> Expr {
         let is_plain_value =
             matches!(set.unshared(), Expr::Var(_) | Expr::Lit(_) | Expr::TupleLit(_) | Expr::Located(..));
@@ -119,7 +125,8 @@ impl<'a> Lowering<'a> {
         })
     }
 
-    /// Returns the tokens of a node. The library's text would mean nothing to the user, so its nodes have none.
+    /// Returns the tokens of a node. The library's text would mean nothing to the user, so its nodes have
+    /// none.
     fn tokens_of(&self, node: &Node) -> &'a [Token] {
         let module =
             self.names.modules.values().find(|module| module.contains(&node.at) && !node.at.is_in_library());

@@ -1,7 +1,8 @@
 //! The order of strings, field names and model values in TLC, which decides what a `CHOOSE` picks.
 //!
-//! TLC numbers each word when it first meets it, and compares these numbers. It meets the values of the cfg first. Then its parser, SANY,
-//! meets all names, from the root module on. The strings come last, when SANY analyses each module after those that it imports.
+//! TLC numbers each word when it first meets it, and compares these numbers. It meets the values of the cfg
+//! first. Then its parser, SANY, meets all names, from the root module on. The strings come last, when SANY
+//! analyses each module after those that it imports.
 use std::{collections::HashMap, sync::Arc};
 
 use super::{
@@ -107,7 +108,8 @@ impl Ranks {
             modules.values().filter(|it| !it.at.is_in_library()).map(|it| (&*it.name, ModuleWords::of(it)));
         let mut by_module: HashMap<_, _> = standard.chain(published_modules()).chain(parsed).collect();
 
-        // An unused definition may instantiate a missing module, which TLC reads at some point after the root.
+        // An unused definition may instantiate a missing module, which TLC reads at some point after the
+        // root.
         let imports = by_module.values().flat_map(ModuleWords::imports);
         let missing: Vec<_> = imports.filter(|name| !by_module.contains_key(name)).collect();
         by_module.extend(missing.iter().map(|name| (*name, ModuleWords::default())));
@@ -126,7 +128,8 @@ impl Ranks {
         let mut ranks = HashMap::new();
         for (rank, Word { text: word, is_certain }) in words.enumerate().take(ranked_words) {
             if !ranks.contains_key(word) {
-                // A string may equal a sign or a number, which the two parsers do not split alike, or the name of a node of SANY's trees.
+                // A string may equal a sign or a number, which the two parsers do not split alike, or the
+                // name of a node of SANY's trees.
                 let is_word = word.starts_with(char::is_alphanumeric) && word.contains(char::is_alphabetic);
                 ranks.insert(
                     word.to_owned(),
@@ -196,7 +199,8 @@ fn strings_of_unit<'a>(unit: &'a UnitKind, strings: &mut Vec<(&'a str, usize)>) 
     }
 }
 
-/// Adds the strings of a formula with their lines. Their order is that of the text, except that `S` comes first in `{e : x \in S}`.
+/// Adds the strings of a formula with their lines. Their order is that of the text, except that `S` comes
+/// first in `{e : x \in S}`.
 fn strings_of<'a>(node: &'a Node, strings: &mut Vec<(&'a str, usize)>) {
     // The parts are the operands, without the definitions of a `LET` and the keys of an `EXCEPT`.
     let mut parts = node.parts();
@@ -214,7 +218,8 @@ fn strings_of<'a>(node: &'a Node, strings: &mut Vec<(&'a str, usize)>) {
 }
 
 /// Returns the modules in the order in which SANY parses them.
-/// SANY searches the modules that it has read depth first for one that is missing. It reads an instance only after all extended modules.
+/// SANY searches the modules that it has read depth first for one that is missing. It reads an instance only
+/// after all extended modules.
 fn reading_order<'a>(by_module: &HashMap<&str, ModuleWords<'a>>, root: &'a str) -> Vec<&'a str> {
     let mut read = vec![root];
     loop {
@@ -235,8 +240,8 @@ fn reading_order<'a>(by_module: &HashMap<&str, ModuleWords<'a>>, root: &'a str) 
     }
 }
 
-/// Appends the modules to `done` in the order of their analysis: each after those that it imports. A user's module with the name of a
-/// published one can close a cycle, which `begun` cuts.
+/// Appends the modules to `done` in the order of their analysis: each after those that it imports. A user's
+/// module with the name of a published one can close a cycle, which `begun` cuts.
 fn analysis_order<'a>(
     by_module: &HashMap<&str, ModuleWords<'a>>,
     module: &'a str,
@@ -257,7 +262,8 @@ fn analysis_order<'a>(
 const OPERATORS_OF_THE_LANGUAGE: usize = 68;
 
 impl SymbolTable<'_> {
-    /// Returns the indices of the variables in TLC's order, which is that of their buckets in a Java `Hashtable` of all names.
+    /// Returns the indices of the variables in TLC's order, which is that of their buckets in a Java
+    /// `Hashtable` of all names.
     pub(super) fn variables_in_tlc_order(&self, root: Scope) -> Vec<usize> {
         let names = OPERATORS_OF_THE_LANGUAGE + self.count_names(root);
         let mut buckets = 11;

@@ -2,8 +2,9 @@
 //!
 //! A definition that is skipped stays defined, and any use of it is refused.
 //!
-//! The parser reads each top-level declaration or definition (a `Unit`) through `unit_or_skip`. For example, `Half == 0.5` is valid TLA+
-//! that the engine does not support, so it is skipped. `Inv == x != 2` is a typo, and fails the whole module.
+//! The parser reads each top-level declaration or definition (a `Unit`) through `unit_or_skip`. For example,
+//! `Half == 0.5` is valid TLA+ that the engine does not support, so it is skipped. `Inv == x != 2` is a typo,
+//! and fails the whole module.
 use super::{
     Location, SpecError, did_you_mean,
     syntax::{Definition, Form, Node, Parser, Unit, UnitKind},
@@ -82,7 +83,8 @@ impl Parser<'_> {
         })
     }
 
-    /// Reads a unit of a module, or skips a definition or a theorem with a construct that the parser does not know.
+    /// Reads a unit of a module, or skips a definition or a theorem with a construct that the parser does not
+    /// know.
     pub(super) fn unit_or_skip(&mut self, units: &mut Vec<Unit>) -> Result<(), SpecError> {
         if self.take("USE") || self.take("HIDE") {
             self.skip_facts();
@@ -91,7 +93,8 @@ impl Parser<'_> {
 
         let start = self.next;
         let units_before = units.len();
-        // An expression ends before a sign that the parser does not know. Such a definition is only the beginning of the one that is written.
+        // An expression ends before a sign that the parser does not know. Such a definition is only the
+        // beginning of the one that is written.
         let parsed = self.unit(units).and_then(|()| match self.ahead(0) {
             next if next.kind == TokenKind::Name || is_one_of(STARTS_A_UNIT, next) => Ok(()),
             _ => Err(self.unexpected("")),
@@ -121,7 +124,8 @@ impl Parser<'_> {
         Ok(())
     }
 
-    /// Moves back to the token at which a unit starts, which is outside any bulleted list or nested expression.
+    /// Moves back to the token at which a unit starts, which is outside any bulleted list or nested
+    /// expression.
     pub(super) fn rewind_to_unit(&mut self, start: usize) {
         self.next = start;
         self.bullet_column = 0;
@@ -136,8 +140,8 @@ impl Parser<'_> {
         is_at_unit
     }
 
-    /// Returns the index of the first token after the current definition. It returns `None` in doubt, because skipping too much could
-    /// silently drop an `ASSUME`.
+    /// Returns the index of the first token after the current definition. It returns `None` in doubt, because
+    /// skipping too much could silently drop an `ASSUME`.
     fn end_of_definition(&mut self) -> Option<usize> {
         let start = self.next;
         let mut open_lets = 0;

@@ -1,7 +1,8 @@
-//! Lowers recursive operators, functions and actions to the evaluator's expressions. They are the only definitions that are not inlined.
+//! Lowers recursive operators, functions and actions to the evaluator's expressions. They are the only
+//! definitions that are not inlined.
 //!
-//! The outermost call defines the operator. An argument that is itself an operator is inlined into that definition, so the inner calls
-//! must pass it on unchanged.
+//! The outermost call defines the operator. An argument that is itself an operator is inlined into that
+//! definition, so the inner calls must pass it on unchanged.
 //!
 //! ```text
 //! Sum(n) == IF n = 0 THEN 0 ELSE n + Sum(n - 1)
@@ -9,10 +10,11 @@
 //! Sum(n - 1)  within that body becomes Expr::Call(the operator's name, [n - 1])
 //! ```
 //!
-//! `Lowering` is the translator's state. Its methods take a symbol as an index into the symbol table `names`, and return an expression with
-//! its inferred type (`Lowered`). `recursions` is the stack of the definitions whose bodies are being lowered.
-//! The context `cx` says where an expression stands: in which scope (set by `within`), in which role (set by `with`), and whether under a
-//! prime or an `ENABLED`. Each `at` is a source location, whose methods build errors.
+//! `Lowering` is the translator's state. Its methods take a symbol as an index into the symbol table `names`,
+//! and return an expression with its inferred type (`Lowered`). `recursions` is the stack of the definitions
+//! whose bodies are being lowered. The context `cx` says where an expression stands: in which scope (set by
+//! `within`), in which role (set by `with`), and whether under a prime or an `ENABLED`. Each `at` is a source
+//! location, whose methods build errors.
 use std::iter;
 
 use super::{
@@ -33,7 +35,8 @@ pub(super) struct Recursion {
     result_type: Type,
 }
 
-/// The properties of a call that affect how the body is lowered. Calls with equal specialisations share one lowered body.
+/// The properties of a call that affect how the body is lowered. Calls with equal specialisations share one
+/// lowered body.
 #[derive(PartialEq)]
 struct Specialisation {
     symbol: usize,
@@ -45,11 +48,13 @@ struct Specialisation {
     operators: Vec<usize>,
 }
 
-/// A definition that nests more specialisations than this is rejected as unsupported: it probably makes a new operator in each call.
+/// A definition that nests more specialisations than this is rejected as unsupported: it probably makes a new
+/// operator in each call.
 const MAX_SPECIALISATIONS: usize = 6;
 
 impl<'a> Lowering<'a> {
-    /// Returns the symbol of the recursive function that this node names, if it names one that the cfg does not override.
+    /// Returns the symbol of the recursive function that this node names, if it names one that the cfg does
+    /// not override.
     pub(super) fn recursive_function(&self, node: &Node, scope: Scope) -> Option<usize> {
         // The parser makes a `Call` of every use of a name, even without arguments.
         let Form::Call(path, arguments) = &node.form else { return None };
@@ -84,7 +89,8 @@ impl<'a> Lowering<'a> {
         self.lower_recursive_call(symbol, vec![key], Vec::new(), cx.with(Role::Value))
     }
 
-    /// Lowers `Op(arguments)`, where `Op` is `RECURSIVE`. Each argument is given as a symbol, which `call` lowers to a value.
+    /// Lowers `Op(arguments)`, where `Op` is `RECURSIVE`. Each argument is given as a symbol, which `call`
+    /// lowers to a value.
     pub(super) fn call_recursive_operator(
         &mut self,
         symbol: usize,
@@ -103,7 +109,8 @@ impl<'a> Lowering<'a> {
         self.lower_recursive_call(symbol, values, operators, cx)
     }
 
-    /// Lowers a call. The outermost call of a specialisation also lowers the body, and inner calls refer to that by name.
+    /// Lowers a call. The outermost call of a specialisation also lowers the body, and inner calls refer to
+    /// that by name.
     fn lower_recursive_call(
         &mut self,
         symbol: usize,
@@ -115,16 +122,19 @@ impl<'a> Lowering<'a> {
         let Context { is_primed, role, .. } = cx;
         let specialisation =
             Specialisation { symbol, is_primed, role, is_in_enabled: cx.enabled_scope.is_some(), operators };
-        // In a call that only computes a value, `x' = e` must compare and not assign. The wrapper `non_assigning` tells the evaluator so.
+        // In a call that only computes a value, `x' = e` must compare and not assign. The wrapper
+        // `non_assigning` tells the evaluator so.
         let wrap_if_value = |call| if role == Role::Value { non_assigning(call) } else { call };
         if let Some(outer) = self.recursions.iter().find(|it| it.specialisation == specialisation) {
             let call = Expr::Call(outer.name.clone(), values);
             let result_type = outer.result_type;
             iter::zip(outer.parameter_types.clone(), types)
                 .for_each(|(parameter, argument)| self.unify(parameter, argument));
-            // The body is still being lowered, so assume that it assigns primed variables. Otherwise the call would count as a guard.
+            // The body is still being lowered, so assume that it assigns primed variables. Otherwise the call
+            // would count as a guard.
             if role == Role::Next {
-                // `self.level` is the highest TLA+ level (constant, state, action, temporal) among the parts lowered so far.
+                // `self.level` is the highest TLA+ level (constant, state, action, temporal) among the parts
+                // lowered so far.
                 self.level = self.level.max(Level::Action);
             }
             return Ok((wrap_if_value(call), result_type));
@@ -164,7 +174,8 @@ impl<'a> Lowering<'a> {
         operators: &[usize],
         mut cx: Context,
     ) -> Result<(Vec<Name>, Term), SpecError> {
-        // A recursive function `f[x \in S] == body` has one parameter, and its evaluation fails unless that is in `S`.
+        // A recursive function `f[x \in S] == body` has one parameter, and its evaluation fails unless that
+        // is in `S`.
         if let Form::Binding(_, binders, body) = &definition.body.form
             && definition.is_recursive_function
         {
@@ -179,7 +190,8 @@ impl<'a> Lowering<'a> {
             ));
             return Ok((vec![name], Term { expr: guarded(is_in_domain, body.expr, &domain_error), ..body }));
         }
-        // An operator parameter becomes an alias of its argument. A value parameter becomes a variable with a unique name.
+        // An operator parameter becomes an alias of its argument. A value parameter becomes a variable with a
+        // unique name.
         let (value_parameters, operator_parameters): (Vec<_>, Vec<_>) =
             definition.parameters.iter().partition(|it| it.arity == 0);
         for (parameter, operator) in iter::zip(operator_parameters, operators) {

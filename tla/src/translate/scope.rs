@@ -1,7 +1,8 @@
-//! Builds the `SymbolTable` of parsed TLA+ modules, and resolves names by the rules of `EXTENDS`, `INSTANCE`, `LOCAL` and `LET`.
+//! Builds the `SymbolTable` of parsed TLA+ modules, and resolves names by the rules of `EXTENDS`, `INSTANCE`,
+//! `LOCAL` and `LET`.
 //!
-//! Every definition is checked for unknown names, names that are declared twice, wrong numbers of arguments, and level errors. TLC
-//! rejects these also where the model does not use the definition.
+//! Every definition is checked for unknown names, names that are declared twice, wrong numbers of arguments,
+//! and level errors. TLC rejects these also where the model does not use the definition.
 //! A level says whether an expression is constant, or depends on a state, a step or a behaviour.
 use std::{collections::HashMap, iter};
 
@@ -13,8 +14,9 @@ use super::{
     syntax::{Definition, Form, Module, Node, Parameter, Unit, UnitKind},
 };
 
-/// The operators of the standard modules. Each digit after a slash is a parameter, and says how many arguments that one takes.
-/// For example, `Nat/` has no parameter, and `SelectSeq/01` takes a value and an operator with one argument.
+/// The operators of the standard modules. Each digit after a slash is a parameter, and says how many
+/// arguments that one takes. For example, `Nat/` has no parameter, and `SelectSeq/01` takes a value and an
+/// operator with one argument.
 const NATURALS: &str = r"Nat/ +/00 -/00 */00 ^/00 </00 >/00 <=/00 >=/00 %/00 \div/00 ../00";
 pub(super) const STANDARD: &[(&str, &[&str])] = &[
     ("Naturals", &[NATURALS]),
@@ -56,11 +58,13 @@ pub(super) enum Meaning<'a> {
     ForwardDeclared,
     /// An argument or a substitution. As in TLC, it is evaluated where it is used.
     Argument(&'a Node, Scope),
-    /// A value that is computed once. If it may depend on the state, the flag says whether it was computed under a prime.
+    /// A value that is computed once. If it may depend on the state, the flag says whether it was computed
+    /// under a prime.
     Bound(Term, Option<bool>),
     /// A parameter or bound name of a definition that is only being checked.
     Formal,
-    /// The `I` of `I == INSTANCE M`, with the definitions that `I!` selects from, its source, and the scope around that.
+    /// The `I` of `I == INSTANCE M`, with the definitions that `I!` selects from, its source, and the scope
+    /// around that.
     Instance {
         definitions: Scope,
         unit: &'a Unit,
@@ -91,9 +95,11 @@ pub(super) struct Symbol<'a> {
     pub(super) parameters: Vec<usize>,
     /// The highest level that an argument for this parameter may have.
     pub(super) max_level: Level,
-    /// The module that the symbol belongs to. An argument, a bound name or a `LET` definition has none when it is lowered.
+    /// The module that the symbol belongs to. An argument, a bound name or a `LET` definition has none when
+    /// it is lowered.
     pub(super) module: Option<&'a Module>,
-    /// For a definition that an `INSTANCE` provides, that statement and the symbol within the module. A cfg replaces the two separately.
+    /// For a definition that an `INSTANCE` provides, that statement and the symbol within the module. A cfg
+    /// replaces the two separately.
     pub(super) copy_of: Option<(&'a Unit, usize)>,
     /// The warning for a model that uses the symbol.
     pub(super) warning: Option<String>,
@@ -180,7 +186,8 @@ impl<'a> SymbolTable<'a> {
         Ok(inner)
     }
 
-    /// Checks a definition, and records its level. `outer` is the scope before it, and `inner` also has its name.
+    /// Checks a definition, and records its level. `outer` is the scope before it, and `inner` also has its
+    /// name.
     pub(super) fn check_definition(
         &mut self,
         at: &Location,
@@ -199,12 +206,14 @@ impl<'a> SymbolTable<'a> {
         Ok(())
     }
 
-    /// Checks the names in an expression, and returns its level. `require_level` returns the highest level among the parts, and fails if
-    /// that exceeds the given maximum. With `Level::Action`, it thus rejects a temporal formula.
+    /// Checks the names in an expression, and returns its level. `require_level` returns the highest level
+    /// among the parts, and fails if that exceeds the given maximum. With `Level::Action`, it thus rejects a
+    /// temporal formula.
     pub(super) fn check_expression(&mut self, node: &'a Node, scope: Scope) -> Result<LevelInfo, SpecError> {
         let mut levels = Vec::new();
         match &node.form {
-            // The parser has skipped an `Unreadable` body as unsupported. That is an error only if the model uses the definition.
+            // The parser has skipped an `Unreadable` body as unsupported. That is an error only if the model
+            // uses the definition.
             Form::Number(_) | Form::Text(_) | Form::Unreadable(_) => Ok(LevelInfo::of(Level::Constant)),
             // Any use of a name is a `Call`, even without arguments.
             Form::Call(path, arguments) => {
@@ -329,7 +338,8 @@ impl<'a> SymbolTable<'a> {
         let names: Vec<_> =
             names.map(|(name, arity)| (name, self.add_symbol(Meaning::Formal, vec![0; arity]))).collect();
         for &(_, symbol) in &names {
-            // A use of a parameter has the level of its argument, so the parameter lists itself among those that can raise its level.
+            // A use of a parameter has the level of its argument, so the parameter lists itself among those
+            // that can raise its level.
             self.symbols[symbol].level_info.parameters.insert(symbol);
         }
         self.import(at, scope, &names)
@@ -398,8 +408,9 @@ impl<'a> SymbolTable<'a> {
     }
 
     pub(super) fn lookup(&self, scope: Scope, name: &str) -> Option<usize> {
-        // This finds the innermost link that is both in the scope's chain and among the links with this name. Outer links have lower
-        // indices, so the search moves down both lists in turn until they have the same index.
+        // This finds the innermost link that is both in the scope's chain and among the links with this name.
+        // Outer links have lower indices, so the search moves down both lists in turn until they have the
+        // same index.
         let links_with_name = self.links_of.get(name)?;
         let links = self.links.as_slice();
         let mut link = scope.0?;

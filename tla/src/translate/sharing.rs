@@ -1,14 +1,15 @@
 //! Makes the uses of an argument or a `LET` definition share one translation and one evaluation.
 //!
-//! Each use becomes an `Expr::Shared` with an id, and the call or the `LET` becomes an `Expr::Scope`, within which each id is evaluated
-//! at most once. A use as an action stays inlined, since it may assign variables.
+//! Each use becomes an `Expr::Shared` with an id, and the call or the `LET` becomes an `Expr::Scope`, within
+//! which each id is evaluated at most once. A use as an action stays inlined, since it may assign variables.
 //!
 //! ```text
 //! LET a == x + 1 IN a * a    becomes    Scope([7], Shared(7, x + 1) * Shared(7, x + 1))
 //! ```
 //!
-//! `Lowering` is the translator. `Lowered` is an expression with its type, and a `Term` adds the TLA+ level: constant, state, action or
-//! temporal. `self.level` is the highest level among the parts of the current expression so far.
+//! `Lowering` is the translator. `Lowered` is an expression with its type, and a `Term` adds the TLA+ level:
+//! constant, state, action or temporal. `self.level` is the highest level among the parts of the current
+//! expression so far.
 use std::ops::Range;
 
 use super::{
@@ -29,8 +30,8 @@ pub(super) struct Usage {
 }
 
 impl<'a> Lowering<'a> {
-    /// Translates a call or a `LET` by running `body`. `symbols` has the indices of its arguments or definitions, whose translations
-    /// `self.shared` collects in the meantime.
+    /// Translates a call or a `LET` by running `body`. `symbols` has the indices of its arguments or
+    /// definitions, whose translations `self.shared` collects in the meantime.
     pub(super) fn with_shared_symbols(
         &mut self,
         symbols: Range<usize>,
@@ -43,8 +44,8 @@ impl<'a> Lowering<'a> {
         for (_, term) in terms {
             let Expr::Shared(id, inner) = &term.expr else { continue };
             shared_ids.push(*id);
-            // A function is computed key by key. The arguments of the call that builds it must stay cached from one key to the next, or
-            // nested calls would take exponential time.
+            // A function is computed key by key. The arguments of the call that builds it must stay cached
+            // from one key to the next, or nested calls would take exponential time.
             let mut inner = &**inner;
             while let (Expr::Scope(inner_ids, body), Expr::FnDef(..)) = (inner, inner.unshared()) {
                 shared_ids.extend(inner_ids);
@@ -59,8 +60,8 @@ impl<'a> Lowering<'a> {
         Ok((Expr::Scope(shared_ids, expr.into()), ty))
     }
 
-    /// Translates one use of an argument or definition without parameters, whose syntax tree is `node`. An earlier translation is reused
-    /// if its `Usage` is the same.
+    /// Translates one use of an argument or definition without parameters, whose syntax tree is `node`. An
+    /// earlier translation is reused if its `Usage` is the same.
     pub(super) fn lower_shared(&mut self, symbol: usize, node: &'a Node, cx: Context) -> Lowered {
         // In the roles other than `Value`, a use generates states for `Init` or `Next`.
         let Some(translations) = self.shared.get(&symbol).filter(|_| cx.role == Role::Value) else {

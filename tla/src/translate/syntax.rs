@@ -1,7 +1,7 @@
 //! The syntax tree of a TLA+ module, and the parser of its declarations and definitions.
 //!
-//! The parser is recursive descent, and most methods are named after the construct that they read. `is`, `take` and `expect` test for,
-//! consume and require a *sign*: an operator, bracket or keyword.
+//! The parser is recursive descent, and most methods are named after the construct that they read. `is`,
+//! `take` and `expect` test for, consume and require a *sign*: an operator, bracket or keyword.
 use std::{ops::Range, sync::Arc};
 
 use super::{
@@ -111,7 +111,8 @@ impl Node {
 pub(super) enum Form {
     Number(i64),
     Text(String),
-    /// A name or a definable operator, with its arguments. `I(a)!Op(b)` has two names, and the arguments `a` and `b`.
+    /// A name or a definable operator, with its arguments. `I(a)!Op(b)` has two names, and the arguments `a`
+    /// and `b`.
     Call(Vec<String>, Vec<Node>),
     /// A construct of the language, such as `IF` or `\cup`, with its operands.
     Builtin(&'static str, Vec<Node>),
@@ -142,7 +143,8 @@ pub(super) struct Parser<'a> {
     pub(super) tokens: &'a [Token],
     /// The index of the first unread token.
     pub(super) next: usize,
-    /// The column of the innermost bullet, a `/\` or `\/` that begins an item of an aligned list. A token at or left of it ends the item.
+    /// The column of the innermost bullet, a `/\` or `\/` that begins an item of an aligned list. A token at
+    /// or left of it ends the item.
     pub(super) bullet_column: usize,
     /// The nesting depth of the expression that is being read.
     pub(super) depth: usize,
@@ -173,7 +175,8 @@ impl<'a> Parser<'a> {
         // `END` is the module's closing `====`.
         while !self.is(END) {
             if !self.take("----") {
-                // A definition or theorem with unknown syntax is skipped, so that the rest of the module stays usable.
+                // A definition or theorem with unknown syntax is skipped, so that the rest of the module
+                // stays usable.
                 self.unit_or_skip(&mut units)?;
             }
         }
@@ -215,7 +218,8 @@ impl<'a> Parser<'a> {
         Ok(vec![self.definition()?, unit_kind(named)])
     }
 
-    /// Reads a definition up to its `==`: the name, and the parameters of an operator or the binders of a function.
+    /// Reads a definition up to its `==`: the name, and the parameters of an operator or the binders of a
+    /// function.
     pub(super) fn head(&mut self) -> Result<Head, SpecError> {
         let mut name = self.name()?;
         let mut parameters = Vec::new();

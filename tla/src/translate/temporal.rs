@@ -1,4 +1,5 @@
-//! Takes the temporal formulas of a model apart: the specification, and the properties. They must have a shape that TLC can check.
+//! Takes the temporal formulas of a model apart: the specification, and the properties. They must have a
+//! shape that TLC can check.
 use std::sync::Arc;
 
 use super::{
@@ -37,8 +38,8 @@ pub(super) fn split_specification(spec: &mut Spec, formula: Expr) -> Option<Rema
     spec.next.is_some().then_some(remainder)
 }
 
-/// Sorts the conjuncts of a property as TLC does. Only those that are not safety properties need the whole graph, and hold under the
-/// specification's `premises`. Returns `None` if a shape is not supported.
+/// Sorts the conjuncts of a property as TLC does. Only those that are not safety properties need the whole
+/// graph, and hold under the specification's `premises`. Returns `None` if a shape is not supported.
 pub(super) fn add_property(spec: &mut Spec, name: &Arc<str>, formula: Expr, premises: &[Expr]) -> Option<()> {
     for part in conjuncts(formula) {
         let name = name.clone();
@@ -139,7 +140,8 @@ fn is_fairness(formula: &Expr) -> bool {
     }
 }
 
-/// The check of safety ignores a specification's premises, so they must not have a part such as `[]P`, which a finite path can violate.
+/// The check of safety ignores a specification's premises, so they must not have a part such as `[]P`, which
+/// a finite path can violate.
 fn excludes_no_prefix(formula: &Expr) -> bool {
     match formula {
         Expr::Eventually(_) | Expr::LeadsTo(..) | Expr::WeakFairness(..) | Expr::StrongFairness(..) => true,

@@ -135,7 +135,8 @@ pub(crate) struct Lexeme {
     pub(crate) bytes: Range<usize>,
 }
 
-/// Splits any text into lexemes. A character that begins no token is a lexeme by itself, since TLC may still accept it.
+/// Splits any text into lexemes. A character that begins no token is a lexeme by itself, since TLC may still
+/// accept it.
 pub(crate) fn lexemes(text: &str) -> Vec<Lexeme> {
     let file = Arc::from("");
     let mut lexer = Lexer::new(&file, text);
@@ -211,7 +212,8 @@ fn backslash_sign<'t>(word: &'t str, after: &str) -> &'t str {
         return word;
     }
 
-    // In `S \unoin T`, an operand follows. The word then stays whole, so that the error can suggest the right one.
+    // In `S \unoin T`, an operand follows. The word then stays whole, so that the error can suggest the right
+    // one.
     let after = after.trim_start_matches(' ');
     let next_word = leading_word(after);
     let is_before_operand =

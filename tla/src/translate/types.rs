@@ -1,7 +1,8 @@
 //! Type inference by unification, which shows that a model never compares values of different types.
 //!
-//! TLC stops with an error at `1 = "one"` or `{1, {2}}`, and the engine would go on. A model value may be compared with anything, so
-//! its type stays unknown. Where the inference fails, the search checks each comparison instead, which is slower.
+//! TLC stops with an error at `1 = "one"` or `{1, {2}}`, and the engine would go on. A model value may be
+//! compared with anything, so its type stays unknown. Where the inference fails, the search checks each
+//! comparison instead, which is slower.
 use std::{collections::BTreeMap, mem};
 
 use super::{SpecError, lower::Lowering};
@@ -24,8 +25,8 @@ enum Shape {
     UnifiedWith(Type),
     Scalar,
     Set(Type),
-    /// A function, record or tuple. While all keys are literals, each of the `fields` has its own type. Once a computed key is used, all
-    /// fields share the type `value`.
+    /// A function, record or tuple. While all keys are literals, each of the `fields` has its own type. Once
+    /// a computed key is used, all fields share the type `value`.
     Function {
         key: Type,
         value: Option<Type>,
@@ -119,7 +120,8 @@ impl TypeTable {
     }
 }
 
-/// `Lowering` converts the syntax tree to the evaluator's expressions, and infers their types in its table `types` as it goes.
+/// `Lowering` converts the syntax tree to the evaluator's expressions, and infers their types in its table
+/// `types` as it goes.
 impl Lowering<'_> {
     /// Returns the type of a value in the cfg.
     pub(super) fn type_of(&mut self, value: &Literal) -> Result<Type, SpecError> {
@@ -141,8 +143,9 @@ impl Lowering<'_> {
         })
     }
 
-    /// Unifies two types. A conflict sets `mixes_types`, so that the search checks each comparison. Only a model check needs that, and not
-    /// for a line of the specs that ship with Synod, which TLC is known to accept.
+    /// Unifies two types. A conflict sets `mixes_types`, so that the search checks each comparison. Only a
+    /// model check needs that, and not for a line of the specs that ship with Synod, which TLC is known to
+    /// accept.
     pub(super) fn unify(&mut self, one: Type, other: Type) {
         if !self.types.unify(one, other) && self.purpose.is_model_check() && !self.mixes_types {
             self.mixes_types = !self.is_bundled_line();

@@ -1,9 +1,11 @@
-//! Trace validation of broadcast: the TLA+ spec accepts the traces of simulated runs under faults, and rejects corrupted traces.
+//! Trace validation of broadcast: the TLA+ spec accepts the traces of simulated runs under faults, and
+//! rejects corrupted traces.
 //!
-//! A trace has a JSON event for each action of the spec. The required actions must occur in the traces, because any spec accepts a run in
-//! which little happens.
+//! A trace has a JSON event for each action of the spec. The required actions must occur in the traces,
+//! because any spec accepts a run in which little happens.
 //!
-//! In the spec, `Send` broadcasts a new message, `Deliver` hands one to the application, and `PassOn` relays delivered ones to a peer.
+//! In the spec, `Send` broadcasts a new message, `Deliver` hands one to the application, and `PassOn` relays
+//! delivered ones to a peer.
 use synod_broadcast::{Config, Guarantee};
 use synod_lab::{Algorithm, broadcast::Broadcast};
 use synod_simulator::Fault;
@@ -40,6 +42,7 @@ const CORRUPTIONS: Corruptions = Corruptions {
     actions_to_drop: &["Send", "Deliver"],
     // With an empty list, no corruption moves the receipt of a message before the action that sent it.
     message_sending_actions: &[],
-    // The closure repeats the first `Deliver` at or after the index `start`, and returns `None` if there is none.
+    // The closure repeats the first `Deliver` at or after the index `start`, and returns `None` if there is
+    // none.
     custom: &[("delivered twice", |events, start| duplicate_next_action(events, start, "Deliver"))],
 };

@@ -1,8 +1,8 @@
-//! Trace validation of chain replication and CRAQ: the TLA+ specs accept the traces of simulated runs under faults, and reject corrupted
-//! traces.
+//! Trace validation of chain replication and CRAQ: the TLA+ specs accept the traces of simulated runs under
+//! faults, and reject corrupted traces.
 //!
-//! A trace has a JSON event for each action of the spec. A corruption edits the first suitable event from the index `start` on, and returns
-//! `None` if there is none.
+//! A trace has a JSON event for each action of the spec. A corruption edits the first suitable event from the
+//! index `start` on, and returns `None` if there is none.
 use std::time::Duration;
 
 use serde_json::Value as Json;
@@ -19,14 +19,17 @@ use crate::conform::{
     validate_without_branching,
 };
 
-/// Eight runs take the cluster sizes in turn. Each has faults for up to 60 client calls, and its trace is cut off after `max_events`.
+/// Eight runs take the cluster sizes in turn. Each has faults for up to 60 client calls, and its trace is cut
+/// off after `max_events`.
 const RUNS: Runs =
     Runs { seeds: 8, cluster_sizes: &[4, 6], operations: 60, faults: &Fault::DEFAULT, max_events: 1_500 };
 
-/// These actions of the TLA+ spec must occur in the traces, because any spec accepts a run in which little happens.
+/// These actions of the TLA+ spec must occur in the traces, because any spec accepts a run in which little
+/// happens.
 ///
-/// The tail answers updates (`Commit`). The master removes servers (`Exclude`), and a server adopts the new chain (`Configure`). A read
-/// arrives (`AskRead`), and waits until the master has confirmed that the chain is current (`AskMaster`, `Confirm`).
+/// The tail answers updates (`Commit`). The master removes servers (`Exclude`), and a server adopts the new
+/// chain (`Configure`). A read arrives (`AskRead`), and waits until the master has confirmed that the chain
+/// is current (`AskMaster`, `Confirm`).
 const REQUIRED_ACTIONS: &[&str] = &[
     "Restart",
     "ClientRequest",
@@ -42,8 +45,8 @@ const REQUIRED_ACTIONS: &[&str] = &[
     "AnswerReads",
 ];
 
-/// The master lets a server join (`Admit`). The tail sends it the state, and then answers only what both have (`HandOver`). Finally the
-/// master appends the server to the chain (`Promote`).
+/// The master lets a server join (`Admit`). The tail sends it the state, and then answers only what both have
+/// (`HandOver`). Finally the master appends the server to the chain (`Promote`).
 const REQUIRED_JOIN_ACTIONS: &[&str] =
     &["Exclude", "Admit", "SendState", "HandleState", "HandOver", "SendJoined", "Promote"];
 
@@ -59,7 +62,8 @@ fn runs_of_craq_are_behaviours_of_the_spec() {
     assert_runs_conform::<Craq>(&RUNS, REQUIRED_ACTIONS);
 }
 
-/// The master often takes a live server for dead, so servers are excluded and join again. Updates carry at most two entries.
+/// The master often takes a live server for dead, so servers are excluded and join again. Updates carry at
+/// most two entries.
 #[test]
 #[ignore = "slow"]
 fn runs_with_many_joins_are_behaviours_of_the_spec() {
@@ -76,7 +80,8 @@ fn runs_with_many_joins_are_behaviours_of_the_spec() {
     );
 }
 
-/// Servers lose their disks, and receive the state again. `losing_disks` turns on the setting that lets them rejoin.
+/// Servers lose their disks, and receive the state again. `losing_disks` turns on the setting that lets them
+/// rejoin.
 #[test]
 #[ignore = "slow"]
 fn runs_in_which_disks_are_lost_are_behaviours_of_the_spec() {
@@ -162,8 +167,9 @@ const RUNS_TO_CORRUPT: Runs = Runs {
     max_events: 300,
 };
 
-/// A trace must be rejected if it lacks an event of `actions_to_drop`. `message_sending_actions` would pair message types with the actions
-/// that send them, to move a receipt before its send. The list is empty, because `received_before_sent` does that here.
+/// A trace must be rejected if it lacks an event of `actions_to_drop`. `message_sending_actions` would pair
+/// message types with the actions that send them, to move a receipt before its send. The list is empty,
+/// because `received_before_sent` does that here.
 const CORRUPTIONS: Corruptions = Corruptions {
     actions_to_drop: &["ClientRequest", "HandleUpdate", "Commit", "HandleAck", "Configure", "AskMaster"],
     message_sending_actions: &[],

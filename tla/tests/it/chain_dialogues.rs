@@ -1,7 +1,7 @@
 //! Validates the golden dialogues of `synod-chain-replication` against its TLA+ specs.
 //!
-//! A dialogue is a text script of that crate's tests, which delivers each message by hand. `play` runs it, and its steps become events,
-//! one for each action of the spec.
+//! A dialogue is a text script of that crate's tests, which delivers each message by hand. `play` runs it,
+//! and its steps become events, one for each action of the spec.
 use std::fs;
 
 use synod_chain_replication::Reads;
@@ -40,7 +40,8 @@ fn dialogues_are_behaviours_of_the_spec() {
             assert_dialogue_accepted::<Chain>(&specs, &name, &cluster);
             chain_dialogues += 1;
         }
-        // Plain chain replication is the special case of CRAQ in which all reads go to the tail, so CRAQ's spec must accept every dialogue.
+        // Plain chain replication is the special case of CRAQ in which all reads go to the tail, so CRAQ's
+        // spec must accept every dialogue.
         assert_dialogue_accepted::<Craq>(&specs, &name, &cluster);
         craq_dialogues += 1;
     }

@@ -1,11 +1,14 @@
-//! Trace validation of atomic commit: the TLA+ specs accept the traces of simulated runs under faults, and reject corrupted traces.
+//! Trace validation of atomic commit: the TLA+ specs accept the traces of simulated runs under faults, and
+//! reject corrupted traces.
 //!
-//! A trace has a JSON event for each action of the spec. Its `post` is the node's state after the action. A call is a client's
-//! transaction.
-//! `Runs` gives the number of seeds, the client operations in each run, and the number of events at which a trace is cut off.
+//! A trace has a JSON event for each action of the spec. Its `post` is the node's state after the action. A
+//! call is a client's transaction.
+//! `Runs` gives the number of seeds, the client operations in each run, and the number of events at which a
+//! trace is cut off.
 //!
-//! `Corruptions` damages a trace in three ways. It drops an action, or moves the receipt of a message before its sending, given pairs of
-//! message type and sending action. Or a `custom` function corrupts an event from the index `start` on, and returns `None` if none fits.
+//! `Corruptions` damages a trace in three ways. It drops an action, or moves the receipt of a message before
+//! its sending, given pairs of message type and sending action. Or a `custom` function corrupts an event from
+//! the index `start` on, and returns `None` if none fits.
 use std::time::Duration;
 
 use serde_json::{Value as Json, json};
@@ -21,7 +24,8 @@ use crate::conform::{
 
 /// The actions that the runs of all three protocols must take.
 ///
-/// A participant votes yes in `Prepare` and no in `Refuse`, and gets the decision in `Learn`. The coordinator drops it in `Forget`.
+/// A participant votes yes in `Prepare` and no in `Refuse`, and gets the decision in `Learn`. The coordinator
+/// drops it in `Forget`.
 const COMMON_REQUIRED_ACTIONS: &[&str] =
     &["Restart", "Begin", "Prepare", "Refuse", "Decide", "Learn", "HandleAck", "Forget"];
 
@@ -39,7 +43,8 @@ struct RunSize {
     max_events: usize,
 }
 
-/// Validates runs that must take these actions and the common ones. The runs last twenty seconds, so that crashes hit open calls.
+/// Validates runs that must take these actions and the common ones. The runs last twenty seconds, so that
+/// crashes hit open calls.
 fn assert_long_runs_conform<A: Conforms<Node: Node<Config = Config>>>(
     size: RunSize,
     required_actions: &[&str],
@@ -57,7 +62,8 @@ fn assert_long_runs_conform<A: Conforms<Node: Node<Config = Config>>>(
 #[test]
 #[ignore = "slow"]
 fn runs_of_two_phase_commit_are_behaviours_of_the_spec() {
-    // A prepared participant inquires about the decision in `Ask`, and `Tell` answers. `SendAgain` repeats the commit message.
+    // A prepared participant inquires about the decision in `Ask`, and `Tell` answers. `SendAgain` repeats
+    // the commit message.
     let required_actions = ["HandleVote", "Ask", "Tell", "PresumeAbort", "SendAgain"];
     assert_long_runs_conform::<Commit<TwoPhase>>(
         RunSize { operations: 120, max_events: 2_500 },
@@ -145,8 +151,8 @@ fn opposite_decision(mut events: Vec<Json>, start: usize) -> Option<Vec<Json>> {
     let commits = event["commits"] == false;
     event["commits"] = json!(commits);
     let state = if commits { "committed" } else { "aborted" };
-    // Make the recorded state agree with the wrong decision, so that only a rule of the spec can reject the trace.
-    // `rm` is a participant's state, and `told` is the decision that the coordinator has recorded.
+    // Make the recorded state agree with the wrong decision, so that only a rule of the spec can reject the
+    // trace. `rm` is a participant's state, and `told` is the decision that the coordinator has recorded.
     for field in ["rm", "told"] {
         if event["post"][field].is_string() {
             event["post"][field] = json!(state);

@@ -1,8 +1,9 @@
 //! Validates the golden dialogues of `synod-atomic-commit` against its TLA+ specs.
 //!
-//! A dialogue is a text script of that crate's tests, which delivers each message by hand. `play` runs it, and its steps become events,
-//! one for each action of the spec. `follow` validates the events.
-//! `Commit<P>` connects the protocol `P` to its spec: through `Conforms`, it gives the name of the spec and the values of its constants.
+//! A dialogue is a text script of that crate's tests, which delivers each message by hand. `play` runs it,
+//! and its steps become events, one for each action of the spec. `follow` validates the events.
+//! `Commit<P>` connects the protocol `P` to its spec: through `Conforms`, it gives the name of the spec and
+//! the values of its constants.
 use std::{fs, path::PathBuf};
 
 use serde_json::json;
@@ -50,7 +51,8 @@ where
     for name in names {
         let (events, verdict) = validate_dialogue::<P>(&specs, name);
         assert!(events.len() >= 8, "{name}: only {} actions", events.len());
-        // `states` counts the states of the spec that were visited, with the initial one. `matched` is the index of the rejected event.
+        // `states` counts the states of the spec that were visited, with the initial one. `matched` is the
+        // index of the rejected event.
         match verdict {
             // A crash is the exception: it leaves open which messages the node had sent.
             Followed::Accepted { states } if events.iter().any(|event| event["action"] == "Crash") => {
@@ -92,8 +94,8 @@ fn dialogues_of_three_phase_commit_are_accepted() {
     assert_accepted::<ThreePhase>(&THREE_PHASE_COMMIT_DIALOGUES);
 }
 
-/// The spec assumes a synchronous network. It accepts the dialogue until a node times out on a live peer: the coordinator commits without
-/// n3, which cannot have acknowledged.
+/// The spec assumes a synchronous network. It accepts the dialogue until a node times out on a live peer: the
+/// coordinator commits without n3, which cannot have acknowledged.
 #[test]
 fn a_partition_is_beyond_the_spec() {
     let specs = SpecDir::unpack().expect("a temporary folder");

@@ -1,10 +1,13 @@
-//! Helpers for trace validation: an algorithm's TLA+ spec must accept the traces of its simulated runs, and reject corrupted traces.
+//! Helpers for trace validation: an algorithm's TLA+ spec must accept the traces of its simulated runs, and
+//! reject corrupted traces.
 //!
-//! A trace is a list of JSON events. Each has the spec's `action` and its `node`, and may have the message `m` that it handles, the
-//! node's state `post` after it, and the mark `beyond` for a fault outside the algorithm's assumptions. `Conforms` gives an algorithm's
-//! spec and events. `follow` validates a trace, and `Original` keeps an accepted one, so that edited copies are checked quickly.
+//! A trace is a list of JSON events. Each has the spec's `action` and its `node`, and may have the message
+//! `m` that it handles, the node's state `post` after it, and the mark `beyond` for a fault outside the
+//! algorithm's assumptions. `Conforms` gives an algorithm's spec and events. `follow` validates a trace, and
+//! `Original` keeps an accepted one, so that edited copies are checked quickly.
 //!
-//! `SYNOD_SEEDS=1000 cargo test --release -p synod-tla-tests …_conform -- --include-ignored` validates that many runs.
+//! `SYNOD_SEEDS=1000 cargo test --release -p synod-tla-tests …_conform -- --include-ignored` validates that
+//! many runs.
 use std::{cell::RefCell, collections::BTreeMap, env, time::Duration};
 
 use serde_json::{Value as Json, json};
@@ -51,17 +54,20 @@ impl Runs {
 pub(crate) struct Corruptions {
     /// Later events depend on these actions, so a trace that lacks one must be rejected.
     pub(crate) actions_to_drop: &'static [&'static str],
-    /// Each pair is a message type and the action that sends it; a receipt is moved before that action. Types that are resent with the
-    /// same contents are left out.
+    /// Each pair is a message type and the action that sends it; a receipt is moved before that action. Types
+    /// that are resent with the same contents are left out.
     pub(crate) message_sending_actions: &'static [(&'static str, &'static str)],
-    /// Corruptions specific to the algorithm, each with its name, such as an entry committed early or an extra vote.
+    /// Corruptions specific to the algorithm, each with its name, such as an entry committed early or an
+    /// extra vote.
     pub(crate) custom: &'static [(&'static str, Corruption)],
 }
 
-/// Imitates a bug in the recording or in the recorded code, at or after an index. Returns `None` if no event there is suitable.
+/// Imitates a bug in the recording or in the recorded code, at or after an index. Returns `None` if no event
+/// there is suitable.
 pub(crate) type Corruption = fn(Vec<Json>, usize) -> Option<Vec<Json>>;
 
-/// Validates runs, and requires each of these actions at least five times: a run in which little happens is accepted by any spec.
+/// Validates runs, and requires each of these actions at least five times: a run in which little happens is
+/// accepted by any spec.
 pub(crate) fn assert_runs_conform<A: Conforms>(runs: &Runs, required_actions: &[&str]) {
     assert_runs_conform_with_setup::<A>(runs, &runs.setup_with(A::config), required_actions);
 }
@@ -86,7 +92,8 @@ pub(crate) fn assert_runs_conform_for_duration<A: Conforms>(
     assert_runs_conform_with_setup::<A>(runs, &setup, required_actions);
 }
 
-/// Does the same with a full `RunSetup`. A required item is an action, or a non-empty list in an action: `Choose.reconfigured`.
+/// Does the same with a full `RunSetup`. A required item is an action, or a non-empty list in an action:
+/// `Choose.reconfigured`.
 pub(crate) fn assert_runs_conform_with_setup<A: Conforms>(
     runs: &Runs,
     setup: &RunSetup<impl Fn(u32) -> <A::Node as Node>::Config>,
@@ -138,7 +145,8 @@ pub(crate) fn assert_trace_accepted<A: Conforms>(
     }
 }
 
-/// Validates one run, which must take one state per action plus the initial one. Returns the number of actions.
+/// Validates one run, which must take one state per action plus the initial one. Returns the number of
+/// actions.
 pub(crate) fn validate_without_branching<A: Conforms>(runs: &Runs, seed: u64) -> u64 {
     let specs = SpecDir::unpack().expect("a temporary folder");
     let (constants, events) = record_trace::<A>(runs, &runs.setup_with(A::config), seed);
@@ -153,8 +161,8 @@ pub(crate) fn assert_corruptions_rejected<A: Conforms>(runs: &Runs, corruptions:
     assert_corruptions_rejected_with_setup::<A>(runs, &runs.setup_with(A::config), corruptions);
 }
 
-/// The number of corrupted traces for each corruption, which is enough to show whether it is rejected. Using every position would take
-/// minutes.
+/// The number of corrupted traces for each corruption, which is enough to show whether it is rejected. Using
+/// every position would take minutes.
 const TRACES_PER_CORRUPTION: usize = 40;
 
 /// Does the same with a full `RunSetup`.
@@ -164,7 +172,8 @@ pub(crate) fn assert_corruptions_rejected_with_setup<A: Conforms>(
     corruptions: &Corruptions,
 ) {
     let specs = SpecDir::unpack().expect("a temporary folder");
-    // The tally has the numbers of rejected and of tried traces for each corruption. Survivors are the traces that the spec accepts.
+    // The tally has the numbers of rejected and of tried traces for each corruption. Survivors are the traces
+    // that the spec accepts.
     let mut tally = BTreeMap::<&str, (u32, u32)>::new();
     let mut survivors = String::new();
     for seed in 0..runs.seeds {

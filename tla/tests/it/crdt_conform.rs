@@ -1,9 +1,11 @@
-//! Trace validation of the delta-state CRDT replicas: the TLA+ spec accepts the traces of simulated runs under faults, and rejects
-//! corrupted traces.
+//! Trace validation of the delta-state CRDT replicas: the TLA+ spec accepts the traces of simulated runs
+//! under faults, and rejects corrupted traces.
 //!
-//! A trace has a JSON event for each action of the spec. The nodes replicate a document, the board, of which the spec models only the set
-//! of tags. An interval is a batch of deltas for a peer, and `m` is the message that an event handles.
-//! `Runs` gives the number of seeds, the client operations in each run, and the number of events at which a trace is cut off.
+//! A trace has a JSON event for each action of the spec. The nodes replicate a document, the board, of which
+//! the spec models only the set of tags. An interval is a batch of deltas for a peer, and `m` is the message
+//! that an event handles.
+//! `Runs` gives the number of seeds, the client operations in each run, and the number of events at which a
+//! trace is cut off.
 use serde_json::{Value as Json, json};
 use synod_crdt::replica::{Config, Replication};
 use synod_lab::{Algorithm, crdt::Crdt};
@@ -17,7 +19,8 @@ use crate::conform::{
 const RUNS: Runs =
     Runs { seeds: 3, cluster_sizes: &[3, 5], operations: 60, faults: &Fault::DEFAULT, max_events: 600 };
 
-/// The runs must take these actions. `Change` is a local update, and `HandleJoined` receives the acknowledgement of an interval.
+/// The runs must take these actions. `Change` is a local update, and `HandleJoined` receives the
+/// acknowledgement of an interval.
 const REQUIRED_ACTIONS: &[&str] =
     &["Restart", "Change", "SendInterval", "HandleInterval", "HandleJoined", "Read"];
 
@@ -30,7 +33,8 @@ fn tags_only_setup<C>(runs: &Runs, config: C) -> RunSetup<C> {
 #[ignore = "slow"]
 fn runs_under_all_faults_are_behaviours_of_the_spec() {
     assert_runs_conform_with_setup::<Crdt>(&RUNS, &tags_only_setup(&RUNS, Crdt::config), REQUIRED_ACTIONS);
-    // So few deltas are kept that the whole state is often sent. A `Probe` is an empty interval for a silent peer.
+    // So few deltas are kept that the whole state is often sent. A `Probe` is an empty interval for a silent
+    // peer.
     let one_delta_kept = |nodes| Config { most_kept: 1, ..Crdt::config(nodes) };
     assert_runs_conform_with_setup::<Crdt>(
         &RUNS,
@@ -61,8 +65,8 @@ fn corrupted_traces_are_rejected() {
     );
 }
 
-/// Each `custom` function corrupts an event from the index `start` on, and returns `None` if none fits. `received_early` takes the place
-/// of the generic reordering by `message_sending_actions`.
+/// Each `custom` function corrupts an event from the index `start` on, and returns `None` if none fits.
+/// `received_early` takes the place of the generic reordering by `message_sending_actions`.
 const CORRUPTIONS: Corruptions = Corruptions {
     actions_to_drop: &["Change", "SendInterval"],
     message_sending_actions: &[],

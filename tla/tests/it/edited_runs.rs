@@ -1,12 +1,14 @@
-//! Recorded runs of each algorithm conform, and none does after it is edited as an implementation with a bug would have written it.
+//! Recorded runs of each algorithm conform, and none does after it is edited as an implementation with a bug
+//! would have written it.
 //!
-//! The edits change steps, and not the actions derived from them. `made_consistent` then repairs the simulator's own steps, such as the
-//! sync of a removed record, so that a run is rejected for the planted bug and not for such a leftover.
+//! The edits change steps, and not the actions derived from them. `made_consistent` then repairs the
+//! simulator's own steps, such as the sync of a removed record, so that a run is rejected for the planted bug
+//! and not for such a leftover.
 //!
-//! A step is a line of the trace as JSON: `what.handled` has the node's `input` and its `effects`, such as `Send`, `Persist` and `Reply`.
-//! A `Send` or a `Message` is the pair `[node, message]`, and a `Reply` is `[caller, answer]`: `Done`, or the redirect `Elsewhere`.
-//! A run conforms if the TLA+ spec accepts the actions derived from its steps. Each row of `algorithms!` has a type, its number of nodes,
-//! and its edits.
+//! A step is a line of the trace as JSON: `what.handled` has the node's `input` and its `effects`, such as
+//! `Send`, `Persist` and `Reply`. A `Send` or a `Message` is the pair `[node, message]`, and a `Reply` is
+//! `[caller, answer]`: `Done`, or the redirect `Elsewhere`. A run conforms if the TLA+ spec accepts the
+//! actions derived from its steps. Each row of `algorithms!` has a type, its number of nodes, and its edits.
 use std::{cell::RefCell, collections::BTreeMap, time::Duration};
 
 use serde_json::{Value as Json, json};
@@ -121,8 +123,8 @@ const VALUE_EDITS: &[Edit] = &[
     }),
 ];
 
-/// The edits for key–value stores. A leader emits the event `StartedRound` when it begins to confirm its leadership for reads, and
-/// `AnsweredReads` when it answers them.
+/// The edits for key–value stores. A leader emits the event `StartedRound` when it begins to confirm its
+/// leadership for reads, and `AnsweredReads` when it answers them.
 const KV_EDITS: &[Edit] = &[
     VALUE_EDITS[0],
     VALUE_EDITS[1],
@@ -203,7 +205,8 @@ const COMMIT_EDITS: &[Edit] = &[
     }),
 ];
 
-/// The CRDT nodes replicate a document with tags, text and folders. The spec models only the tags, so this edits the other two.
+/// The CRDT nodes replicate a document with tags, text and folders. The spec models only the tags, so this
+/// edits the other two.
 const CRDT_EDITS: &[Edit] = &[("a replica does not store the letters and moves that it is sent", |run| {
     each_effect(run, &mut |input, effect| {
         if has_key(input, "Message")
@@ -228,8 +231,8 @@ impl<N: Node> Observer<N> for Recorder {
 /// Nodes crash often, so that short runs have crashes too.
 const FREQUENT_CRASHES: &[(&str, &str)] = &[("nemesis.crash", "every 50ms..400ms for 20ms..100ms")];
 
-/// Validates the first `max_events` events of each run. `losing_disks` adapts the nodes' settings to lost disks, and the runs must take
-/// the spec's action `Restart`.
+/// Validates the first `max_events` events of each run. `losing_disks` adapts the nodes' settings to lost
+/// disks, and the runs must take the spec's action `Restart`.
 fn short_runs_conform<A: Conforms>(cluster_sizes: &'static [u32]) {
     let runs = Runs { seeds: 50, cluster_sizes, operations: 12, faults: A::FAULTS, max_events: 150 };
     let config = |nodes| A::losing_disks(A::config(nodes));
@@ -288,7 +291,8 @@ fn assert_edits_rejected(
 ) {
     let specs = SpecDir::unpack().expect("a temporary folder");
     let events = events_of(&made_consistent(run.to_vec()));
-    // The unedited trace is validated once, so that the validation of each copy can start at its first difference.
+    // The unedited trace is validated once, so that the validation of each copy can start at its first
+    // difference.
     let original = Original::follow(&specs, spec, constants, &events).expect("a verdict");
     let original = original.expect("the run conforms as it is");
     let mut unnoticed = Vec::new();
@@ -303,7 +307,8 @@ fn assert_edits_rejected(
         if original.accepts_copy(&events).expect("a verdict") {
             unnoticed.push(format!("{name}: accepted"));
         } else if events.iter().any(|event| has_key(event, "beyond")) {
-            // The key `beyond` marks the events after a fault that the algorithm does not tolerate, where a rejection shows no bug.
+            // The key `beyond` marks the events after a fault that the algorithm does not tolerate, where a
+            // rejection shows no bug.
             unnoticed.push(format!("{name}: taken for a fault of the network"));
         }
     }
@@ -394,7 +399,8 @@ fn change_client_values(value: &mut Json) {
     increment_fields(value, &|name| ["value", "body", "nth"].contains(&name));
 }
 
-/// Moves each reply into the step that received its request, if the request's JSON contains this text. An empty text selects all.
+/// Moves each reply into the step that received its request, if the request's JSON contains this text. An
+/// empty text selects all.
 fn answer_at_once(run: &mut [Json], request_text: &str) {
     let mut asked = BTreeMap::new();
     for at in 0..run.len() {

@@ -1,12 +1,13 @@
-//! Mutation tests of the TLA+ specs: each edit in an `edits.toml` violates the properties that it names, and each property can be
-//! violated.
+//! Mutation tests of the TLA+ specs: each edit in an `edits.toml` violates the properties that it names, and
+//! each property can be violated.
 //!
-//! An `Edit` is a bug planted in a spec by a text replacement. `what` describes it, `breaks` and `also` name the properties, and
-//! `unnoticed_by` returns those that still hold. A model's `when` says who checks it: these tests (`Test`), TLC in CI (`Ci`), or nobody
-//! by default (`Asked`).
+//! An `Edit` is a bug planted in a spec by a text replacement. `what` describes it, `breaks` and `also` name
+//! the properties, and `unnoticed_by` returns those that still hold. A model's `when` says who checks it:
+//! these tests (`Test`), TLC in CI (`Ci`), or nobody by default (`Asked`).
 //!
-//! `checkout_specs` opens the specs of this repository, and `Engine::TlaChecker` is the built-in checker. A model named `bug_…` or `wit_…`
-//! (a witness) is meant to fail without an edit, and its own `breaks` names the violated property.
+//! `checkout_specs` opens the specs of this repository, and `Engine::TlaChecker` is the built-in checker. A
+//! model named `bug_…` or `wit_…` (a witness) is meant to fail without an edit, and its own `breaks` names
+//! the violated property.
 use std::collections::BTreeSet;
 
 use insta::assert_snapshot;
@@ -93,7 +94,8 @@ fn every_property_is_broken_by_a_bug_or_by_an_edit() {
     assert!(unbroken.is_empty(), "give each an edit in edits.toml, or a model bug_…: {unbroken:#?}");
 }
 
-/// Several specs of a folder have an `Agreement`, so a property goes by the modules of the model that define its name.
+/// Several specs of a folder have an `Agreement`, so a property goes by the modules of the model that define
+/// its name.
 fn qualified_name(specs: &SpecDir, model: &Model, property: &str) -> String {
     let defines =
         |line: &str| line.strip_prefix(property).is_some_and(|rest| rest.trim_start().starts_with("=="));

@@ -1,13 +1,16 @@
-//! Tests of the built-in TLA+ engine's evaluator: caching changes no value, and recursion takes no exponential time.
+//! Tests of the built-in TLA+ engine's evaluator: caching changes no value, and recursion takes no
+//! exponential time.
 //!
-//! `module_with_line` adds its text to the module `M`, which has `Init == x = 0` and `Next == x' = 1 - x`. `refused_construct` returns what
-//! the engine reports as unsupported, and its last argument is the file and line that the report must name.
+//! `module_with_line` adds its text to the module `M`, which has `Init == x = 0` and `Next == x' = 1 - x`.
+//! `refused_construct` returns what the engine reports as unsupported, and its last argument is the file and
+//! line that the report must name.
 use insta::assert_snapshot;
 use synod_tla::Verdict;
 
 use crate::modules::{INSERTED_LINE, model_check, module_with_line, refused_construct, verdict_text};
 
-/// Model-checks the module with this line. Returns the violated property, or the number of states if all properties hold.
+/// Model-checks the module with this line. Returns the violated property, or the number of states if all
+/// properties hold.
 fn verdict(line: &str, cfg: &str) -> String {
     verdict_text(&model_check(&module_with_line(line), cfg).expect(line))
 }
@@ -28,7 +31,8 @@ fn a_value_is_computed_once() {
     }
 }
 
-/// The cached value of a `LET` definition or an argument must be computed again when a variable that it reads changes.
+/// The cached value of a `LET` definition or an argument must be computed again when a variable that it reads
+/// changes.
 #[test]
 fn a_shared_value_follows_the_variables() {
     for (line, states) in [
@@ -97,7 +101,8 @@ fn enabled_never_takes_a_primed_argument_for_a_constant() {
     assert_eq!(verdict(&line("A", "x < 7"), "INIT Init NEXT Step"), "2 states");
 }
 
-/// Once `x'` has a value, the remaining conjuncts are only tested. Branching on their disjunctions would take exponential time.
+/// Once `x'` has a value, the remaining conjuncts are only tested. Branching on their disjunctions would take
+/// exponential time.
 #[test]
 fn a_complete_step_is_tested_without_combining_all_branches() {
     for (line, states) in [

@@ -1,10 +1,13 @@
-//! Tests of trace validation (`follow`) on small traces: which are accepted, and how a rejection is explained.
+//! Tests of trace validation (`follow`) on small traces: which are accepted, and how a rejection is
+//! explained.
 //!
-//! The specs are `raft/Raft` with three servers, and the toy `DICE_TRACE` below. Each event names an `action` of the spec and its `node`.
-//! An event may add the received message `m`, and the node's state after the step, `post`. The spec's variable `l` is the position of the
-//! next event, counted from 1, and `Ev` is that event.
+//! The specs are `raft/Raft` with three servers, and the toy `DICE_TRACE` below. Each event names an `action`
+//! of the spec and its `node`. An event may add the received message `m`, and the node's state after the
+//! step, `post`. The spec's variable `l` is the position of the next event, counted from 1, and `Ev` is that
+//! event.
 //!
-//! `follow(specs, "dice/Dice", constants, events)` validates with the module `DiceTrace`, and counts the `states` that it visits.
+//! `follow(specs, "dice/Dice", constants, events)` validates with the module `DiceTrace`, and counts the
+//! `states` that it visits.
 use std::{
     fs,
     path::{Path, PathBuf},
@@ -35,7 +38,8 @@ fn validate_raft_trace(events: &[Value]) -> Followed {
     follow(&specs, "raft/Raft", &nodes, events).expect("a verdict")
 }
 
-/// Asserts that the trace is rejected after `matched` events, at this conjunct, while `variable` contains `part`. Returns the reason.
+/// Asserts that the trace is rejected after `matched` events, at this conjunct, while `variable` contains
+/// `part`. Returns the reason.
 fn rejection_reason(
     events: &[Value],
     matched: usize,
@@ -159,7 +163,8 @@ fn elected_leader_trace() -> Vec<Value> {
     events
 }
 
-/// A nondeterministic toy spec. Each event throws a die with a result from `least` to `faces`, and `was` reveals the previous result.
+/// A nondeterministic toy spec. Each event throws a die with a result from `least` to `faces`, and `was`
+/// reveals the previous result.
 const DICE_TRACE: &str = r#"
 ---- MODULE DiceTrace ----
 EXTENDS Naturals, Sequences
@@ -216,7 +221,8 @@ fn a_property_that_breaks_is_a_rejection() {
     assert_eq!(rejected.conjunct.as_deref(), Some("thrown # 6, which is 6 # 6 (DiceTrace.tla:14)"));
 }
 
-/// Model-checks an exported trace, as TLC would. The invariant `TraceNotAccepted` is violated exactly if the whole trace can be matched.
+/// Model-checks an exported trace, as TLC would. The invariant `TraceNotAccepted` is violated exactly if the
+/// whole trace can be matched.
 fn is_accepted_by_model_check(module: &Path) -> bool {
     let cfg = fs::read_to_string(module.with_extension("cfg")).expect("a cfg") + "\nCHECK_DEADLOCK FALSE";
     let scratch = crate::modules::empty_spec_dir();
@@ -251,7 +257,8 @@ fn the_examples_for_tlc_are_accepted() {
     }
 }
 
-/// One throw has six possible results, and only the next event reveals which it was. Validation must keep all six until then.
+/// One throw has six possible results, and only the next event reveals which it was. Validation must keep all
+/// six until then.
 #[test]
 fn a_later_event_resolves_a_choice_at_any_position() {
     let specs = dice_specs("");
@@ -264,8 +271,8 @@ fn a_later_event_resolves_a_choice_at_any_position() {
     }
 }
 
-/// `Original` keeps the states of an accepted trace, and validates an edited copy only from the first difference on. The verdict must be
-/// that of a full validation.
+/// `Original` keeps the states of an accepted trace, and validates an edited copy only from the first
+/// difference on. The verdict must be that of a full validation.
 #[test]
 #[ignore = "slow"]
 fn a_copy_is_judged_from_where_it_differs() {

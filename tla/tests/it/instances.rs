@@ -1,7 +1,9 @@
-//! Tests the built-in TLA+ engine on `ENABLED` and fairness in an instantiated module. The expected verdicts are TLC's.
+//! Tests the built-in TLA+ engine on `ENABLED` and fairness in an instantiated module. The expected verdicts
+//! are TLC's.
 //!
-//! `ENABLED` binds the module's primed variables before `WITH` replaces them. So under `done <- FALSE`, the action `Finish` below stays
-//! enabled, although no step can satisfy it. Its fairness condition is therefore violated.
+//! `ENABLED` binds the module's primed variables before `WITH` replaces them. So under `done <- FALSE`, the
+//! action `Finish` below stays enabled, although no step can satisfy it. Its fairness condition is therefore
+//! violated.
 use synod_tla::{Engine, Module, TlaError};
 
 use crate::modules::{empty_spec_dir, verdict_text};
@@ -20,8 +22,8 @@ Passed == Fair(Finish)
 /// This module wraps `Job`, to test two levels of instances.
 const TEAM: &str = "---- MODULE Team ----\nVARIABLE over\nJ == INSTANCE Job WITH done <- over\n====";
 
-/// Checks the property `Refines` of a worker that retries for ever. Returns `"Refines"` if it is violated, the number of states if it
-/// holds, and `None` if the built-in engine does not support the spec.
+/// Checks the property `Refines` of a worker that retries for ever. Returns `"Refines"` if it is violated,
+/// the number of states if it holds, and `None` if the built-in engine does not support the spec.
 fn verdict(lines: &str) -> Option<String> {
     let specs = empty_spec_dir();
     let worker = format!(

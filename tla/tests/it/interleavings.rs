@@ -72,7 +72,8 @@ fn random_spec(random: &mut Random) -> (Spec, String) {
     let (initial, actions) = [SETS, SETS, QUEUES, INBOXES, REGISTERS][random.below(5)];
     let mut text =
         format!(r"Init == x = [n \in 0..2 |-> n % 2] /\ y = {initial} Set(n, v) == x' = [x EXCEPT ![n] = v]");
-    // `A0` is usually a sender. `A3` may be unlogged, so it is one of the first actions, which reach only a few states.
+    // `A0` is usually a sender. `A3` may be unlogged, so it is one of the first actions, which reach only a
+    // few states.
     for (index, choices) in [2, actions.len(), actions.len(), 5].into_iter().enumerate() {
         text += &format!("\nA{index}(n, k) == {}", actions[random.below(choices)]);
     }

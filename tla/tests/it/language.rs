@@ -1,4 +1,5 @@
-//! Proofs, overrides and temporal formulas mean what they mean in TLC, and nested calls stay within the limits.
+//! Proofs, overrides and temporal formulas mean what they mean in TLC, and nested calls stay within the
+//! limits.
 use crate::modules::{check_modules, verdict_text};
 
 fn verdict(modules: &[(&str, &str)], cfg: &str) -> String {

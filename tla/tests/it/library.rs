@@ -1,4 +1,5 @@
-//! The built-in community modules have TLC's results, also in the place of a copy, and give way to the user's own definitions.
+//! The built-in community modules have TLC's results, also in the place of a copy, and give way to the user's
+//! own definitions.
 //!
 //! `tests/specs/Community.tla` has the values, and `modules::verdicts_are_those_of_tlc` checks it.
 use std::fs;

@@ -1,4 +1,5 @@
-//! Tests of the options that let log validation read the JSON of ordinary loggers, and of the errors that name those options.
+//! Tests of the options that let log validation read the JSON of ordinary loggers, and of the errors that
+//! name those options.
 use synod_tla::LogOptions;
 
 use crate::logs::{Spec, spec};

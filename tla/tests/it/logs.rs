@@ -1,7 +1,7 @@
 //! Tests of `validate_log`, which validates a user's JSON log against an ordinary TLA+ spec.
 //!
-//! An expected result begins with `accepted STEPS`, `rejected LINE`, `undecided REASON` or `error MESSAGE`. A report's `misfit` is the
-//! first line that the spec does not allow.
+//! An expected result begins with `accepted STEPS`, `rejected LINE`, `undecided REASON` or `error MESSAGE`. A
+//! report's `misfit` is the first line that the spec does not allow.
 use std::fs;
 
 use serde_json::json;
@@ -34,7 +34,8 @@ impl Spec {
         fs::write(self.folder.path().join(format!("{name}.tla")), text).expect("a file");
     }
 
-    /// Validates a log in short form: `;` separates lines, and each has an action, then optional `[args]`, then optional `@{state}`.
+    /// Validates a log in short form: `;` separates lines, and each has an action, then optional `[args]`,
+    /// then optional `@{state}`.
     #[track_caller]
     pub(crate) fn assert_log(&self, log: &str, expected: &str) {
         self.assert_logs(&[log], expected);
@@ -56,7 +57,8 @@ impl Spec {
         self.assert_raw_logs(&[log], expected);
     }
 
-    /// Asserts that the result begins with the first part of `expected`, and has the others. `…` separates the parts.
+    /// Asserts that the result begins with the first part of `expected`, and has the others. `…` separates
+    /// the parts.
     #[track_caller]
     pub(crate) fn assert_raw_logs(&self, logs: &[impl AsRef<[u8]>], expected: &str) {
         let text = self.result_text(logs);

@@ -1,7 +1,8 @@
 //! Tests of the TLA+ specs, of the built-in engine that checks them, and of each algorithm against its spec.
 //!
-//! The modules `*_conform` convert simulated runs to JSON events, one for each action of the spec, and validate them. The modules
-//! `*_dialogues` do so for the text scripts of the algorithms' own tests. `conform.rs` has their helpers.
+//! The modules `*_conform` convert simulated runs to JSON events, one for each action of the spec, and
+//! validate them. The modules `*_dialogues` do so for the text scripts of the algorithms' own tests.
+//! `conform.rs` has their helpers.
 mod models;
 mod modules;
 mod reports;

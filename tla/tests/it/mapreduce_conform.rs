@@ -1,10 +1,13 @@
-//! Trace validation of MapReduce: the TLA+ spec accepts the traces of simulated runs under faults, and rejects corrupted traces.
+//! Trace validation of MapReduce: the TLA+ spec accepts the traces of simulated runs under faults, and
+//! rejects corrupted traces.
 //!
-//! A trace has a JSON event for each action of the spec. The field `n` numbers an assignment, and `m` is the message that an event handles.
+//! A trace has a JSON event for each action of the spec. The field `n` numbers an assignment, and `m` is the
+//! message that an event handles.
 //!
-//! The coordinator takes a job (`Accept`), hands out a task (`Assign`), records its result (`Commit`), drops a failed attempt (`Kill`), or
-//! gives up on a worker (`LoseWorker`). A worker starts a task (`Begin`), fetches its input (`Read`), and completes it (`CarryOut`) or
-//! fails (`Fail`). With `Forget`, a worker deletes the map outputs of finished jobs.
+//! The coordinator takes a job (`Accept`), hands out a task (`Assign`), records its result (`Commit`), drops
+//! a failed attempt (`Kill`), or gives up on a worker (`LoseWorker`). A worker starts a task (`Begin`),
+//! fetches its input (`Read`), and completes it (`CarryOut`) or fails (`Fail`). With `Forget`, a worker
+//! deletes the map outputs of finished jobs.
 use std::time::Duration;
 
 use serde_json::Value as Json;
@@ -62,9 +65,11 @@ fn corrupted_traces_are_rejected() {
 
 const CORRUPTIONS: Corruptions = Corruptions {
     actions_to_drop: &["Accept", "Assign", "Commit", "Begin", "CarryOut"],
-    // Each pair is a message type and the action that sends it. The corruption moves a receipt before that action.
+    // Each pair is a message type and the action that sends it. The corruption moves a receipt before that
+    // action.
     message_sending_actions: &[("Completed", "CarryOut"), ("Failed", "Fail")],
-    // Each function corrupts the first suitable event from the index `start` on, or returns `None` if the trace has none.
+    // Each function corrupts the first suitable event from the index `start` on, or returns `None` if the
+    // trace has none.
     custom: &[
         ("committed twice", |events, start| duplicate_next_action(events, start, "Commit")),
         ("begun before it is assigned", begun_before_it_is_assigned),

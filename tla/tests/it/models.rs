@@ -1,8 +1,8 @@
 //! With the built-in engine, each model's result matches `expected.toml`.
 //!
-//! A model is a TLA+ module with a cfg. It either holds with a pinned number of `distinct` states, or `breaks` a property: a witness
-//! (`wit_*`) shows that a state is reachable, and a `bug_*` has a planted bug. Models with `When::Test` are checked here, and those with
-//! `When::Ci` by TLC.
+//! A model is a TLA+ module with a cfg. It either holds with a pinned number of `distinct` states, or
+//! `breaks` a property: a witness (`wit_*`) shows that a state is reachable, and a `bug_*` has a planted bug.
+//! Models with `When::Test` are checked here, and those with `When::Ci` by TLC.
 use std::{
     collections::BTreeSet,
     num::NonZero,
@@ -31,7 +31,8 @@ fn every_quick_model_comes_out_as_expected() {
     assert!(errors.is_empty(), "\n{errors}");
 }
 
-/// These counts are published for other specs of the same algorithms, so `expected.toml` cannot be adjusted to fit ours.
+/// These counts are published for other specs of the same algorithms, so `expected.toml` cannot be adjusted
+/// to fit ours.
 #[test]
 fn published_counts_are_reproduced() {
     const PUBLISHED: &[(&str, u64, &str)] = &[
@@ -60,7 +61,8 @@ fn every_cfg_has_an_expectation_and_the_other_way_round() {
     let Some(paths) = synod_tests_child::tracked_paths(&crate::tla_folder().join("..")) else { return };
     let mut on_disk = BTreeSet::new();
     for cfg in paths.iter().filter_map(|path| path.strip_prefix("tla/")?.strip_suffix(".cfg")) {
-        // Two kinds of cfg have no expected result: `*.follow.cfg` is for trace validation, and a plain `MCRaft.cfg` repeats another model.
+        // Two kinds of cfg have no expected result: `*.follow.cfg` is for trace validation, and a plain
+        // `MCRaft.cfg` repeats another model.
         if !cfg.starts_with("tests/") && cfg.contains('.') && !cfg.ends_with(".follow") {
             on_disk.insert(cfg.replace("/models/", "/"));
         }
@@ -72,8 +74,8 @@ fn every_cfg_has_an_expectation_and_the_other_way_round() {
 #[test]
 fn a_cfg_without_a_name_repeats_a_model_that_holds() {
     let specs = checkout_specs();
-    // The `SPECIFICATION` line is not compared, because the default cfg may name one that lets the last state stutter, so that TLC finds
-    // no deadlock.
+    // The `SPECIFICATION` line is not compared, because the default cfg may name one that lets the last state
+    // stutter, so that TLC finds no deadlock.
     let bounds = |cfg: &str| {
         let is_bound = |line: &&str| !line.starts_with("\\*") && !line.starts_with("SPECIFICATION");
         Some(specs.read(&format!("{cfg}.cfg")).ok()?.lines().filter(is_bound).collect::<Vec<_>>().join("\n"))
@@ -88,8 +90,8 @@ fn a_cfg_without_a_name_repeats_a_model_that_holds() {
     }
 }
 
-/// The built-in engine checks the small models alone. The larger ones show that it reads a spec as TLC does, so each spec needs one of
-/// them, or must be refined by a spec that has one.
+/// The built-in engine checks the small models alone. The larger ones show that it reads a spec as TLC does,
+/// so each spec needs one of them, or must be refined by a spec that has one.
 #[test]
 fn tlc_reads_every_spec_in_ci() {
     let specs = checkout_specs();

@@ -2,8 +2,8 @@
 //!
 //! The verdicts for `tests/specs` are TLC's. `scripts/compare-engines tla/tests/specs` confirms them.
 //!
-//! A refusal means that the engine leaves the spec to TLC. `spec_error` instead returns an error that blames the spec. An expected verdict
-//! is the name of the violated property, or the number of states if all hold.
+//! A refusal means that the engine leaves the spec to TLC. `spec_error` instead returns an error that blames
+//! the spec. An expected verdict is the name of the violated property, or the number of states if all hold.
 use std::path::PathBuf;
 
 use insta::assert_snapshot;
@@ -38,7 +38,8 @@ pub(crate) fn model_check(tla: &str, cfg: &str) -> Result<Report, TlaError> {
         .check(Some(Engine::TlaChecker))
 }
 
-/// Writes modules, each a name and a body, and a cfg for the first. The folder lasts as long as the first result.
+/// Writes modules, each a name and a body, and a cfg for the first. The folder lasts as long as the first
+/// result.
 pub(crate) fn written(modules: &[(&str, &str)], cfg: &str) -> (SpecDir, Module) {
     let specs = empty_spec_dir();
     for (name, body) in modules {
@@ -362,7 +363,8 @@ fn a_trace_spec_of_ones_own_is_read_as_tlc_reads_it() {
                 Next == l' = l + 1 /\\ Trace[l].n \\in Nat /\\ Trace[l].square = -Trace[l].n^2\n====";
     specs.write("own/OwnTrace.tla", spec).expect("it can be written");
     specs.write("own/OwnTrace.follow.cfg", "INIT Init NEXT Next").expect("it can be written");
-    // `follow` validates events against `OwnTrace.tla`, which gets them as `Trace` and reads the one at the position `l`.
+    // `follow` validates events against `OwnTrace.tla`, which gets them as `Trace` and reads the one at the
+    // position `l`.
     let followed = |square: i64| {
         follow(&specs, "own/Own", &[], &[json!({"action": "A", "node": "n1", "n": 200, "square": square})])
     };

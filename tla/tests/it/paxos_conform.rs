@@ -1,14 +1,17 @@
-//! Trace validation of single-decree Paxos and Multi-Paxos: the TLA+ specs accept the traces of simulated runs under faults, and reject
-//! corrupted traces.
+//! Trace validation of single-decree Paxos and Multi-Paxos: the TLA+ specs accept the traces of simulated
+//! runs under faults, and reject corrupted traces.
 //!
-//! A trace has a JSON event for each action of the spec. Its `m` is the message that it handles. An epoch numbers a set of acceptors: an
-//! event's `reconfigured` lists those that it starts, and `schedule` those in a snapshot. The required action `Choose.reconfigured` is a
-//! `Choose` in which that field is not empty. The runs of a test must contain each of its required actions.
+//! A trace has a JSON event for each action of the spec. Its `m` is the message that it handles. An epoch
+//! numbers a set of acceptors: an event's `reconfigured` lists those that it starts, and `schedule` those in
+//! a snapshot. The required action `Choose.reconfigured` is a `Choose` in which that field is not empty. The
+//! runs of a test must contain each of its required actions.
 //!
-//! In Multi-Paxos, the leader marks slots as chosen in `Choose`, and another server does so in `Learn`. `Reexecute` applies chosen slots
-//! again after a restart. An event's `bal` and `val` are its ballot and value, and a TLA+ set is written as `{"$set": […]}`.
+//! In Multi-Paxos, the leader marks slots as chosen in `Choose`, and another server does so in `Learn`.
+//! `Reexecute` applies chosen slots again after a restart. An event's `bal` and `val` are its ballot and
+//! value, and a TLA+ set is written as `{"$set": […]}`.
 //!
-//! Each corruption at the end of this file edits a trace from the index `start` on, or returns `None` if it finds no suitable event.
+//! Each corruption at the end of this file edits a trace from the index `start` on, or returns `None` if it
+//! finds no suitable event.
 use std::time::Duration;
 
 use serde_json::{Value as Json, json};
@@ -42,7 +45,8 @@ fn runs_of_single_decree_paxos_are_behaviours_of_the_spec() {
     assert_runs_conform::<Paxos>(&runs, &required_actions);
 }
 
-/// Once a value is chosen, only a restarted node begins a ballot: it takes minutes until there are enough to corrupt.
+/// Once a value is chosen, only a restarted node begins a ballot: it takes minutes until there are enough to
+/// corrupt.
 #[test]
 #[ignore = "slow"]
 fn corrupted_traces_of_single_decree_paxos_are_rejected() {
@@ -101,8 +105,8 @@ fn runs_with_snapshots_and_flexible_quorums_are_behaviours_of_the_spec() {
     assert_runs_conform_with_config::<MultiPaxos>(&MULTI_PAXOS_RUNS, config, &required_actions);
 }
 
-/// On slow disks, a crash loses writes that pings and pongs did not wait for. A restarted server executes only a part of its log at
-/// once, which the trace shows as `Reexecute.deferred`.
+/// On slow disks, a crash loses writes that pings and pongs did not wait for. A restarted server executes
+/// only a part of its log at once, which the trace shows as `Reexecute.deferred`.
 #[test]
 #[ignore = "slow"]
 fn runs_on_slow_disks_with_logs_executed_in_pieces_are_behaviours_of_the_spec() {
@@ -119,8 +123,9 @@ fn runs_on_slow_disks_with_logs_executed_in_pieces_are_behaviours_of_the_spec() 
     assert_runs_conform_with_setup::<MultiPaxos>(&runs, &setup, &required_actions);
 }
 
-/// Clients request reconfigurations. With five servers the window is long, so several are pending at once. With four, each takes effect
-/// soon, and a restart executes the whole log in one step. Snapshots are at least `snapshot_every` slots apart.
+/// Clients request reconfigurations. With five servers the window is long, so several are pending at once.
+/// With four, each takes effect soon, and a restart executes the whole log in one step. Snapshots are at
+/// least `snapshot_every` slots apart.
 fn reconfiguring_setup(runs: &Runs, snapshot_every: usize) -> RunSetup<impl Fn(u32) -> Config> {
     let config = move |nodes: u32| {
         let mut config = MultiPaxos::config(nodes);
@@ -173,8 +178,8 @@ fn multi_paxos_is_validated_without_branching() {
     assert_eq!(validated_events, 1_000);
 }
 
-/// Each pair in `message_sending_actions` has a message type and the action that sends it. The corruption moves a receipt before that
-/// action.
+/// Each pair in `message_sending_actions` has a message type and the action that sends it. The corruption
+/// moves a receipt before that action.
 const MULTI_PAXOS_CORRUPTIONS: Corruptions = Corruptions {
     actions_to_drop: &["Prepare", "Promise", "HandlePromise", "BecomeLeader", "Propose", "Choose"],
     message_sending_actions: &[("Prepare", "Prepare"), ("Promise", "Promise"), ("Accepted", "Accept")],
@@ -259,7 +264,8 @@ fn another_value_accepted(mut events: Vec<Json>, start: usize) -> Option<Vec<Jso
 
 /// A server treats one slot too many as chosen.
 fn chosen_early(events: Vec<Json>, start: usize) -> Option<Vec<Json>> {
-    // The last chosen slot is raised both in the event and in the server's recorded state, so that the two still agree.
+    // The last chosen slot is raised both in the event and in the server's recorded state, so that the two
+    // still agree.
     let (event_field, state_field) = ("through", "chosen");
     increment_field(events, start, &["Choose", "Learn"], [event_field, state_field])
 }
@@ -301,7 +307,8 @@ fn starts_an_epoch(event: &Json) -> bool {
     event["reconfigured"].as_array().is_some_and(|epochs| !epochs.is_empty())
 }
 
-/// A successful reconfiguration names other acceptors than those that then decided: one is replaced wherever it appears.
+/// A successful reconfiguration names other acceptors than those that then decided: one is replaced wherever
+/// it appears.
 fn other_members(mut events: Vec<Json>, start: usize) -> Option<Vec<Json>> {
     // A value has a third element, with the new members, only if it is a reconfiguration.
     let is_reconfiguration = |value: &Json| value.get(2).is_some();

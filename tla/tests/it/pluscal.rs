@@ -1,6 +1,7 @@
 //! A stale PlusCal translation is told apart from a current one where its checksums allow.
 //!
-//! `pcal.trans -nocfg -label` wrote the translations in `pluscal/`. Their trailing spaces count in the checksums.
+//! `pcal.trans -nocfg -label` wrote the translations in `pluscal/`. Their trailing spaces count in the
+//! checksums.
 use crate::modules::model_check;
 
 const BRACES: &str = include_str!("pluscal/braces.tla");

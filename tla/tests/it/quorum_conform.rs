@@ -1,11 +1,11 @@
-//! Trace validation of ABD registers and Dynamo: the TLA+ specs accept the traces of simulated runs under faults, and reject corrupted
-//! traces.
+//! Trace validation of ABD registers and Dynamo: the TLA+ specs accept the traces of simulated runs under
+//! faults, and reject corrupted traces.
 //!
-//! A trace has a JSON event for each action of the spec. An event also lists what its node replied, stored and sent. `{"$set": [..]}` is
-//! the JSON form of a TLA+ set.
+//! A trace has a JSON event for each action of the spec. An event also lists what its node replied, stored
+//! and sent. `{"$set": [..]}` is the JSON form of a TLA+ set.
 //!
-//! `Runs` gives the number of seeds, and the client operations in each run. Each of a test's `required_actions` must occur at least five
-//! times, because any spec accepts a run in which little happens.
+//! `Runs` gives the number of seeds, and the client operations in each run. Each of a test's
+//! `required_actions` must occur at least five times, because any spec accepts a run in which little happens.
 use std::time::Duration;
 
 use serde_json::{Value as Json, json};
@@ -31,7 +31,8 @@ fn frequent_deletes_setup() -> RunSetup<impl Fn(u32) -> ConfigOf<Dynamo>> {
 #[test]
 #[ignore = "slow"]
 fn runs_of_registers_are_behaviours_of_the_spec() {
-    // After its query phase, a write picks a new tag (`ChooseTag`), and a read stores the newest copy again (`WriteBack`).
+    // After its query phase, a write picks a new tag (`ChooseTag`), and a read stores the newest copy again
+    // (`WriteBack`).
     let required_actions = ["ChooseTag", "WriteBack", "HandleStore", "Answer", "AskAgain", "Redirect"];
     assert_runs_conform::<Abd>(&RUNS, &required_actions);
 }
@@ -40,7 +41,8 @@ fn runs_of_registers_are_behaviours_of_the_spec() {
 #[ignore = "slow"]
 fn runs_of_dynamo_are_behaviours_of_the_spec() {
     let runs = Runs { seeds: 2, ..RUNS };
-    // To collect tombstones, a server polls all others (`EndCensus` ends that poll), and then has the replicas drop them (`HandleForget`).
+    // To collect tombstones, a server polls all others (`EndCensus` ends that poll), and then has the
+    // replicas drop them (`HandleForget`).
     let required_actions = ["Write", "AnswerPut", "EndCensus", "HandleForget"];
     assert_runs_conform_with_setup::<Dynamo>(&runs, &frequent_deletes_setup(), &required_actions);
     // Lost messages leave work for read repair, and for hinted handoff, whose acknowledgement is `Taken`.
@@ -56,7 +58,8 @@ fn runs_of_dynamo_are_behaviours_of_the_spec() {
 #[ignore = "slow"]
 fn runs_of_dynamo_with_lost_disks_are_behaviours_of_the_spec() {
     let runs = Runs { seeds: 5, cluster_sizes: &[5], operations: 20, faults: &[Fault::Wipe], ..RUNS };
-    // `Wipe` erases a disk. `losing_disks` turns off the collection of tombstones, which relies on durable state.
+    // `Wipe` erases a disk. `losing_disks` turns off the collection of tombstones, which relies on durable
+    // state.
     let setup = runs.setup_with(|nodes| Dynamo::losing_disks(Dynamo::config(nodes)));
     let required_actions = ["Wipe"];
     assert_runs_conform_with_setup::<Dynamo>(
@@ -105,7 +108,8 @@ fn corrupted_traces_of_dynamo_are_rejected() {
             ("wrong answer", |events, start| {
                 corrupt_item_field(events, start, "replies", "siblings", json!({ "$set": [-1] }))
             }),
-            // Dynamo's events list their stored entries as `kept`. `epoch` and `era` are counters whose values the spec determines.
+            // Dynamo's events list their stored entries as `kept`. `epoch` and `era` are counters whose
+            // values the spec determines.
             ("wrong record", |events, start| corrupt_item_field(events, start, "kept", "epoch", json!(99))),
             ("wrong message", |events, start| corrupt_item_field(events, start, "sent", "era", json!(99))),
         ],
@@ -113,8 +117,8 @@ fn corrupted_traces_of_dynamo_are_rejected() {
     assert_corruptions_rejected_with_setup::<Dynamo>(&SHORT_RUNS, &frequent_deletes_setup(), &corruptions);
 }
 
-/// Sets `field` to `wrong` in the first item of an event's `list`. Takes the first event from the index `start` on that has such a field,
-/// and returns `None` if there is none.
+/// Sets `field` to `wrong` in the first item of an event's `list`. Takes the first event from the index
+/// `start` on that has such a field, and returns `None` if there is none.
 fn corrupt_item_field(
     mut events: Vec<Json>,
     start: usize,

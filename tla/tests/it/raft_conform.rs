@@ -1,8 +1,10 @@
-//! Trace validation of basic Raft: `Raft.tla` accepts the traces of simulated runs under faults, and rejects corrupted traces.
+//! Trace validation of basic Raft: `Raft.tla` accepts the traces of simulated runs under faults, and rejects
+//! corrupted traces.
 //!
-//! A trace has a JSON event for each action of the spec. The required actions must occur in the traces, because any spec accepts a run in
-//! which little happens.
-//! `Runs` gives the number of seeds, the client operations in each run, and the number of events at which a trace is cut off.
+//! A trace has a JSON event for each action of the spec. The required actions must occur in the traces,
+//! because any spec accepts a run in which little happens.
+//! `Runs` gives the number of seeds, the client operations in each run, and the number of events at which a
+//! trace is cut off.
 use serde_json::Value as Json;
 use synod_lab::raft::Raft;
 use synod_simulator::Fault;
@@ -45,7 +47,8 @@ const CORRUPTIONS: Corruptions = Corruptions {
         "StartElection",
         "StartRound",
     ],
-    // Each pair is a message type and the action that sends it. The corruption moves the receipt before that action.
+    // Each pair is a message type and the action that sends it. The corruption moves the receipt before that
+    // action.
     message_sending_actions: &[
         ("PreVote", "StartPreVote"),
         ("RequestVote", "StartElection"),
@@ -56,7 +59,8 @@ const CORRUPTIONS: Corruptions = Corruptions {
     custom: &[("committed early", committed_early)],
 };
 
-/// Makes the first commit from the index `start` on cover one entry too many. Returns `None` if no commit follows.
+/// Makes the first commit from the index `start` on cover one entry too many. Returns `None` if no commit
+/// follows.
 fn committed_early(events: Vec<Json>, start: usize) -> Option<Vec<Json>> {
     let (action_argument, state_variable) = ("index", "commitIndex");
     increment_field(events, start, &["AdvanceCommitIndex"], [action_argument, state_variable])

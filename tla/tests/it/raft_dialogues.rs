@@ -1,7 +1,7 @@
 //! Validates the golden dialogues of `synod-raft` against `Raft.tla`.
 //!
-//! A dialogue is a text script of that crate's tests, which delivers each message by hand. `play` runs it, and its steps become events,
-//! one for each action of the spec.
+//! A dialogue is a text script of that crate's tests, which delivers each message by hand. `play` runs it,
+//! and its steps become events, one for each action of the spec.
 use std::fs;
 
 use serde_json::json;

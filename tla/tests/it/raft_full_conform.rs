@@ -1,12 +1,15 @@
-//! Trace validation of the full Raft, with snapshots, membership changes, leases and lost disks: `FullRaft.tla` accepts simulated runs, and
-//! rejects traces that were edited to break a rule of these features.
+//! Trace validation of the full Raft, with snapshots, membership changes, leases and lost disks:
+//! `FullRaft.tla` accepts simulated runs, and rejects traces that were edited to break a rule of these
+//! features.
 //!
-//! `record_trace` converts a run to JSON events, one per action of the spec. In an event, `m` is the handled message, and `post` is the
-//! node's state afterwards. `Original::follow` validates a trace, and returns `None` if the spec rejects it. `accepts_copy` validates an
-//! edited copy. Each of a test's `required_actions` must occur at least five times in its runs.
+//! `record_trace` converts a run to JSON events, one per action of the spec. In an event, `m` is the handled
+//! message, and `post` is the node's state afterwards. `Original::follow` validates a trace, and returns
+//! `None` if the spec rejects it. `accepts_copy` validates an edited copy. Each of a test's
+//! `required_actions` must occur at least five times in its runs.
 //!
-//! A server that has lost its disk restarts blank, with a new disk number, and asks to join. The leader appends an admission entry for that
-//! disk. Once admitted, the server may not campaign until its log has reached a given position, its floor.
+//! A server that has lost its disk restarts blank, with a new disk number, and asks to join. The leader
+//! appends an admission entry for that disk. Once admitted, the server may not campaign until its log has
+//! reached a given position, its floor.
 use std::{collections::BTreeSet, fs, time::Duration};
 
 use serde_json::{Value as Json, json};
@@ -21,7 +24,8 @@ use crate::conform::{
     record_trace,
 };
 
-/// These settings slow the disks down, and make membership changes, leadership transfers, crashes and disk losses frequent.
+/// These settings slow the disks down, and make membership changes, leadership transfers, crashes and disk
+/// losses frequent.
 const BUSY_OVERRIDES: &[(&str, &str)] = &[
     ("disk.sync", "5ms..40ms"),
     ("load.churn", "4"),
@@ -60,7 +64,8 @@ fn default_runs_under_all_faults_are_behaviours_of_the_spec() {
         faults: &Fault::WITH_WIPE,
         max_events: 1_500,
     };
-    // `Sync` is an fsync, and `Stored` is the message by which a leader learns that its own entries are durable.
+    // `Sync` is an fsync, and `Stored` is the message by which a leader learns that its own entries are
+    // durable.
     let required_actions = ["Sync", "HandleStored", "HandleHeartbeat", "AnswerReads"];
     assert_runs_conform::<FullRaft>(&runs, &required_actions);
 }
@@ -94,7 +99,8 @@ fn runs_with_snapshots_in_pieces_are_behaviours_of_the_spec() {
     assert_busy_runs_conform(|it| it.snapshot_piece_bytes = Some(1), &["TakeSnapshot"]);
 }
 
-/// Each corrupted trace ends with the action that must not be possible, so that nothing after it can be the reason for its rejection.
+/// Each corrupted trace ends with the action that must not be possible, so that nothing after it can be the
+/// reason for its rejection.
 #[test]
 #[ignore = "slow"]
 fn busy_runs_take_every_action_and_their_corrupted_traces_are_rejected() {
@@ -129,7 +135,8 @@ fn busy_runs_take_every_action_and_their_corrupted_traces_are_rejected() {
     assert!(missing.is_empty(), "no run had {missing:?}");
 }
 
-/// Vote messages carry the number of a replaced disk. Traces of earlier versions lack it throughout, and are still accepted.
+/// Vote messages carry the number of a replaced disk. Traces of earlier versions lack it throughout, and are
+/// still accepted.
 #[test]
 #[ignore = "slow"]
 fn a_server_with_a_new_disk_names_it_in_its_campaigns_or_never_does() {
@@ -158,7 +165,8 @@ fn a_server_with_a_new_disk_names_it_in_its_campaigns_or_never_does() {
     assert!(is_accepted(&arranged.into_iter().map(|(_, event)| event).collect::<Vec<_>>()));
 }
 
-/// An admission entry must have the number of the disk that asked to join. Earlier versions appended a no-op, which is accepted too.
+/// An admission entry must have the number of the disk that asked to join. Earlier versions appended a no-op,
+/// which is accepted too.
 #[test]
 #[ignore = "slow"]
 fn an_admission_names_the_disk_that_asked_or_is_a_no_op() {
@@ -189,8 +197,8 @@ fn an_admission_names_the_disk_that_asked_or_is_a_no_op() {
     assert!(is_accepted(&copy));
 }
 
-/// Returns whether the event handles a reply that acknowledges no entry. Such a reply need not wait for a sync, so removing syncs would
-/// not make it wrong.
+/// Returns whether the event handles a reply that acknowledges no entry. Such a reply need not wait for a
+/// sync, so removing syncs would not make it wrong.
 fn acknowledges_nothing(event: &Json) -> bool {
     event["m"]["index"] == 0 || event["m"]["outcome"] == "conflict"
 }
@@ -217,7 +225,8 @@ const CORRUPTIONS: &[(&str, &str, Corruption)] = &[
     ("an old snapshot is installed", "InstallSnapshot", |trace, at| {
         append_action(trace, at, "InstallSnapshot")
     }),
-    // Joint consensus must keep the old voters in `outgoing` until the entry with both sets of voters is committed.
+    // Joint consensus must keep the old voters in `outgoing` until the entry with both sets of voters is
+    // committed.
     ("voters change in one step", "AppendMembers", |trace, at| {
         trace[at]["members"] =
             json!({ "voters": { "$set": ["n1"] }, "outgoing": { "$set": [] }, "learners": { "$set": [] } });
@@ -242,7 +251,8 @@ const CORRUPTIONS: &[(&str, &str, Corruption)] = &[
     }),
 ];
 
-/// Appends a copy of the last event under another action name, so that the same node takes that action with the same arguments.
+/// Appends a copy of the last event under another action name, so that the same node takes that action with
+/// the same arguments.
 fn append_action(trace: &mut Vec<Json>, at: usize, action: &str) {
     trace.push(trace[at].clone());
     trace[at + 1]["action"] = json!(action);

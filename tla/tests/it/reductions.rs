@@ -1,9 +1,11 @@
-//! `SYMMETRY` and `VIEW` reduce only the search for a violation of safety. `modules::verdicts_are_those_of_tlc` has TLC's counts.
+//! `SYMMETRY` and `VIEW` reduce only the search for a violation of safety.
+//! `modules::verdicts_are_those_of_tlc` has TLC's counts.
 use synod_tla::{Report, SpecTest, Status};
 
 use crate::modules::{check_modules, verdict_text, written};
 
-/// All states of this spec count as one under either reduction, and each step would then look like stuttering.
+/// All states of this spec count as one under either reduction, and each step would then look like
+/// stuttering.
 const BALL: &str = r#"EXTENDS Naturals, TLC
 CONSTANT Player
 VARIABLE holder

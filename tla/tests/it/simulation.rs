@@ -1,4 +1,5 @@
-//! Random walks find real counterexamples in a model that is too large to search, and never say that a property holds.
+//! Random walks find real counterexamples in a model that is too large to search, and never say that a
+//! property holds.
 use synod_tla::{NoVerdict, Simulation, SpecTest, Status, Violation};
 
 use crate::modules::{verdict_text, written};

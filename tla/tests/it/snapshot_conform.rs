@@ -1,13 +1,15 @@
-//! Trace validation of distributed snapshots and stream checkpoints: the TLA+ specs accept the traces of simulated runs under faults, and
-//! reject corrupted traces.
+//! Trace validation of distributed snapshots and stream checkpoints: the TLA+ specs accept the traces of
+//! simulated runs under faults, and reject corrupted traces.
 //!
-//! A trace has a JSON event for each action of the spec. Snapshots are taken with Chandy–Lamport markers, or with coloured messages,
-//! which need no ordered channels. The stream is a pipeline that takes checkpoints with aligned or unaligned barriers.
+//! A trace has a JSON event for each action of the spec. Snapshots are taken with Chandy–Lamport markers, or
+//! with coloured messages, which need no ordered channels. The stream is a pipeline that takes checkpoints
+//! with aligned or unaligned barriers.
 //!
-//! The runs must take each of the `required_actions` at least five times. A corrupted trace lacks one of the `actions_to_drop`, or has a
-//! `custom` edit, which here falsifies a number in the replies, disk records or packets of one event. No receipt is moved before its
-//! sending, because `message_sending_actions` is empty.
-//! `Runs` gives the number of seeds, the client operations in each run, and the number of events at which a trace is cut off.
+//! The runs must take each of the `required_actions` at least five times. A corrupted trace lacks one of the
+//! `actions_to_drop`, or has a `custom` edit, which here falsifies a number in the replies, disk records or
+//! packets of one event. No receipt is moved before its sending, because `message_sending_actions` is empty.
+//! `Runs` gives the number of seeds, the client operations in each run, and the number of events at which a
+//! trace is cut off.
 use serde_json::{Value as Json, json};
 use synod_lab::{
     Algorithm,
@@ -29,7 +31,8 @@ const SNAPSHOT_RUNS: Runs =
     Runs { seeds: 2, cluster_sizes: &[3, 4], operations: 60, faults: &Fault::DEFAULT, max_events: 300 };
 const STREAM_RUNS: Runs = Runs { cluster_sizes: &[5, 6], operations: 30, max_events: 500, ..SNAPSHOT_RUNS };
 
-/// Makes nodes crash often, because the default rate is too low for such short runs. `config` maps a cluster size to node settings.
+/// Makes nodes crash often, because the default rate is too low for such short runs. `config` maps a cluster
+/// size to node settings.
 fn frequent_crashes_setup<C>(config: C) -> RunSetup<C> {
     RunSetup {
         overrides: &[("nemesis.crash", "every 400ms..900ms for 20ms..100ms")],
@@ -44,7 +47,8 @@ fn unaligned_config(nodes: u32) -> stream::Config {
 #[test]
 #[ignore = "slow"]
 fn runs_with_markers_and_with_colours_are_behaviours_of_the_spec() {
-    // A node saves its state in `Begin` if a client asks, and otherwise in `Record`. `Report` and `Collect` gather the nodes' parts.
+    // A node saves its state in `Begin` if a client asks, and otherwise in `Record`. `Report` and `Collect`
+    // gather the nodes' parts.
     let required_actions = ["Send", "Receive", "Begin", "Record", "TakeMarker", "Report", "Collect"];
     assert_runs_conform_with_setup::<Snapshot>(
         &SNAPSHOT_RUNS,
@@ -69,14 +73,16 @@ fn runs_with_markers_and_with_colours_are_behaviours_of_the_spec() {
 #[test]
 #[ignore = "slow"]
 fn runs_of_a_stream_are_behaviours_of_the_spec() {
-    // `Complete` ends a checkpoint. After a crash, the source starts a new attempt in `Begin`, and operators roll back in `Restore`.
+    // `Complete` ends a checkpoint. After a crash, the source starts a new attempt in `Begin`, and operators
+    // roll back in `Restore`.
     let required_actions = ["Process", "QueueBarrier", "Align", "Complete", "Begin", "Restore"];
     assert_runs_conform_with_setup::<Stream>(
         &STREAM_RUNS,
         &frequent_crashes_setup(Stream::config),
         &required_actions,
     );
-    // An unaligned barrier passes an operator's queued items in `Overtake`, and the operator saves its checkpoint in `Store`.
+    // An unaligned barrier passes an operator's queued items in `Overtake`, and the operator saves its
+    // checkpoint in `Store`.
     let required_actions = ["Process", "Overtake", "Store", "Complete", "Begin", "Restore"];
     assert_runs_conform_with_setup::<Stream>(
         &STREAM_RUNS,
@@ -126,8 +132,8 @@ fn corrupted_traces_of_a_stream_are_rejected() {
     );
 }
 
-/// Finds an event, searching from the index `start`, whose `field` contains numbers, and increments one of them.
-/// Returns `None` if there is no such event.
+/// Finds an event, searching from the index `start`, whose `field` contains numbers, and increments one of
+/// them. Returns `None` if there is no such event.
 fn increment_a_number(mut events: Vec<Json>, start: usize, field: &str) -> Option<Vec<Json>> {
     let at = find_event_from(&events, start, |event| !numbers(&mut event[field].clone()).is_empty())?;
     let mut numbers = numbers(&mut events[at][field]);

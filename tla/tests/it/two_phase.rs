@@ -1,10 +1,11 @@
 //! An example to copy: a two-phase commit in plain async Rust, tested against Gray and Lamport's spec.
 //!
-//! `SpecTest` walks the transitions of the spec's model, and `coverage.taken` counts them. The `Driver` applies each action to the code,
-//! and returns the state that is compared with the spec's variables.
+//! `SpecTest` walks the transitions of the spec's model, and `coverage.taken` counts them. The `Driver`
+//! applies each action to the code, and returns the state that is compared with the spec's variables.
 //!
-//! The spec calls a participant RM (resource manager), and the coordinator TM (transaction manager). The model `small` has three
-//! participants. The model `wit_all_commit` has a deliberately false invariant, whose counterexample is a run in which all commit.
+//! The spec calls a participant RM (resource manager), and the coordinator TM (transaction manager). The
+//! model `small` has three participants. The model `wit_all_commit` has a deliberately false invariant, whose
+//! counterexample is a run in which all commit.
 use std::{
     collections::{BTreeMap, BTreeSet, HashSet},
     panic::catch_unwind,
@@ -95,8 +96,9 @@ fn the_code_follows_a_counterexample_to_its_end() -> Result<(), TestError> {
     Ok(())
 }
 
-/// Searches breadth first, without Synod, for a step in which code with a bug differs from the correct code. States are merged only if
-/// all their fields are equal, so the search also sees the state that the spec lacks.
+/// Searches breadth first, without Synod, for a step in which code with a bug differs from the correct code.
+/// States are merged only if all their fields are equal, so the search also sees the state that the spec
+/// lacks.
 fn fewest_steps_to(bug: Bug) -> usize {
     let mut level = vec![(Cluster::new(None), Cluster::new(Some(bug)))];
     let mut seen = HashSet::new();

@@ -1,8 +1,8 @@
-//! Choreography: each participant carries out its task and passes the token to the next one. No node knows where a saga is, so no
-//! node can time it out.
+//! Choreography: each participant carries out its task and passes the token to the next one. No node knows
+//! where a saga is, so no node can time it out.
 //!
-//! A [`Link`] is the inbox and the outbox. One record takes a token, makes the change, and sends the next token, so a message is sent if
-//! and only if its change is durable.
+//! A [`Link`] is the inbox and the outbox. One record takes a token, makes the change, and sends the next
+//! token, so a message is sent if and only if its change is durable.
 //!
 //! A parked token is stored outside the inbox, and retried on a timer.
 use alloc::{vec, vec::Vec};
@@ -29,8 +29,8 @@ impl Server {
         }
     }
 
-    /// Carries out a token's task, and passes the token on. `arrived` is `None` if the token was parked. A token whose compensation fails
-    /// gets parked, because it would otherwise block the inbox.
+    /// Carries out a token's task, and passes the token on. `arrived` is `None` if the token was parked. A
+    /// token whose compensation fails gets parked, because it would otherwise block the inbox.
     pub(super) fn relay(&mut self, token: &Token, arrived: Option<Arrived>, out: &mut Effects<Self>) {
         let Some(step) = token.step() else { return };
         let (outcome, change) = self.perform(token.saga, token.task, step, out);
@@ -61,7 +61,8 @@ impl Server {
         self.answer(&token, out);
     }
 
-    /// Takes a token from the inbox, makes changes, and puts the next token into the outbox, all in one record.
+    /// Takes a token from the inbox, makes changes, and puts the next token into the outbox, all in one
+    /// record.
     pub(super) fn hand_over(
         &mut self,
         arrived: Option<Arrived>,

@@ -1,5 +1,5 @@
-//! Each client has one node, its home, which logs its sagas and answers its calls (Garcia-Molina and Salem 1987, §4). A repeated call
-//! finds its saga in the log, and starts no second one.
+//! Each client has one node, its home, which logs its sagas and answers its calls (Garcia-Molina and Salem
+//! 1987, §4). A repeated call finds its saga in the log, and starts no second one.
 use alloc::{sync::Arc, vec, vec::Vec};
 
 use synod_protocol::{Caller, ClientId, Effects};
@@ -15,7 +15,8 @@ impl Server {
         match self.state.log.get(&caller.client).map(|token| (token.saga.number, token.response())) {
             Some((latest, Some(response))) if latest == caller.number => out.reply(caller, response),
             Some((latest, _)) if latest > caller.number => {}
-            // A later call waits, too, because participants detect duplicates only for a client's latest saga.
+            // A later call waits, too, because participants detect duplicates only for a client's latest
+            // saga.
             Some((_, None)) => {}
             _ => match plan.validate() {
                 Ok(()) => self.begin(SagaId { client: caller.client, number: caller.number }, plan, out),

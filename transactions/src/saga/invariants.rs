@@ -1,5 +1,5 @@
-//! The invariants. They compare each event with the state of the nodes that are up, and remember nothing, so a crash that undoes an event
-//! cannot mislead them.
+//! The invariants. They compare each event with the state of the nodes that are up, and remember nothing, so
+//! a crash that undoes an event cannot mislead them.
 use alloc::{format, string::String};
 
 use synod_protocol::{Effect, NodeId, Nodes, Observer, Place, Violation};
@@ -78,13 +78,14 @@ impl<'a> Cluster<'a, '_> {
         (self.up)(self.server.config.home(saga.client))
     }
 
-    /// Returns the saga's plan and next task from its home. `None` means that the home is down, or that its log does not have this saga.
+    /// Returns the saga's plan and next task from its home. `None` means that the home is down, or that its
+    /// log does not have this saga.
     fn logged(&self, saga: SagaId) -> Option<&'a Token> {
         self.home(saga)?.state.log.get(&saga.client).filter(|token| token.saga == saga)
     }
 
-    /// Returns the first of these steps that is in effect if `is_done` is true, or the first that is not in effect if it is false. Steps
-    /// at nodes that are down are skipped.
+    /// Returns the first of these steps that is in effect if `is_done` is true, or the first that is not in
+    /// effect if it is false. Steps at nodes that are down are skipped.
     fn find(&self, saga: SagaId, mut indices: impl Iterator<Item = u8>, is_done: bool) -> Option<u8> {
         let plan = &self.logged(saga)?.plan;
         indices.find(|&index| {

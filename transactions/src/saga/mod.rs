@@ -1,7 +1,8 @@
-//! Sagas (Garcia-Molina & Salem 1987): a long transaction as a sequence of local ones, each with a compensation.
+//! Sagas (Garcia-Molina & Salem 1987): a long transaction as a sequence of local ones, each with a
+//! compensation.
 //!
-//! A saga runs as T1 … Tn, or as T1 … Tj, Cj … C1. Each step commits at once at its participant, so no participant holds a lock for the
-//! coordinator, and other sagas can see a step that is compensated later.
+//! A saga runs as T1 … Tn, or as T1 … Tj, Cj … C1. Each step commits at once at its participant, so no
+//! participant holds a lock for the coordinator, and other sagas can see a step that is compensated later.
 //!
 //! ```text
 //! Do(0) ─► Do(1) ─► Do(2), the pivot ─► Do(3) ─► Completed
@@ -25,12 +26,13 @@
 //!
 //! # Terms
 //!
-//! * A `Token` is a saga with its progress. Its task says which step to do, undo or release next, and has no `index` once the saga has
-//!   ended.
+//! * A `Token` is a saga with its progress. Its task says which step to do, undo or release next, and has no
+//!   `index` once the saga has ended.
 //! * The home of a client is the node that logs its sagas and answers it.
 //! * The pivot is the step after whose success nothing is compensated.
 //! * A mark is a semantic lock that a step holds on its key until its saga ends.
-//! * A barrier is the durable record of the progress of a step, which stops duplicates, and steps that arrive after their compensation.
+//! * A barrier is the durable record of the progress of a step, which stops duplicates, and steps that arrive
+//!   after their compensation.
 mod plan;
 mod config;
 mod message;

@@ -1,7 +1,7 @@
 //! The node, which checks each input and hands it to its handler.
 //!
-//! In orchestration, the home sends each task as a command. In choreography, participants relay the token over a reliable `Link`, and
-//! park it for a retry if its compensation fails.
+//! In orchestration, the home sends each task as a command. In choreography, participants relay the token
+//! over a reliable `Link`, and park it for a retry if its compensation fails.
 use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
@@ -92,7 +92,8 @@ impl Node for Server {
 
     fn boot(id: NodeId, config: &Config, Disk { state, ends }: Disk, out: &mut Effects<Self>) -> Self {
         let settings = link::Config { resend_after: config.resend, ..link::Config::default() };
-        // `with_link` runs a step of the link, and persists it together with the given changes. Here there are none.
+        // `with_link` runs a step of the link, and persists it together with the given changes. Here there
+        // are none.
         let link = with_link(Vec::new(), out, |out| Link::boot(id, &settings, ends, out));
         let server = Server { id, config: *config, state, link };
         match config.style {

@@ -1,5 +1,5 @@
-//! Orchestration: the home is the saga execution component. It logs each task before it sends the command, and repeats the
-//! command until the participant answers. After a crash it goes on from its log (§5).
+//! Orchestration: the home is the saga execution component. It logs each task before it sends the command,
+//! and repeats the command until the participant answers. After a crash it goes on from its log (§5).
 use alloc::{vec, vec::Vec};
 
 use synod_protocol::{ClientId, Effects, NodeId};
@@ -43,8 +43,8 @@ impl Server {
         self.command(&next, out);
     }
 
-    /// A timeout means "unknown", so the step in question is compensated, too. The pivot has no compensation, so the orchestrator
-    /// waits for its answer.
+    /// A timeout means "unknown", so the step in question is compensated, too. The pivot has no compensation,
+    /// so the orchestrator waits for its answer.
     ///
     /// Spec: Saga!TimeOut
     pub(super) fn on_deadline(&mut self, client: ClientId, out: &mut Effects<Self>) {

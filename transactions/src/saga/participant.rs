@@ -2,7 +2,8 @@
 //!
 //! The *barrier* makes that so: the progress of a step is written in one record with the step's effect.
 //!
-//! A stock is a quantity at each key that must not become negative, and a step's `gain` is what it adds to that.
+//! A stock is a quantity at each key that must not become negative, and a step's `gain` is what it adds to
+//! that.
 use synod_protocol::Effects;
 
 use super::{Change, Key, Outcome, Progress, SagaEvent, SagaId, Server, Step, StepId, Task};
@@ -63,7 +64,8 @@ impl Server {
         marks.find(|(_, held)| self.config.marks.conflict(*held, step)).map(|(id, _)| id.saga)
     }
 
-    /// Returns the steps that are done and not released. Their marks count only if the settings ask for marks.
+    /// Returns the steps that are done and not released. Their marks count only if the settings ask for
+    /// marks.
     pub fn marks(&self) -> impl Iterator<Item = (StepId, Step)> {
         self.state.steps().filter_map(|(id, progress)| match progress {
             Progress::Done { step, is_released: false, .. } => Some((id, *step)),

@@ -72,7 +72,8 @@ impl Step {
 pub struct Plan {
     /// The paper's T₁ to Tₙ, which run one at a time in this order.
     pub steps: Vec<Step>,
-    /// The index of the step that decides. Once it is done, nothing is undone, and the later steps are tried until they succeed.
+    /// The index of the step that decides. Once it is done, nothing is undone, and the later steps are tried
+    /// until they succeed.
     pub pivot: u8,
 }
 
@@ -193,7 +194,8 @@ pub enum Response {
     Invalid(String),
 }
 
-/// A saga with its progress. An orchestrator keeps the token in its log, and a choreography passes it from node to node.
+/// A saga with its progress. An orchestrator keeps the token in its log, and a choreography passes it from
+/// node to node.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Token {
     /// The client's call that began the saga.

@@ -1,6 +1,7 @@
 //! The durable state. One record holds all changes of an action, as one local transaction would.
 //!
-//! A `Token` is a saga with its next task. Each key has a list and a stock (a quantity). Releasing a step drops its semantic lock.
+//! A `Token` is a saga with its next task. Each key has a list and a stock (a quantity). Releasing a step
+//! drops its semantic lock.
 use alloc::{collections::BTreeMap, sync::Arc, vec::Vec};
 
 use serde::{Deserialize, Serialize};
@@ -66,8 +67,8 @@ pub struct State {
 }
 
 impl State {
-    /// A home begins a client's saga only after the previous one has ended. A later saga therefore bars all steps of earlier ones,
-    /// and replaces their barriers.
+    /// A home begins a client's saga only after the previous one has ended. A later saga therefore bars all
+    /// steps of earlier ones, and replaces their barriers.
     pub fn progress(&self, StepId { saga, index }: StepId) -> Option<&Progress> {
         let (latest, steps) = self.barriers.get(&saga.client)?;
         if *latest > saga.number {
@@ -107,7 +108,8 @@ impl State {
             }
             Change::Refused(id) => drop(self.remember(id, Progress::Refused)),
             Change::Undid(id) => {
-                // Other sagas may have changed the key since, so restoring the old value would lose their updates.
+                // Other sagas may have changed the key since, so restoring the old value would lose their
+                // updates.
                 if let Some(Progress::Done { step, .. }) = self.remember(id, Progress::Undone) {
                     self.add(step.key(), -step.gain());
                     if let Some(list) = self.lists.get_mut(&step.key()) {

@@ -134,7 +134,8 @@ impl Configuration {
         Ok(next)
     }
 
-    /// Gives all groups equally many shards, give or take one, with the fewest moves. The groups that have most get the larger shares.
+    /// Gives all groups equally many shards, give or take one, with the fewest moves. The groups that have
+    /// most get the larger shares.
     fn balance(&mut self) {
         let mut groups: Vec<GroupId> = self.groups.iter().copied().collect();
         groups.sort_by_key(|group| Reverse(self.owners.iter().filter(|owner| *owner == group).count()));
@@ -156,7 +157,8 @@ impl Configuration {
     }
 }
 
-/// The state of group 0. One change is under way at a time, so a controller that reads this state knows all that is left to do.
+/// The state of group 0. One change is under way at a time, so a controller that reads this state knows all
+/// that is left to do.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Configurations {
     /// How many groups could hold shards.
@@ -203,7 +205,8 @@ impl Configurations {
         }
     }
 
-    /// Makes the next configuration the current one. The number keeps a late controller from finishing a later change.
+    /// Makes the next configuration the current one. The number keeps a late controller from finishing a
+    /// later change.
     ///
     /// Spec: Sharded!Finish
     pub(super) fn finish<S: StateMachine>(&mut self, number: u64) -> Outcome<S> {

@@ -1,6 +1,7 @@
 //! The controller, which leads the groups from the current configuration to the next one.
 //!
-//! A controller stores nothing. A new one begins each move at its start, and the groups report how far they have come.
+//! A controller stores nothing. A new one begins each move at its start, and the groups report how far they
+//! have come.
 use alloc::{collections::BTreeMap, vec::Vec};
 
 use synod_protocol::StateMachine;
@@ -54,7 +55,8 @@ impl<S: StateMachine> Controller<S> {
         self.moves.is_empty()
     }
 
-    /// Takes the next step of a move. A report of another configuration is about another move, even if the shard is the same.
+    /// Takes the next step of a move. A report of another configuration is about another move, even if the
+    /// shard is the same.
     ///
     /// Spec: Sharded!OrderInstall, Sharded!OrderDelete
     pub fn on_report(&mut self, from: GroupId, report: &Stamped<Report<S>>, out: &mut Orders<S>) {

@@ -1,7 +1,9 @@
-//! The one state machine that every group replicates. Its first entry makes it the store of configurations or of shards.
+//! The one state machine that every group replicates. Its first entry makes it the store of configurations or
+//! of shards.
 //!
-//! Group 0 stores the numbered configurations, which assign shards to groups. `Change` proposes the next one, and `Finish` makes it
-//! current. The other groups execute clients' calls, and the controller's orders to freeze, install or delete a shard.
+//! Group 0 stores the numbered configurations, which assign shards to groups. `Change` proposes the next one,
+//! and `Finish` makes it current. The other groups execute clients' calls, and the controller's orders to
+//! freeze, install or delete a shard.
 use serde::{Deserialize, Serialize};
 use synod_protocol::{Caller, NodeId, StateMachine};
 
@@ -24,8 +26,9 @@ pub enum Machine<S: StateMachine> {
 
 /// An entry of a group's log.
 ///
-/// The machine recognises repeated calls by itself. The log must treat each try as a new command: its own table of latest calls would
-/// stay behind when a shard moves, and would repeat "wrong group" after the shard has arrived.
+/// The machine recognises repeated calls by itself. The log must treat each try as a new command: its own
+/// table of latest calls would stay behind when a shard moves, and would repeat "wrong group" after the shard
+/// has arrived.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub enum Entry<S: StateMachine> {

@@ -1,7 +1,8 @@
-//! A store whose keys are split into shards, which move between groups of servers while clients call (MIT 6.5840, lab 5).
+//! A store whose keys are split into shards, which move between groups of servers while clients call (MIT
+//! 6.5840, lab 5).
 //!
-//! Each group replicates a [`Machine`] by some log, of which this module knows nothing. Group 0 stores the [`Configurations`], and
-//! every other group stores [`Shards`]. A [`Controller`] moves a shard in five steps:
+//! Each group replicates a [`Machine`] by some log, of which this module knows nothing. Group 0 stores the
+//! [`Configurations`], and every other group stores [`Shards`]. A [`Controller`] moves a shard in five steps:
 //!
 //! ```text
 //!   group 0       stores the next configuration                              makes it the current one
@@ -10,11 +11,11 @@
 //!   target                                       Installed, and serves
 //! ```
 //!
-//! Every order goes through the log of its group, and carries the number of the configuration. A group keeps the greatest number for
-//! each shard, so an order may come late, twice, or from several controllers.
+//! Every order goes through the log of its group, and carries the number of the configuration. A group keeps
+//! the greatest number for each shard, so an order may come late, twice, or from several controllers.
 //!
-//! The controller moves a shard with three orders: freeze it at the old group, install it at the new one, and delete the old copy. A
-//! group answers each with a report.
+//! The controller moves a shard with three orders: freeze it at the old group, install it at the new one, and
+//! delete the old copy. A group answers each with a report.
 //!
 //! # Invariants
 //! 1. At most one group serves a shard, and some group always holds it.

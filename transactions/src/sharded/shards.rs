@@ -25,7 +25,8 @@ pub enum Holding<S: StateMachine> {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "")]
 struct Slot<S: StateMachine> {
-    /// The number of the last configuration that moved the shard to this group or away from it. The number outlives the shard.
+    /// The number of the last configuration that moved the shard to this group or away from it. The number
+    /// outlives the shard.
     number: u64,
     holding: Holding<S>,
 }
@@ -61,7 +62,8 @@ impl<S: StateMachine> Shards<S> {
     /// Executes a call, if the group serves its shard at this place of the log.
     ///
     /// 1. The shard may have been frozen since the leader took the call, so only this check counts.
-    /// 2. A call that is turned away leaves no trace, because it must succeed here if the shard arrives later.
+    /// 2. A call that is turned away leaves no trace, because it must succeed here if the shard arrives
+    ///    later.
     /// 3. A write that took effect in another group is in the shard's table, and gets its first result.
     ///
     /// Spec: Sharded!Execute
@@ -88,8 +90,8 @@ impl<S: StateMachine> Shards<S> {
 
     /// Carries out an order, and reports how far the move has come here.
     ///
-    /// An order with the slot's own number may come from a new controller, which must get a report. An order with a smaller number belongs
-    /// to a change that is finished, and no controller waits for it.
+    /// An order with the slot's own number may come from a new controller, which must get a report. An order
+    /// with a smaller number belongs to a change that is finished, and no controller waits for it.
     pub(super) fn obey(&mut self, controller: NodeId, order: &Stamped<Order<S>>) -> Outcome<S> {
         let &Stamped { shard, number, ref body } = order;
         let Some(slot) = self.slots.get_mut(shard as usize) else { return Outcome::default() };

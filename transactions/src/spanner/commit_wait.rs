@@ -40,8 +40,8 @@ impl Spanner {
         self.group.prepared.get(&txn).filter(|_| self.has_committed(txn)).map(|it| it.at)
     }
 
-    /// Tells the driver and the participants, and applies the transaction. The answer need not wait for that last record: a new
-    /// leader that lacks it releases the transaction again.
+    /// Tells the driver and the participants, and applies the transaction. The answer need not wait for that
+    /// last record: a new leader that lacks it releases the transaction again.
     ///
     /// Spec: Spanner!Release · §4.2.1
     fn release(&mut self, txn: TxnId, out: &mut Effects<Self>) {

@@ -43,7 +43,8 @@ pub struct Config {
 }
 
 impl Config {
-    /// Returns settings with groups of one server, and the greatest uncertainty that the paper reports as usual (§3).
+    /// Returns settings with groups of one server, and the greatest uncertainty that the paper reports as
+    /// usual (§3).
     pub fn new(servers: u32) -> Config {
         Config {
             servers,

@@ -1,7 +1,8 @@
-//! The coordinator of two-phase commit (§4.2.1). It takes its locks like a participant, but skips the prepare phase.
+//! The coordinator of two-phase commit (§4.2.1). It takes its locks like a participant, but skips the prepare
+//! phase.
 //!
-//! `active` has the attempts that have not prepared, and `tell` sends to all servers of a group. At the coordinator, a `Prepared` record
-//! is the decision to commit. An outcome without a timestamp is an abort.
+//! `active` has the attempts that have not prepared, and `tell` sends to all servers of a group. At the
+//! coordinator, a `Prepared` record is the decision to commit. An outcome without a timestamp is an abort.
 use alloc::collections::BTreeSet;
 
 use synod_protocol::{Effects, NodeId};
@@ -32,7 +33,8 @@ impl Spanner {
         {
             return;
         }
-        // All attempts of a call want the same write locks here, so an attempt that has committed has been applied by now.
+        // All attempts of a call want the same write locks here, so an attempt that has committed has been
+        // applied by now.
         if self.group.applied(txn.call).is_some() {
             return self.abort(txn, out);
         }
@@ -43,13 +45,14 @@ impl Spanner {
         self.begin_wait(txn, out);
     }
 
-    /// The timestamp is no less than `start` (§4.1.2), no less than any prepare timestamp, and greater than all that this group has
-    /// given or served a read at (§4.2.1).
+    /// The timestamp is no less than `start` (§4.1.2), no less than any prepare timestamp, and greater than
+    /// all that this group has given or served a read at (§4.2.1).
     fn commit_timestamp(&self, start: Timestamp, last_prepare: Option<Timestamp>) -> Timestamp {
         start.max(last_prepare.unwrap_or_default()).max(self.group.floor.next())
     }
 
-    /// Aborts unless there is a decision. The record comes first, because only the log can tell a leader that it has not been deposed.
+    /// Aborts unless there is a decision. The record comes first, because only the log can tell a leader that
+    /// it has not been deposed.
     ///
     /// Spec: Spanner!Abort · §4.2.1
     pub(super) fn abort(&mut self, txn: TxnId, out: &mut Effects<Self>) {
@@ -67,7 +70,8 @@ impl Spanner {
         }
     }
 
-    /// Tells the driver of an attempt that has ended which attempt of its call has committed, or else that its own has aborted.
+    /// Tells the driver of an attempt that has ended which attempt of its call has committed, or else that
+    /// its own has aborted.
     pub(super) fn tell_driver(&self, txn: TxnId, out: &mut Effects<Self>) {
         let outcome = match self.group.applied(txn.call) {
             Some((txn, at)) => SpannerMessage::Outcome { txn, at: Some(at) },
@@ -76,7 +80,8 @@ impl Spanner {
         out.send(txn.driver, outcome);
     }
 
-    /// Returns whether this group has committed the transaction as its coordinator, and is in its commit wait.
+    /// Returns whether this group has committed the transaction as its coordinator, and is in its commit
+    /// wait.
     pub fn has_committed(&self, txn: TxnId) -> bool {
         self.group.prepared.get(&txn).is_some_and(|it| it.part.coordinator == self.own_group())
     }

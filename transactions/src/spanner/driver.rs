@@ -1,14 +1,17 @@
-//! The driver: Spanner's client library (Corbett et al. 2012, §4.2.1, §4.2.2). The server that a client asks runs it, in memory only.
+//! The driver: Spanner's client library (Corbett et al. 2012, §4.2.1, §4.2.2). The server that a client asks
+//! runs it, in memory only.
 //!
-//! A client may give up silently, and its call would then be the oldest, and win every lock. So a driver pauses a call for which the client
-//! has not asked in `lock_timeout`: it repeats no request and retries no aborted attempt, but still passes an answer on. It redirects the
-//! client, so that one that still waits asks again. Later it forgets the call. To the groups, both look like a crash of the driver:
+//! A client may give up silently, and its call would then be the oldest, and win every lock. So a driver
+//! pauses a call for which the client has not asked in `lock_timeout`: it repeats no request and retries no
+//! aborted attempt, but still passes an answer on. It redirects the client, so that one that still waits asks
+//! again. Later it forgets the call. To the groups, both look like a crash of the driver:
 //!
 //! 1. A coordinator that has not decided aborts after `lock_timeout`.
 //! 2. A prepared participant repeats its vote until the coordinator tells it the outcome.
 //! 3. If the client asks again, the coordinator still lets only one attempt of the call commit.
 //!
-//! Each key holds a list. An attempt's `TxnId` includes the driver's boot count (`life`). `tell` sends to all servers of a group.
+//! Each key holds a list. An attempt's `TxnId` includes the driver's boot count (`life`). `tell` sends to all
+//! servers of a group.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     vec::Vec,
@@ -41,8 +44,8 @@ pub(super) struct Run {
 /// Repetitions at a fixed rate would keep a slow group too busy to answer.
 pub(super) const MAX_BACKOFFS: u32 = 3;
 
-/// A paused call is forgotten after this many times `lock_timeout`. Until then it keeps its age, for a client that asks the servers in
-/// turn.
+/// A paused call is forgotten after this many times `lock_timeout`. Until then it keeps its age, for a client
+/// that asks the servers in turn.
 const MAX_TIMEOUTS: u32 = 10;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -50,8 +53,9 @@ enum Phase {
     /// The attempt reads under locks.
     Reading,
     Committing,
-    /// The attempt reads at `at`, without locks. With hybrid clocks, a later version up to `limit` restarts it. The client gets the
-    /// timestamp `told`, which differs from `at` only when this repeats the reads of an attempt that has committed.
+    /// The attempt reads at `at`, without locks. With hybrid clocks, a later version up to `limit` restarts
+    /// it. The client gets the timestamp `told`, which differs from `at` only when this repeats the reads of
+    /// an attempt that has committed.
     Snapshot {
         at: Timestamp,
         limit: Timestamp,
@@ -107,7 +111,8 @@ impl Spanner {
         Phase::Snapshot { at, limit, told: at }
     }
 
-    /// Returns why a request is invalid, if it is. A snapshot in the future is refused, because it would make writers wait until then.
+    /// Returns why a request is invalid, if it is. A snapshot in the future is refused, because it would make
+    /// writers wait until then.
     fn refusal(&self, request: &Request, latest: Timestamp) -> Option<Refusal> {
         match *request {
             _ if !(1..=Request::MOST_OPERATIONS).contains(&request.keys().count()) => Some(Refusal::Size),
@@ -169,8 +174,8 @@ impl Spanner {
             let message = SpannerMessage::ReadAt { txn, read: Snapshot { keys, at, limit } };
             // The nearest replica is the one that has the same place in its group as this server.
             let nearest = self.config.members(group).nth(((self.id.0 - 1) % self.config.replicas) as usize);
-            // A repeated read goes to the whole group, because the nearest replica may be down. So does a read with an uncertainty
-            // interval, which only the leader can serve.
+            // A repeated read goes to the whole group, because the nearest replica may be down. So does a
+            // read with an uncertainty interval, which only the leader can serve.
             match nearest.filter(|_| !is_repeated && limit == at) {
                 Some(replica) => out.send(replica, message),
                 None => self.tell(group, &message, out),
@@ -178,8 +183,8 @@ impl Spanner {
         }
     }
 
-    /// Sends each group its share of the reads and appends to commit. The group of the first appended key coordinates. So all attempts of
-    /// a call have the same coordinator, which lets only one of them commit.
+    /// Sends each group its share of the reads and appends to commit. The group of the first appended key
+    /// coordinates. So all attempts of a call have the same coordinator, which lets only one of them commit.
     fn send_parts(&self, run: &Run, out: &mut Effects<Self>) {
         let group_of = |key: Key| self.config.group_of_key(key);
         let Some(coordinator) = run.request.appends().first().map(|(key, _)| group_of(*key)) else { return };
@@ -220,8 +225,8 @@ impl Spanner {
         }
     }
 
-    /// Begins a read-only transaction anew if the clock has reached a write that it missed. Until then, the driver repeats the old read,
-    /// and each answer leads here again.
+    /// Begins a read-only transaction anew if the clock has reached a write that it missed. Until then, the
+    /// driver repeats the old read, and each answer leads here again.
     ///
     /// Spec: Spanner!Begin · §4.1.4
     fn read_again_after(&mut self, missed: Timestamp, call: CallId, out: &mut Effects<Self>) {
@@ -243,8 +248,8 @@ impl Spanner {
         self.ask(client, false, out);
     }
 
-    /// Restarts a read at the timestamp of a version that may be in its past. The limit stays as it is, or a stream of writes could
-    /// restart the read for ever.
+    /// Restarts a read at the timestamp of a version that may be in its past. The limit stays as it is, or a
+    /// stream of writes could restart the read for ever.
     pub(super) fn on_uncertain(&mut self, txn: TxnId, at: Timestamp, out: &mut Effects<Self>) {
         let run = self.runs.get(&txn.call.client).filter(|run| run.txn == txn);
         if let Some(&Run { phase: Phase::Snapshot { limit, .. }, .. }) = run {
@@ -253,7 +258,8 @@ impl Spanner {
         }
     }
 
-    /// Answers or retries a call whose coordinator has decided. `at` is the commit timestamp, or `None` for an abort.
+    /// Answers or retries a call whose coordinator has decided. `at` is the commit timestamp, or `None` for
+    /// an abort.
     pub(super) fn on_outcome_as_driver(
         &mut self,
         txn: TxnId,
@@ -267,7 +273,8 @@ impl Spanner {
         match (at, run.txn == txn) {
             (Some(at), true) => self.answer(client, at, out),
             (None, true) if is_wanted => self.attempt(client, Phase::Reading, out),
-            // Another attempt has committed. It held its read locks until then, so a snapshot has what it read.
+            // Another attempt has committed. It held its read locks until then, so a snapshot has what it
+            // read.
             (Some(told), false) => {
                 let at = told.previous();
                 self.attempt(client, Phase::Snapshot { at, limit: at, told }, out);

@@ -1,7 +1,7 @@
 //! The durable state of a group: all that a new leader must not forget or undercut.
 //!
-//! A `TxnId` is one attempt at a client's call, and sorts by that call first. A `Part` is this group's share of the transaction's reads
-//! and appends.
+//! A `TxnId` is one attempt at a client's call, and sorts by that call first. A `Part` is this group's share
+//! of the transaction's reads and appends.
 use alloc::{collections::BTreeMap, vec::Vec};
 
 use serde::{Deserialize, Serialize};
@@ -48,7 +48,8 @@ pub struct Prepared {
 pub struct Group {
     /// Counts the [`Record::Booted`] records, so that a driver never reuses a [`TxnId`] after a crash.
     pub boots: u64,
-    /// The greatest timestamp that the group has given, applied or served a read at. Each new timestamp is greater.
+    /// The greatest timestamp that the group has given, applied or served a read at. Each new timestamp is
+    /// greater.
     pub floor: Timestamp,
     /// The appends to each key, in the order of their timestamps.
     pub versions: BTreeMap<Key, Vec<(Timestamp, Value)>>,
@@ -73,7 +74,8 @@ impl Durable for Group {
                 let (Some(Prepared { part, .. }), Some(at)) = (self.prepared.remove(txn), *at) else {
                     return;
                 };
-                // The floor also rises in a group that was only read, or the next writer there could commit before this reader.
+                // The floor also rises in a group that was only read, or the next writer there could commit
+                // before this reader.
                 self.floor = self.floor.max(at);
                 for (key, value) in part.appends {
                     self.versions.entry(key).or_default().push((at, value));

@@ -1,7 +1,8 @@
 //! Two-phase locking with wound-wait (§4.2.1; Rosenkrantz, Stearns and Lewis 1978).
 //!
-//! A younger transaction waits for an older one, and an older one wounds a younger one. All waits therefore go one way, and there is no
-//! deadlock. A prepared transaction cannot give its locks up by itself, so its coordinator is asked to abort it.
+//! A younger transaction waits for an older one, and an older one wounds a younger one. All waits therefore
+//! go one way, and there is no deadlock. A prepared transaction cannot give its locks up by itself, so its
+//! coordinator is asked to abort it.
 //!
 //! An age is the time at which the call began. A `Part` is one group's share of the reads and appends.
 use alloc::{collections::BTreeMap, vec::Vec};
@@ -25,7 +26,8 @@ pub enum Mode {
 /// The locks that one transaction holds or wants in one group.
 pub type Locks = BTreeMap<Key, Mode>;
 
-/// A driver that cannot hear the answers, or cannot reach another group, repeats its requests for ever. It must not keep its locks so long.
+/// A driver that cannot hear the answers, or cannot reach another group, repeats its requests for ever. It
+/// must not keep its locks so long.
 const MAX_RENEWALS: u8 = 8;
 
 /// A leader's volatile state for a transaction that has not prepared.
@@ -50,7 +52,8 @@ impl Active {
 }
 
 impl Part {
-    /// Returns an exclusive lock for each key that is appended to, and a shared one for each that is only read.
+    /// Returns an exclusive lock for each key that is appended to, and a shared one for each that is only
+    /// read.
     pub fn locks(&self) -> Locks {
         let shared = self.reads.iter().map(|(key, _)| (*key, Mode::Shared));
         let mut locks: Locks = shared.collect();
@@ -69,7 +72,8 @@ fn rank(txn: TxnId, age: Timestamp) -> impl Ord {
 }
 
 impl Spanner {
-    /// Finds or makes the entry of a transaction. A new entry is removed in time, because its driver may be gone.
+    /// Finds or makes the entry of a transaction. A new entry is removed in time, because its driver may be
+    /// gone.
     pub(super) fn entry(&mut self, txn: TxnId, out: &mut Effects<Self>) -> &mut Active {
         self.active.entry(txn).or_insert_with(|| {
             out.set_timer(Timer::Abandon(txn), after(self.config.lock_timeout));
@@ -99,7 +103,8 @@ impl Spanner {
             out.note(SpannerEvent::Wounded { txn: victim, by: txn });
             match coordinator {
                 Some(coordinator) => self.give_up(victim, coordinator, out),
-                // A victim that is still reading finds out when it commits, if its reads have changed by then.
+                // A victim that is still reading finds out when it commits, if its reads have changed by
+                // then.
                 None => self.entry(victim, out).held.clear(),
             }
         }
@@ -135,7 +140,8 @@ impl Spanner {
         }
     }
 
-    /// A transaction also lets older waiters go first. Otherwise they would wait for a younger one that was never wounded.
+    /// A transaction also lets older waiters go first. Otherwise they would wait for a younger one that was
+    /// never wounded.
     fn next_to_lock(&self) -> Option<TxnId> {
         let is_blocked = |txn: TxnId, Active { age, wanted, .. }: &Active| {
             let mut others = self.active.iter().filter(|(other, _)| **other != txn);

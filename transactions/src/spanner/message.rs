@@ -1,6 +1,7 @@
 //! The messages. A message for a group goes to all of its servers, and the leader handles it.
 //!
-//! Each key holds a list. `age` is the call's start time, for wound-wait, and a `Part` is one group's share of the reads and appends.
+//! Each key holds a list. `age` is the call's start time, for wound-wait, and a `Part` is one group's share
+//! of the reads and appends.
 use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
@@ -45,7 +46,8 @@ pub enum SpannerMessage {
         /// The receiver's reads and appends, and which group coordinates.
         part: Part,
     },
-    /// Participant to coordinator: a vote for a commit at this timestamp or later. It also asks for the outcome.
+    /// Participant to coordinator: a vote for a commit at this timestamp or later. It also asks for the
+    /// outcome.
     Prepared {
         /// The attempt, whose locks in this group now survive a crash.
         txn: TxnId,
@@ -59,7 +61,8 @@ pub enum SpannerMessage {
     },
     /// Coordinator to driver and participants: the commit timestamp, or `None` for an abort.
     Outcome {
-        /// The decided attempt. A driver may be told of another attempt of its call, if that one has committed.
+        /// The decided attempt. A driver may be told of another attempt of its call, if that one has
+        /// committed.
         txn: TxnId,
         /// The timestamp of the transaction's appends, which is the same in all groups.
         at: Option<Timestamp>,
@@ -71,7 +74,8 @@ pub enum SpannerMessage {
         /// The keys, and the timestamp at which to read them without locks.
         read: Snapshot,
     },
-    /// Replica to driver: the answer to `ReadAt`. A list that is `written` after `at` lacks a write that may have been acknowledged.
+    /// Replica to driver: the answer to `ReadAt`. A list that is `written` after `at` lacks a write that may
+    /// have been acknowledged.
     ValuesAt {
         /// Echoes the attempt of the `ReadAt`.
         txn: TxnId,

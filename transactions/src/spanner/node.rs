@@ -26,7 +26,8 @@ pub struct Spanner {
 
     /// The call of each client that this server drives.
     pub(super) runs: BTreeMap<ClientId, Run>,
-    /// How often this server has booted. With `serial`, which counts attempts since the boot, it makes each `TxnId` unique.
+    /// How often this server has booted. With `serial`, which counts attempts since the boot, it makes each
+    /// `TxnId` unique.
     pub(super) life: u64,
     pub(super) serial: u64,
 }
@@ -121,7 +122,8 @@ impl Node for Spanner {
             SpannerMessage::Commit { part, .. } => self.on_commit(txn, part, out),
             SpannerMessage::Prepared { at, .. } => self.on_prepared(from, txn, *at, out),
             SpannerMessage::Abort { .. } => self.abort(txn, out),
-            // A follower has a read above the floor. With `false`, a record is written only if the floor really rises.
+            // A follower has a read above the floor. With `false`, a record is written only if the floor
+            // really rises.
             SpannerMessage::RaiseFloor { at, .. } => self.raise_floor(*at, false, out),
         }
         self.wake_waiters(out);
@@ -156,9 +158,11 @@ impl Node for Spanner {
 
 /// The interface for the replicated log of a group.
 impl Spanner {
-    /// Makes this server the leader. It must have learned all records that earlier leaders have committed or ever will.
+    /// Makes this server the leader. It must have learned all records that earlier leaders have committed or
+    /// ever will.
     ///
-    /// The read locks of the last leader are lost, so [`Part::reads`](super::Part::reads) are checked when a transaction commits.
+    /// The read locks of the last leader are lost, so [`Part::reads`](super::Part::reads) are checked when a
+    /// transaction commits.
     pub fn lead(&mut self, out: &mut Effects<Self>) {
         self.leads = true;
         self.inherit();
@@ -173,7 +177,8 @@ impl Spanner {
         }
     }
 
-    /// Makes a leader a follower that knows no record. Some of its records may never be committed, so it has to learn the log again.
+    /// Makes a leader a follower that knows no record. Some of its records may never be committed, so it has
+    /// to learn the log again.
     pub fn follow(&mut self) {
         self.leads = false;
         self.group = Stable::recovered(Group::default());
@@ -209,7 +214,8 @@ impl Spanner {
         &self.config
     }
 
-    /// Returns this replica's copy of the group's state. On a leader, it includes records that are not durable yet.
+    /// Returns this replica's copy of the group's state. On a leader, it includes records that are not
+    /// durable yet.
     pub fn group(&self) -> &Group {
         &self.group
     }

@@ -1,4 +1,5 @@
-//! The leader of a group in a read-write transaction (§4.2.1): it serves reads under locks, prepares, and applies the outcome.
+//! The leader of a group in a read-write transaction (§4.2.1): it serves reads under locks, prepares, and
+//! applies the outcome.
 //!
 //! A `Part` is this group's share of the reads and appends.
 use alloc::vec::Vec;
@@ -44,8 +45,9 @@ impl Spanner {
 
     /// The transaction holds all its locks in this group.
     ///
-    /// It may have been without its read locks for a while: wounded, taken for abandoned, or forgotten by a new leader. A deposed leader
-    /// may even have served its reads. None of that matters if the lists are still as it read them.
+    /// It may have been without its read locks for a while: wounded, taken for abandoned, or forgotten by a
+    /// new leader. A deposed leader may even have served its reads. None of that matters if the lists are
+    /// still as it read them.
     pub(super) fn on_write_locks(&mut self, txn: TxnId, part: Part, out: &mut Effects<Self>) {
         if part.reads.iter().any(|(key, written)| self.group.written(*key, NEWEST) != *written) {
             out.note(SpannerEvent::ReadsChanged { txn });
@@ -66,8 +68,8 @@ impl Spanner {
         self.vote(txn, out);
     }
 
-    /// The timestamp must be greater than the floor. Following the clock too spares reads of the past from waiting, and makes the
-    /// floor a hybrid logical clock.
+    /// The timestamp must be greater than the floor. Following the clock too spares reads of the past from
+    /// waiting, and makes the floor a hybrid logical clock.
     fn prepare_timestamp(&self, out: &mut Effects<Self>) -> Timestamp {
         self.group.floor.next().max(self.now(out).earliest)
     }

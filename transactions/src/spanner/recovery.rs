@@ -1,11 +1,15 @@
-//! Timestamps from before a boot or a change of leader. The clocks that gave them may have been set back since.
+//! Timestamps from before a boot or a change of leader. The clocks that gave them may have been set back
+//! since.
 //!
-//! Deviation: the paper trusts that clocks have always kept their bound. Here an acknowledged write may lie in the future, so:
+//! Deviation: the paper trusts that clocks have always kept their bound. Here an acknowledged write may lie
+//! in the future, so:
 //!
-//! 1. A replica tells the driver if a read is below an *inherited* write to its keys, and a read-only transaction then starts again once
-//!    that write is in the past. The replica's clock plays no part, because a repeated read may arrive long after it began.
-//! 2. A leader takes no read-write transaction while its inherited timestamps lie in the future. With commit wait, the transaction would
-//!    carry them to other groups. Without it, the transaction would be acknowledged and stay hidden.
+//! 1. A replica tells the driver if a read is below an *inherited* write to its keys, and a read-only
+//!    transaction then starts again once that write is in the past. The replica's clock plays no part,
+//!    because a repeated read may arrive long after it began.
+//! 2. A leader takes no read-write transaction while its inherited timestamps lie in the future. With commit
+//!    wait, the transaction would carry them to other groups. Without it, the transaction would be
+//!    acknowledged and stay hidden.
 //!
 //! The driver is the server that runs a call for its client.
 use alloc::vec::Vec;
@@ -26,7 +30,8 @@ pub(super) struct Inherited {
 }
 
 impl Timer {
-    /// This timer ends the wait for the inherited timestamps. It names no real attempt, because servers are numbered from 1.
+    /// This timer ends the wait for the inherited timestamps. It names no real attempt, because servers are
+    /// numbered from 1.
     #[doc(hidden)]
     pub const INHERITED: Timer = Timer::CommitWait(TxnId {
         call: CallId { client: ClientId(0), number: 0 },
@@ -53,12 +58,14 @@ impl Spanner {
     /// Begins or ends the wait of rule 2.
     pub(super) fn compare_clock_with_inherited(&mut self, out: &mut Effects<Self>) {
         let now = self.now(out);
-        // Correct clocks give timestamps up to the horizon. Only commit wait makes it safe to build on one that is not yet reached here.
+        // Correct clocks give timestamps up to the horizon. Only commit wait makes it safe to build on one
+        // that is not yet reached here.
         let reached = if self.config.waits() { now.horizon } else { now.latest };
         let ahead = Duration::from_micros(self.last_inherited().0.saturating_sub(reached.0));
         self.inherited.is_in_future = !ahead.is_zero();
         if self.inherited.is_in_future {
-            // Transactions that have not prepared lose their locks, as in a crash, and their drivers ask again.
+            // Transactions that have not prepared lose their locks, as in a crash, and their drivers ask
+            // again.
             self.active.clear();
             out.set_timer(Timer::INHERITED, after(ahead));
         }

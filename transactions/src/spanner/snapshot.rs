@@ -1,10 +1,10 @@
 //! Reads without locks, at any replica that is up to date (§4.1.3, §4.2.4).
 //!
-//! A replica may serve a read at a timestamp when no write can still appear at or below it. That follows from committed records alone,
-//! so it holds for a follower and for a deposed leader as well as for the leader.
+//! A replica may serve a read at a timestamp when no write can still appear at or below it. That follows from
+//! committed records alone, so it holds for a follower and for a deposed leader as well as for the leader.
 //!
-//! A read's `limit` is the end of its uncertainty interval with hybrid clocks, and otherwise equals `at`. The `horizon` is the latest
-//! time that any clock within the bound can report.
+//! A read's `limit` is the end of its uncertainty interval with hybrid clocks, and otherwise equals `at`. The
+//! `horizon` is the latest time that any clock within the bound can report.
 use alloc::vec::Vec;
 
 use synod_protocol::Effects;
@@ -13,8 +13,8 @@ use super::{Key, List, Record, Snapshot, Spanner, SpannerEvent, SpannerMessage, 
 
 impl Spanner {
     pub(super) fn on_read_at(&mut self, txn: TxnId, read: &Snapshot, out: &mut Effects<Self>) {
-        // With hybrid clocks, a read must meet each version up to its limit that has been committed. Only a leader has them all, and
-        // a record shows that it still leads.
+        // With hybrid clocks, a read must meet each version up to its limit that has been committed. Only a
+        // leader has them all, and a record shows that it still leads.
         let is_uncertain = read.limit > read.at;
         if is_uncertain && !self.leads {
             return;
@@ -51,8 +51,9 @@ impl Spanner {
         }
     }
 
-    /// Returns whether the lists at the read's timestamp are final. The paper calls the greatest such timestamp t_safe. With hybrid clocks,
-    /// a writer that is prepared within the limit counts too, because its coordinator may have answered it already.
+    /// Returns whether the lists at the read's timestamp are final. The paper calls the greatest such
+    /// timestamp t_safe. With hybrid clocks, a writer that is prepared within the limit counts too, because
+    /// its coordinator may have answered it already.
     fn is_safe(&self, read: &Snapshot) -> bool {
         self.group.floor >= read.at && self.prepared_writer(&read.keys, read.limit).is_none()
     }
@@ -85,8 +86,8 @@ impl Spanner {
         out.send(txn.driver, SpannerMessage::ValuesAt { txn, at, lists });
     }
 
-    /// Returns a key's list at a timestamp. Its `written` is later than that if the list lacks a write from before a boot or a change of
-    /// leader, which may have been acknowledged before the clocks were set back.
+    /// Returns a key's list at a timestamp. Its `written` is later than that if the list lacks a write from
+    /// before a boot or a change of leader, which may have been acknowledged before the clocks were set back.
     fn list_for_read(&self, key: Key, at: Timestamp) -> List {
         let list = self.group.list_at(key, at);
         let missed = Some(self.inherited_write(key)).filter(|written| *written > at);

@@ -1,7 +1,7 @@
 //! TrueTime (§3), and what the other clocks have in its place.
 //!
-//! Sections refer to the Spanner paper (Corbett et al. 2012). ε is the bound on every clock's error. The other clocks, hybrid and plain,
-//! use an interval of zero width.
+//! Sections refer to the Spanner paper (Corbett et al. 2012). ε is the bound on every clock's error. The
+//! other clocks, hybrid and plain, use an interval of zero width.
 use synod_protocol::{Effects, Interval, Time};
 
 use super::{Clock, Spanner, Timestamp};

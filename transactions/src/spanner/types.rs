@@ -84,7 +84,8 @@ pub struct Part {
 /// A client's call. Any server takes it, and becomes its driver.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Request {
-    /// Reads, and then appends: the reads do not see the appends (§4.2.1). Without appends it is a read-only transaction.
+    /// Reads, and then appends: the reads do not see the appends (§4.2.1). Without appends it is a read-only
+    /// transaction.
     Transaction {
         /// The keys whose whole lists are returned. They may be in different groups.
         reads: Vec<Key>,

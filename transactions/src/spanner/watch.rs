@@ -1,4 +1,5 @@
-//! The invariants of runs. They check the timestamps that clients receive, because a record of a leader may yet be lost.
+//! The invariants of runs. They check the timestamps that clients receive, because a record of a leader may
+//! yet be lost.
 use alloc::{
     collections::{BTreeMap, btree_map::Entry},
     format,
@@ -17,8 +18,8 @@ const COMMIT_WAIT: &str = "Commit Wait";
 const EXTERNAL_CONSISTENCY: &str = "External Consistency";
 const NO_STALE_READS: &str = "No Stale Reads";
 
-/// Checks the properties that [`Watch::properties`] lists. Those that rest on the clocks are dropped once a clock leaves its bound, so
-/// that the checker of histories shows what clients see then.
+/// Checks the properties that [`Watch::properties`] lists. Those that rest on the clocks are dropped once a
+/// clock leaves its bound, so that the checker of histories shows what clients see then.
 #[derive(Clone, Debug, Default)]
 pub struct Watch {
     config: Option<Config>,
@@ -34,7 +35,8 @@ pub struct Watch {
     reads: BTreeMap<Key, Vec<(CallId, Timestamp, Vec<Value>)>>,
 }
 
-/// An unanswered call, with the step in which it began, and the greatest commit timestamp that had been answered by then.
+/// An unanswered call, with the step in which it began, and the greatest commit timestamp that had been
+/// answered by then.
 #[derive(Clone, Debug)]
 struct Open {
     request: Request,
@@ -152,8 +154,9 @@ impl Watch {
         Ok(())
     }
 
-    /// A read must have exactly the appends at or below its timestamp, whichever of the two is answered first. An append without an
-    /// answer has no known timestamp, but the reads must agree on it: each list begins with the lists of earlier timestamps.
+    /// A read must have exactly the appends at or below its timestamp, whichever of the two is answered
+    /// first. An append without an answer has no known timestamp, but the reads must agree on it: each list
+    /// begins with the lists of earlier timestamps.
     fn check_snapshots(
         &mut self,
         call: CallId,
@@ -180,7 +183,8 @@ impl Watch {
                 )
             })
         };
-        // A read-write transaction does not see its own appends, so it reads just before its commit timestamp.
+        // A read-write transaction does not see its own appends, so it reads just before its commit
+        // timestamp.
         let read_at = if request.appends().is_empty() { at } else { at.previous() };
         for (&key, list) in request.reads().iter().zip(lists) {
             ensure(list.iter().all(|value| asked(key, *value) > 0), SNAPSHOTS_ARE_FINAL, || {

@@ -1,8 +1,9 @@
 //! The event tree: a counter for each point of the interval (`e` in the paper).
 //!
-//! In an interval tree clock (Almeida, Baquero and Fonte, 2008), each process owns a part of the interval from 0 to 1, its `Id`, and
-//! counts its events only there. Names in parentheses are that paper's. The counter at a point is the sum of the bases on the path to it,
-//! and a parameter `above` is that sum for a subtree's ancestors.
+//! In an interval tree clock (Almeida, Baquero and Fonte, 2008), each process owns a part of the interval
+//! from 0 to 1, its `Id`, and counts its events only there. Names in parentheses are that paper's. The
+//! counter at a point is the sum of the bases on the path to it, and a parameter `above` is that sum for a
+//! subtree's ancestors.
 use alloc::{boxed::Box, vec::Vec};
 
 use super::id::Id;
@@ -11,8 +12,8 @@ use crate::{
     encoding::{Reader, write_number},
 };
 
-/// One counter for the whole part, or a base counter plus a subtree for each half. In normal form, one subtree has minimum 0, and the two
-/// are not equal leaves.
+/// One counter for the whole part, or a base counter plus a subtree for each half. In normal form, one
+/// subtree has minimum 0, and the two are not equal leaves.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Events {
     Flat(u64),
@@ -106,7 +107,8 @@ impl Events {
         )
     }
 
-    /// Adds one event somewhere in the part that the id owns (`event`): where that makes the tree simpler, if there is such a place.
+    /// Adds one event somewhere in the part that the id owns (`event`): where that makes the tree simpler, if
+    /// there is such a place.
     pub(super) fn inflate(&self, id: &Id) -> Events {
         let filled = self.fill(id);
         if filled == *self { self.grow(id).0 } else { filled }

@@ -1,12 +1,13 @@
 //! Which part of the interval a process owns (`i` in the paper).
 //!
-//! In an interval tree clock (Almeida, Baquero and Fonte, 2008), each process owns a part of the interval from 0 to 1, its `Id`, and
-//! counts its events only there. Names in parentheses are that paper's.
+//! In an interval tree clock (Almeida, Baquero and Fonte, 2008), each process owns a part of the interval
+//! from 0 to 1, its `Id`, and counts its events only there. Names in parentheses are that paper's.
 use alloc::{boxed::Box, vec::Vec};
 
 use crate::{DecodeError, encoding::Reader};
 
-/// Owns nothing, all of the interval, or a separate id in each half. In normal form, the halves are never both `None` or both `All`.
+/// Owns nothing, all of the interval, or a separate id in each half. In normal form, the halves are never
+/// both `None` or both `All`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) enum Id {
     #[default]

@@ -1,8 +1,9 @@
-//! Tests counters at their maximum, clocks of the far future, copied ids and invalid bytes. Each gives an error, and changes nothing.
+//! Tests counters at their maximum, clocks of the far future, copied ids and invalid bytes. Each gives an
+//! error, and changes nothing.
 //!
-//! `HybridClock::new(500)` tolerates timestamps up to 500 ms ahead of the wall clock. An encoded vector clock is `V`, the number of
-//! entries, a (process gap, counter) pair of varints for each, and a CRC-16. After `I`, for an interval tree clock, each byte 2 opens
-//! another level of the tree.
+//! `HybridClock::new(500)` tolerates timestamps up to 500 ms ahead of the wall clock. An encoded vector clock
+//! is `V`, the number of entries, a (process gap, counter) pair of varints for each, and a CRC-16. After `I`,
+//! for an interval tree clock, each byte 2 opens another level of the tree.
 use insta::assert_snapshot;
 use rand::{RngExt, SeedableRng, rngs::Xoshiro256PlusPlus};
 use synod_vector_clock::{
@@ -168,8 +169,8 @@ fn bytes_that_nobody_wrote_are_no_clock() {
     assert_snapshot!(error, @"malformed clock: a tree is too deep");
 }
 
-/// Sixteen bits of checksum see every alteration of up to sixteen bits in a row (`laws.rs` tries single ones). Of others, they miss one in
-/// 65,536 at most.
+/// Sixteen bits of checksum see every alteration of up to sixteen bits in a row (`laws.rs` tries single
+/// ones). Of others, they miss one in 65,536 at most.
 #[test]
 #[ignore = "slow"]
 fn few_alterations_pass_for_another_clock() {

@@ -1,7 +1,7 @@
 //! Causal delivery and stability, in any order of arrival.
 //!
-//! A `Dot` identifies a message by its sender and number. `CausalBuffer::new(n)` lets at most `n` messages wait. A message is *stable*
-//! once all members have it, and `stability.has` records what one member has.
+//! A `Dot` identifies a message by its sender and number. `CausalBuffer::new(n)` lets at most `n` messages
+//! wait. A message is *stable* once all members have it, and `stability.has` records what one member has.
 use proptest::prelude::*;
 use synod_vector_clock::{
     CausalBuffer, CausalMessage, ClockError, Dot, ProcessId, StabilityTracker, VersionVector,
@@ -16,8 +16,8 @@ fn id(process: usize) -> ProcessId {
 proptest! {
     #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
 
-    /// Whatever order messages arrive in, and however often: each is delivered once, after all that its sender had delivered. In the end
-    /// every process has every message, none waits, and all of it is stable.
+    /// Whatever order messages arrive in, and however often: each is delivered once, after all that its
+    /// sender had delivered. In the end every process has every message, none waits, and all of it is stable.
     #[test]
     fn messages_are_delivered_once_and_after_their_causes(
         steps in prop::collection::vec((any::<bool>(), 0..PROCESSES, any::<prop::sample::Index>()), 0..60),

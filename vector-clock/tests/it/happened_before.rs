@@ -1,8 +1,8 @@
 //! Compares each clock with the happened-before graph.
 //!
-//! `histories()` generates random runs of fewer than 40 events. An event's `from` is the index of the event whose message it receives,
-//! and `pairs()` yields all pairs of event indices. Bit `n` of `restarts` or `renewals` says whether the process restarts, or forks and
-//! rejoins, before event `n`.
+//! `histories()` generates random runs of fewer than 40 events. An event's `from` is the index of the event
+//! whose message it receives, and `pairs()` yields all pairs of event indices. Bit `n` of `restarts` or
+//! `renewals` says whether the process restarts, or forks and rejoins, before event `n`.
 use std::cmp::Ordering;
 
 use proptest::prelude::*;
@@ -13,7 +13,8 @@ use synod_vector_clock::{
 
 use crate::history::{History, PROCESSES, histories};
 
-/// Plays the history, and gives the stamp of each event. `step` gets the clock of the process, and what the message carries.
+/// Plays the history, and gives the stamp of each event. `step` gets the clock of the process, and what the
+/// message carries.
 fn stamps<C, S: Clone>(
     history: &History,
     mut clocks: Vec<C>,
@@ -115,8 +116,8 @@ proptest! {
         }
     }
 
-    /// Almeida et al. 2008: interval tree clocks give the same order as vector clocks, without process numbers. Each process is forked from
-    /// another one, and some retire into another in between.
+    /// Almeida et al. 2008: interval tree clocks give the same order as vector clocks, without process
+    /// numbers. Each process is forked from another one, and some retire into another in between.
     #[test]
     fn interval_tree_clocks_tell_exactly_what_happened_before(history in histories(), renewals in any::<u64>()) {
         let mut clocks = vec![IntervalTreeClock::seed()];

@@ -39,7 +39,8 @@ impl History {
 
 pub(crate) const PROCESSES: usize = 4;
 
-/// Up to forty events of four processes. About half of them receive a message, some messages arrive more than once, or late.
+/// Up to forty events of four processes. About half of them receive a message, some messages arrive more than
+/// once, or late.
 pub(crate) fn histories() -> impl Strategy<Value = History> {
     let event = (0..PROCESSES, prop::option::of(any::<prop::sample::Index>()));
     prop::collection::vec(event, 1..40).prop_map(|drawn| {

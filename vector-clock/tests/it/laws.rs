@@ -1,4 +1,5 @@
-//! The laws of joins and orders, for random clocks in both storages; ids of interval trees; round trips of the encoding.
+//! The laws of joins and orders, for random clocks in both storages; ids of interval trees; round trips of
+//! the encoding.
 use std::{cmp::Ordering, collections::BTreeSet};
 
 use proptest::prelude::*;
@@ -114,7 +115,8 @@ proptest! {
         check_laws([&clock::<Dense>(&a), &clock(&b), &clock(&c)])?;
     }
 
-    /// Sparse clocks are compared by runs of entries where both know the same processes; dense ones know no runs.
+    /// Sparse clocks are compared by runs of entries where both know the same processes; dense ones know no
+    /// runs.
     #[test]
     fn large_clocks_compare_alike_in_both_storages(
         common in prop::collection::btree_map(0..90u64, 2..4u64, 30..90),
@@ -142,7 +144,8 @@ proptest! {
         }
     }
 
-    /// Ids that are alive never overlap and together own everything: a process that is joined by all others is the seed again.
+    /// Ids that are alive never overlap and together own everything: a process that is joined by all others
+    /// is the seed again.
     #[test]
     fn living_ids_make_up_the_interval(alive in interval_tree_clocks()) {
         let mut all = IntervalTreeClock::seed().peek();

@@ -1,7 +1,8 @@
 //! Hybrid clocks of processes that crash and come back.
 //!
-//! A hybrid logical clock issues no timestamp above a *bound* that is on disk, and resumes from that bound after a crash. `for_ms` is how
-//! far ahead the server asks the bound to be. Receivers refuse timestamps more than `max_drift_ms` ahead of their wall clock.
+//! A hybrid logical clock issues no timestamp above a *bound* that is on disk, and resumes from that bound
+//! after a crash. `for_ms` is how far ahead the server asks the bound to be. Receivers refuse timestamps more
+//! than `max_drift_ms` ahead of their wall clock.
 use proptest::prelude::*;
 use synod_vector_clock::{ClockError, HybridClock, Timestamp};
 
@@ -32,7 +33,8 @@ impl Server {
     }
 }
 
-/// A bound for three seconds, where others allow half a second: a server that came back within the three seconds would be refused by all.
+/// A bound for three seconds, where others allow half a second: a server that came back within the three
+/// seconds would be refused by all.
 #[test]
 fn who_restarts_is_understood_at_once() {
     let mut server = Server::new(500, 3_000);

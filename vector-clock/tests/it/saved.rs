@@ -7,7 +7,8 @@ use synod_vector_clock::{
     LamportClock, LamportStamp, MatrixClock, StabilityTracker, Timestamp, VectorClock, VersionVector,
 };
 
-/// One value of each type, in a line with its name and its form in JSON. Those that can be bytes have these too, as hexadecimal digits.
+/// One value of each type, in a line with its name and its form in JSON. Those that can be bytes have these
+/// too, as hexadecimal digits.
 const SAVED: &str = include_str!("saved.tsv");
 
 fn sample(name: &str) -> (&str, &str) {

@@ -1,7 +1,8 @@
 //! Dotted version vector sets beside a model that remembers, for each write, all that its client had seen.
 //!
-//! Such a set holds the concurrent values (*siblings*) of one key. `write(server, context, value)` replaces the values that the client
-//! had read, as its `context` records them. It returns the write's `Dot`: the server, and the write's number there.
+//! Such a set holds the concurrent values (*siblings*) of one key. `write(server, context, value)` replaces
+//! the values that the client had read, as its `context` records them. It returns the write's `Dot`: the
+//! server, and the write's number there.
 use std::collections::{BTreeMap, BTreeSet};
 
 use proptest::prelude::*;
@@ -57,7 +58,8 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
 proptest! {
     #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
 
-    /// Whatever clients do: a value is current at a server if it arrived there, and no write that arrived had seen it.
+    /// Whatever clients do: a value is current at a server if it arrived there, and no write that arrived had
+    /// seen it.
     #[test]
     #[ignore = "slow"]
     fn the_values_are_exactly_the_concurrent_writes(steps in steps()) {
@@ -95,7 +97,8 @@ proptest! {
     }
 }
 
-/// Two clients of one server write at the same time, and a vector with one counter per server loses one of them.
+/// Two clients of one server write at the same time, and a vector with one counter per server loses one of
+/// them.
 #[test]
 fn one_server_and_many_clients_lose_no_write() {
     let server = ProcessId(1);
@@ -122,8 +125,8 @@ fn a_server_that_lost_its_state_gives_no_name_twice() {
     assert_eq!((lost, dot), (Siblings::default(), Dot { process: server, counter: 1 }));
 }
 
-/// A store that forgets deleted keys goes on counting. So a client may come with an old context or with none, and servers that were away
-/// bring nothing back.
+/// A store that forgets deleted keys goes on counting. So a client may come with an old context or with none,
+/// and servers that were away bring nothing back.
 #[test]
 fn a_forgotten_key_lives_again() {
     let server = ProcessId(1);

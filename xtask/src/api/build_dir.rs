@@ -1,10 +1,12 @@
 //! The copy of a workspace in which rustdoc and the compiler run.
 //!
-//! Both sides take turns in one folder, and a file is written only when its content differs. Cargo therefore rebuilds exactly what
-//! differs. Two folders could not safely share a target folder: Cargo would take a crate of one for the same crate of the other.
+//! Both sides take turns in one folder, and a file is written only when its content differs. Cargo therefore
+//! rebuilds exactly what differs. Two folders could not safely share a target folder: Cargo would take a
+//! crate of one for the same crate of the other.
 //!
-//! The API check compares two sides: the last release and the current source. The release's programs (its tests, its examples, and the
-//! `imports` of all its public paths) are added as generated packages in `FOLDER`, and must still compile.
+//! The API check compares two sides: the last release and the current source. The release's programs (its
+//! tests, its examples, and the `imports` of all its public paths) are added as generated packages in
+//! `FOLDER`, and must still compile.
 use std::{
     collections::BTreeMap,
     fs,
@@ -21,7 +23,8 @@ use crate::{
     read, remove,
 };
 
-/// cargo-semver-checks uses these flags itself. It needs the private items to know that a struct has private fields.
+/// cargo-semver-checks uses these flags itself. It needs the private items to know that a struct has private
+/// fields.
 const RUSTDOC_FLAGS: &str = "-Z unstable-options --output-format=json --document-private-items --document-hidden-items --cap-lints=allow";
 
 pub(crate) struct Build<'a> {
@@ -96,7 +99,8 @@ impl<'a> Build<'a> {
         Ok(check.status().context("cannot start cargo")?.success())
     }
 
-    /// Every command selects all derived packages, so that Cargo chooses the same features and checks each crate once.
+    /// Every command selects all derived packages, so that Cargo chooses the same features and checks each
+    /// crate once.
     fn cargo(&self, line: &str) -> Command {
         let mut cargo = cargo(&format!("{line} --quiet --package={FOLDER}-*"));
         cargo.current_dir(&self.source).arg("--target-dir").arg(&self.target);

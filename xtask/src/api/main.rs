@@ -2,9 +2,11 @@
 //!
 //! No single tool sees every break, so there are three checks:
 //!
-//! 1. The manifests keep every published crate, its folder and its features. Rustdoc's JSON has none of these.
+//! 1. The manifests keep every published crate, its folder and its features. Rustdoc's JSON has none of
+//!    these.
 //! 2. cargo-semver-checks compares the JSON of each crate. It sees no types, so `signatures` compares those.
-//! 3. The release's tests and examples, and an import of each of its public paths, are type-checked against today's crates.
+//! 3. The release's tests and examples, and an import of each of its public paths, are type-checked against
+//!    today's crates.
 use std::{
     fs::{self, File},
     path::{Path, PathBuf},
@@ -44,7 +46,8 @@ fn run() -> Result<()> {
     Ok(())
 }
 
-/// Checks the files of `root` against `commit`, and says what was checked. All that it writes goes to `folder`.
+/// Checks the files of `root` against `commit`, and says what was checked. All that it writes goes to
+/// `folder`.
 ///
 /// `compare` takes the released and the current JSON of one crate, and tells whether they are compatible.
 fn check(
@@ -138,7 +141,8 @@ fn export(root: &Path, commit: &str, folder: &Path) -> Result<PathBuf> {
     Ok(files)
 }
 
-/// Returns the folder with the release's JSON. It is made once for each toolchain, because the format changes with rustdoc.
+/// Returns the folder with the release's JSON. It is made once for each toolchain, because the format changes
+/// with rustdoc.
 fn baseline(released: &Workspace, commit: &str, folder: &Path) -> Result<PathBuf> {
     let version = output(&mut cargo("--version"))?;
     let baseline =

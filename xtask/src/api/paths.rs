@@ -1,4 +1,5 @@
-//! Lists the public paths in rustdoc's JSON, and follows each to its definition, through the re-exports between crates.
+//! Lists the public paths in rustdoc's JSON, and follows each to its definition, through the re-exports
+//! between crates.
 //!
 //! The crates `synod` and `synod-lab` consist mostly of re-exports, and their tests name only some of them.
 use std::{
@@ -80,7 +81,8 @@ fn below(crates: &Crates, module: Id<'_>, above: &[Id<'_>]) -> BTreeSet<Export> 
             globbed.extend(inner);
             continue;
         }
-        // A hidden definition is no promise. A hidden re-export is one: it keeps an old name, or a second path.
+        // A hidden definition is no promise. A hidden re-export is one: it keeps an old name, or a second
+        // path.
         let is_hidden = import.is_none() && item.attrs.iter().any(|it| it["other"] == "#[doc(hidden)]");
         let definition = target.and_then(|id| paths.get(&id));
         named.extend(definition.map(|it| (name.as_str(), it.kind.as_str())));

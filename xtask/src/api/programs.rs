@@ -3,8 +3,8 @@
 //! The manifests are derived from the release's, so today's tests and their helper crates are free to change.
 //! They name no version of our crates, so the verdict does not depend on it.
 //!
-//! Throughout, `released` is the workspace of the last release, and `crates` is the workspace under test. `imports` is Rust code with one
-//! `use` for each public path of the release.
+//! Throughout, `released` is the workspace of the last release, and `crates` is the workspace under test.
+//! `imports` is Rust code with one `use` for each public path of the release.
 use std::{collections::BTreeMap, path::PathBuf};
 
 use serde_json::json;
@@ -46,8 +46,8 @@ fn users(released: &Workspace) -> impl Iterator<Item = &Package> {
         .filter(move |package| package.name != env!("CARGO_PKG_NAME") && has_code(package))
 }
 
-/// Returns the kinds of targets to take from the release. `find` knows only published crates, and an unpublished library is a helper of
-/// the tests, so it is taken too.
+/// Returns the kinds of targets to take from the release. `find` knows only published crates, and an
+/// unpublished library is a helper of the tests, so it is taken too.
 fn kinds(package: &Package, released: &Workspace) -> impl Iterator<Item = &'static str> {
     ["test", "example"].into_iter().chain(released.find(&package.name).is_none().then_some("lib"))
 }
@@ -80,7 +80,8 @@ fn manifest(package: &Package, crates: &Workspace, released: &Workspace) -> Stri
     }
     for (table, uses) in tables {
         let Dependency { name, req, path, .. } = uses[0];
-        // A published crate comes from the workspace under test, a helper from the release, and any other from the registry.
+        // A published crate comes from the workspace under test, a helper from the release, and any other
+        // from the registry.
         let source = match released.find(name).and(crates.find(name)) {
             Some(ours) => format!("package = '{name}'\npath = {}", path_to(crates, ours)),
             None if path.is_some() => format!("package = '{FOLDER}-{name}'\npath = '../{name}'"),

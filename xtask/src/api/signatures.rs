@@ -1,6 +1,7 @@
 //! Compares the types and bounds of public items, which cargo-semver-checks does not look at.
 //!
-//! Every change counts, also one that accepts more than before, because it can break type inference in a caller.
+//! Every change counts, also one that accepts more than before, because it can break type inference in a
+//! caller.
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::PathBuf,
@@ -15,16 +16,19 @@ use crate::{
     read,
 };
 
-/// For each public item, the pairs of a member's name and its signature as JSON text. The item itself has the empty name.
+/// For each public item, the pairs of a member's name and its signature as JSON text. The item itself has the
+/// empty name.
 type Signatures = BTreeMap<Definition, BTreeSet<(String, String)>>;
 
 /// The name under which both sides compare a definition.
 type Names = BTreeMap<Definition, String>;
 
-/// These modules were hidden in the release, and no crate re-exported their items. Other hidden modules have items that users can reach.
+/// These modules were hidden in the release, and no crate re-exported their items. Other hidden modules have
+/// items that users can reach.
 const INTERNAL: &[&[&str]] = &[&["synod_lab_core", "stage", "live"]];
 
-/// Names what differs between two sets of rustdoc's JSON files. A public path that is gone is left to the check of the imports.
+/// Names what differs between two sets of rustdoc's JSON files. A public path that is gone is left to the
+/// check of the imports.
 pub(crate) fn changed(released: &[PathBuf], current: &[PathBuf]) -> Result<BTreeSet<String>> {
     let successors = successors(released, current)?;
     let mut old_names = Names::new();
@@ -59,7 +63,8 @@ pub(crate) fn changed(released: &[PathBuf], current: &[PathBuf]) -> Result<BTree
     Ok(changed)
 }
 
-/// Maps each released definition to those that its public paths lead to now, so that a renamed or moved item is still compared.
+/// Maps each released definition to those that its public paths lead to now, so that a renamed or moved item
+/// is still compared.
 fn successors(
     released: &[PathBuf],
     current: &[PathBuf],
@@ -103,7 +108,8 @@ struct Docs<'a> {
 }
 
 impl Docs<'_> {
-    /// Adds an item under `name`, and its members. `around` has the bounds of the `impl` that the item stands in.
+    /// Adds an item under `name`, and its members. `around` has the bounds of the `impl` that the item stands
+    /// in.
     fn add(&self, item: &Value, name: &str, around: &Value, to: &mut BTreeSet<(String, String)>) {
         let Some((kind, inner)) = item["inner"].as_object().and_then(|it| it.iter().next()) else { return };
         let inputs: Vec<_> = list(&inner["sig"]["inputs"]).map(|input| &input[1]).collect();
@@ -152,7 +158,8 @@ impl Docs<'_> {
     fn add_impl(&self, block: &Value, is_derived: bool, to: &mut BTreeSet<(String, String)>) {
         let header = json!([self.bounds(&block["generics"], is_derived), block["trait"], block["for"]]);
         let members = list(&block["items"]).map(|id| self.item(id));
-        // A trait or type of another crate has no item here. rustdoc also lists `impl Trait<Public> for Private` under `Public`.
+        // A trait or type of another crate has no item here. rustdoc also lists
+        // `impl Trait<Public> for Private` under `Public`.
         let is_public = |id: &Value| self.item(id).is_null() || self.item(id)["visibility"] == "public";
         // No user can name `From<Private>`.
         let has_public_arguments = list(&block["trait"]["args"]["angle_bracketed"]["args"])
@@ -173,7 +180,8 @@ impl Docs<'_> {
         }
     }
 
-    /// Lists what an `impl` demands. The order of bounds does not matter, nor whether they stand in a `where` clause.
+    /// Lists what an `impl` demands. The order of bounds does not matter, nor whether they stand in a `where`
+    /// clause.
     fn bounds(&self, generics: &Value, is_derived: bool) -> BTreeSet<String> {
         let mut all = Vec::new();
         for parameter in list(&generics["params"]) {
@@ -202,7 +210,8 @@ impl Docs<'_> {
         Definition::deserialize(&self.json["paths"][id.to_string()]).ok()
     }
 
-    /// Names each type by `names`, or else by the last word of its path, because ids and the spelling of paths change without a break.
+    /// Names each type by `names`, or else by the last word of its path, because ids and the spelling of
+    /// paths change without a break.
     fn normalised(&self, value: &Value) -> Value {
         match value {
             Value::Array(items) => items.iter().map(|it| self.normalised(it)).collect(),
@@ -218,7 +227,8 @@ impl Docs<'_> {
                 let inputs: Vec<_> = list(&value["inputs"]).map(|input| &input[1]).collect();
                 self.normalised(&json!([inputs, value["output"], value["is_c_variadic"]]))
             }
-            // rustdoc names an `impl Trait` parameter by its source text, which may spell a renamed type. `kind` has its bounds.
+            // rustdoc names an `impl Trait` parameter by its source text, which may spell a renamed type.
+            // `kind` has its bounds.
             _ if value["kind"]["type"]["is_synthetic"] == true => self.normalised(&value["kind"]),
             Value::Object(fields) => {
                 Value::Object(fields.iter().map(|(key, it)| (key.clone(), self.normalised(it))).collect())

@@ -1,4 +1,5 @@
-//! Runs the checks on a workspace that compiles in an instant. A closure compares the JSON, so no cargo-semver-checks is needed.
+//! Runs the checks on a workspace that compiles in an instant. A closure compares the JSON, so no
+//! cargo-semver-checks is needed.
 use std::{
     fs,
     path::{Path, PathBuf},
@@ -54,7 +55,8 @@ fn edit(root: &Path, file: &str, replace: &str, by: &str) {
     fs::write(root.join(file), text.replace(replace, by)).unwrap();
 }
 
-/// Checks the edited files against `HEAD`. The stand-in for cargo-semver-checks reports a break only if `Scope` has disappeared.
+/// Checks the edited files against `HEAD`. The stand-in for cargo-semver-checks reports a break only if
+/// `Scope` has disappeared.
 fn verdict(root: &Path) -> Result<String, String> {
     let has_scope = |json: &Path| read(json).map(|json| json.contains("\"name\":\"Scope\""));
     let compare = |old: &Path, new: &Path| Ok(!has_scope(old)? || has_scope(new)?);

@@ -1,10 +1,12 @@
 //! Builds a mutant, and runs one detector on it.
 //!
-//! Most mutants are caught in less time than optimising them would take. A detector therefore starts with an unoptimised build, and a
-//! sweep or a model check goes on with a release build only if it has found nothing within a small budget.
+//! Most mutants are caught in less time than optimising them would take. A detector therefore starts with an
+//! unoptimised build, and a sweep or a model check goes on with a release build only if it has found nothing
+//! within a small budget.
 //!
-//! A mutant is a planted bug, written as text replacements. Its detectors are what should catch it: a sweep of simulated seeds, a model
-//! check, or a named test. A catch counts only if the same detector passes without the mutant.
+//! A mutant is a planted bug, written as text replacements. Its detectors are what should catch it: a sweep
+//! of simulated seeds, a model check, or a named test. A catch counts only if the same detector passes
+//! without the mutant.
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs::{self, File},
@@ -29,7 +31,8 @@ use crate::command::cargo;
 /// The budgets of the unoptimised build. They are meant to cost no more than optimising a family does.
 const QUICK_SEEDS: u64 = 2_000;
 const QUICK_STATES: &str = "50000";
-/// A sweep skips up to this many failing seeds whose counterexample depends on timing, to find one that is a plain list of actions.
+/// A sweep skips up to this many failing seeds whose counterexample depends on timing, to find one that is a
+/// plain list of actions.
 const TIMED_SEEDS: u32 = 2;
 /// The longest counterexample of a model check, unless the mutant has `most_actions`.
 const MAX_ACTIONS: u64 = 15;
@@ -73,8 +76,8 @@ struct SweepReport {
     stories: Vec<Counterexample>,
 }
 
-/// A shrunk counterexample in the report of `synod sweep --json`. It is a list of actions or, if it `needs_timing`, of a timed run's
-/// deviations from a fault-free one.
+/// A shrunk counterexample in the report of `synod sweep --json`. It is a list of actions or, if it
+/// `needs_timing`, of a timed run's deviations from a fault-free one.
 #[derive(Deserialize)]
 struct Counterexample {
     seed: u64,
@@ -123,8 +126,8 @@ impl<'a> Bench<'a> {
         (mem::take(&mut self.build_seconds), mem::take(&mut self.detect_seconds))
     }
 
-    /// Runs one detector on a mutant. `all` has every mutant of this run, so that their tests share one unmutated build. An error means
-    /// that the mutant could not be tried, which is never a catch.
+    /// Runs one detector on a mutant. `all` has every mutant of this run, so that their tests share one
+    /// unmutated build. An error means that the mutant could not be tried, which is never a catch.
     pub(super) fn detect(
         &mut self,
         mutant: &Mutant,
@@ -257,7 +260,8 @@ impl<'a> Bench<'a> {
         let Some(Violation { property, depth, actions, replayable }) = checked.violation else {
             return Ok(Verdict::Missed(format!("{} states of {scope} violate nothing", checked.states)));
         };
-        // The whole scope may take minutes, so the unmutated program explores only as far as the quick search did.
+        // The whole scope may take minutes, so the unmutated program explores only as far as the quick search
+        // did.
         let bounded = format!("{line} --max-states {}", quick_states.max(1));
         let control: CheckReport = self.synod(unmutated, &bounded, &self.empty_folder("_unmutated")?)?;
         ensure!(control.violation.is_none(), "{scope} fails without the mutant, too");
@@ -295,8 +299,8 @@ impl<'a> Bench<'a> {
         eprintln!("    building {what}: cargo {line} --profile {profile}");
         let mut build =
             cargo(&format!("{line} --profile {profile} --locked --message-format json-render-diagnostics"));
-        // Cargo gives the crates of the copy the same file names as those of the repository. In a shared target folder, it would later
-        // take a mutant for a fresh build of the real source.
+        // Cargo gives the crates of the copy the same file names as those of the repository. In a shared
+        // target folder, it would later take a mutant for a fresh build of the real source.
         let target = self.folder.join("target");
         build
             .current_dir(&self.scratch.folder)
@@ -319,7 +323,8 @@ impl<'a> Bench<'a> {
             .with_context(|| format!("`cargo {line}` made no executable"))
     }
 
-    /// Exit code 1 says that a property is violated, and 3 that the search was cut short. Both come with a report.
+    /// Exit code 1 says that a property is violated, and 3 that the search was cut short. Both come with a
+    /// report.
     fn synod<Report: DeserializeOwned>(&mut self, synod: &Path, line: &str, out: &Path) -> Result<Report> {
         let ended = self.run(Command::new(synod).args(line.split(' ')).args(["--json", "--out"]).arg(out))?;
         let Ended { status, stdout, stderr } = ended;

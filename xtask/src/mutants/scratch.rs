@@ -1,6 +1,7 @@
 //! The copy of the source in which mutants are planted.
 //!
-//! Cargo rebuilds a crate if one of its files is newer than its last build, so the copy writes a file only when the content differs.
+//! Cargo rebuilds a crate if one of its files is newer than its last build, so the copy writes a file only
+//! when the content differs.
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs,

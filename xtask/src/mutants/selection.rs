@@ -1,7 +1,8 @@
 //! Chooses the mutants of a run, by name or as a sample.
 //!
-//! A mutant is a planted bug, written as text replacements. Its detectors are what should catch it: a sweep of simulated seeds, a model
-//! check, or a named test. Its family is the top-level folder of its file. The `rotation` is the text that seeds a sample.
+//! A mutant is a planted bug, written as text replacements. Its detectors are what should catch it: a sweep
+//! of simulated seeds, a model check, or a named test. Its family is the top-level folder of its file. The
+//! `rotation` is the text that seeds a sample.
 use std::{
     collections::BTreeSet,
     hash::{DefaultHasher, Hash, Hasher},
@@ -55,7 +56,8 @@ pub(super) fn named<'a>(all: &'a [Mutant], options: &Options) -> Result<Vec<Chos
     }
 }
 
-/// Draws one mutant, and adds others that need the same build, because the first build costs more than the mutants do.
+/// Draws one mutant, and adds others that need the same build, because the first build costs more than the
+/// mutants do.
 pub(super) fn sample<'a>(mut pool: Vec<Chosen<'a>>, size: usize, rotation: &str) -> Vec<Chosen<'a>> {
     pool.sort_by_cached_key(|it| {
         // Unlike the hasher of a `HashMap`, this one has no random key.

@@ -1,7 +1,9 @@
-//! Runs the command on a workspace that compiles in an instant. Its `synod` prints the reports of sweeps for the function `fails`.
+//! Runs the command on a workspace that compiles in an instant. Its `synod` prints the reports of sweeps for
+//! the function `fails`.
 //!
-//! The command is `cargo x mutants`. It plants each bug (mutant) by a text replacement, and expects a test or a sweep of seeds to catch
-//! it. Without a mutant, only seed 9000 fails. In a sweep's report, `stories` lists the counterexamples.
+//! The command is `cargo x mutants`. It plants each bug (mutant) by a text replacement, and expects a test or
+//! a sweep of seeds to catch it. Without a mutant, only seed 9000 fails. In a sweep's report, `stories` lists
+//! the counterexamples.
 use std::{fs, path::Path};
 
 use synod_xtask::mutants;
@@ -44,7 +46,8 @@ const WORKSPACE: [(&str, &str); 8] = [
     ("README.md", "No mutant changes this file.\n"),
 ];
 
-/// Each has a name, the test that is to catch it (or else a sweep is), a fragment, its replacement, and the expected result.
+/// Each has a name, the test that is to catch it (or else a sweep is), a fragment, its replacement, and the
+/// expected result.
 const MUTANTS: [[&str; 5]; 8] = [
     ["late-seed", "", "== 9000", "== 7000", "caught: seed 7000, 3 → 3 actions, P"],
     ["not-its-fault", "", "== 9000", ">= 9000", "ERROR: seed 9000 fails without the mutant, too"],

@@ -1,4 +1,5 @@
-//! Captions for the timeline and the debugger whose reason follows from the whole step or from earlier steps, not from the event alone.
+//! Captions for the timeline and the debugger whose reason follows from the whole step or from earlier steps,
+//! not from the event alone.
 use std::{collections::BTreeSet, fmt::Display};
 
 use synod_atomic_commit::{CommitEvent, Decision, List, Response, Transaction, TxnId, Why};
@@ -40,7 +41,8 @@ impl<P: CommitProtocol> Captions<P> for CommitCaptions {
         self.complete(Commit::<P>::describe(event), event, &context).text_with_reason()
     }
 
-    /// Picks the step at which the timeline of `--lecture` opens: a participant is in doubt, or a later ballot proposes.
+    /// Picks the step at which the timeline of `--lecture` opens: a participant is in doubt, or a later
+    /// ballot proposes.
     fn opens_lecture(&self, step: &Step<'_, P>) -> bool {
         step.what.effects().iter().any(|it| {
             matches!(
@@ -103,7 +105,8 @@ impl CommitCaptions {
                 self.took_over.remove(&(context.id, txn));
                 decided(note, txn, decision, context)
             }
-            // A node that took over decides when its timeout expires. Any other node has received the decision.
+            // A node that took over decides when its timeout expires. Any other node has received the
+            // decision.
             Learned { txn, decision } => {
                 match (self.took_over.remove(&(context.id, txn)) && context.received.is_none(), decision) {
                     (true, Decision::Commit) => note!("COMMITS {txn} without the coordinator")

@@ -1,5 +1,5 @@
-//! The workload: transactions that append to lists and read them. The guarantee is strict serializability: transactions appear to run one
-//! after the other, in an order that agrees with real time.
+//! The workload: transactions that append to lists and read them. The guarantee is strict serializability:
+//! transactions appear to run one after the other, in an order that agrees with real time.
 use std::collections::BTreeSet;
 
 use synod_atomic_commit::{Key, MicroOp, Response, Transaction};
@@ -14,7 +14,8 @@ use crate::{
     promise::Promise,
 };
 
-/// With `load.appends = "x z"`, every transaction appends to just these keys. So a lecture chooses who takes part.
+/// With `load.appends = "x z"`, every transaction appends to just these keys. So a lecture chooses who takes
+/// part.
 const APPENDS: &str = "appends";
 
 /// Builds the workload from a run's `load.*` parameters. Without any, transactions are random.
@@ -36,12 +37,13 @@ pub(super) fn load<P: CommitProtocol>(params: &WorkloadParams) -> Result<Load<P>
     }))
 }
 
-/// Each read returns a whole list, and a cluster has a fixed set of keys. So after this many calls a client reads ever more rarely, or the
-/// history would grow with the square of the run. A later read still shows the order of all appends before it.
+/// Each read returns a whole list, and a cluster has a fixed set of keys. So after this many calls a client
+/// reads ever more rarely, or the history would grow with the square of the run. A later read still shows the
+/// order of all appends before it.
 const CALLS_WITH_ALL_READS: u64 = 400;
 
-/// Draws one to four operations, half of them appends of unique values. A few hot keys are in most transactions, so locks are contended.
-/// One operation in 64 uses a key that no node holds.
+/// Draws one to four operations, half of them appends of unique values. A few hot keys are in most
+/// transactions, so locks are contended. One operation in 64 uses a key that no node holds.
 pub(super) fn request(client: ClientId, nth: u64, draws: &mut Draws) -> Transaction {
     // Each client has its own million values, and each of its calls ten of them.
     let first = i64::from(client.0) * 1_000_000 + nth as i64 * 10;

@@ -1,11 +1,14 @@
-//! Turns the steps of atomic commit into actions of its specs, as the trace specs in `tla/atomic-commit/` read them.
+//! Turns the steps of atomic commit into actions of its specs, as the trace specs in `tla/atomic-commit/`
+//! read them.
 //!
-//! Each spec is about a single call of a client, and a run has many. So the actions of a run are sorted by call, and each call
-//! begins with an action `Call` that says who takes part. That is allowed because calls influence each other only by locks, and
-//! in the spec a participant may refuse at any time. Whether locks are kept is checked by an invariant of the code instead.
+//! Each spec is about a single call of a client, and a run has many. So the actions of a run are sorted by
+//! call, and each call begins with an action `Call` that says who takes part. That is allowed because calls
+//! influence each other only by locks, and in the spec a participant may refuse at any time. Whether locks
+//! are kept is checked by an invariant of the code instead.
 //!
-//! An action is a JSON object. Within a step it is paired with the index of its effect, and within a run with its step number. Its field
-//! `run` is the incarnation of the coordinator (`Run::life`), and `post` holds the expected values of the spec's variables after it.
+//! An action is a JSON object. Within a step it is paired with the index of its effect, and within a run with
+//! its step number. Its field `run` is the incarnation of the coordinator (`Run::life`), and `post` holds the
+//! expected values of the spec's variables after it.
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value as Json, json};
@@ -19,9 +22,10 @@ mod paxos_commit;
 mod three_phase;
 mod two_phase;
 
-/// Returns the actions of a step. `add_arguments` receives the event that starts an action, and the effects up to the next such event.
-/// `add_state` receives each record that the action wrote, and sets the spec's variables after it. An action without such a record is
-/// `unwritten`, and must leave these variables unchanged.
+/// Returns the actions of a step. `add_arguments` receives the event that starts an action, and the effects
+/// up to the next such event. `add_state` receives each record that the action wrote, and sets the spec's
+/// variables after it. An action without such a record is `unwritten`, and must leave these variables
+/// unchanged.
 fn actions_of<P: Protocol>(
     done: &Done<'_, P>,
     add_arguments: impl Fn(&CommitEvent, &[Effect<P>], &mut Json),
@@ -76,8 +80,9 @@ fn add_shared_arguments<P: Protocol>(event: &CommitEvent, rest: &[Effect<P>], ac
     }
 }
 
-/// Names the call that a transaction belongs to. In two- and three-phase commit, a call that is retried after its coordinator restarts is
-/// still the same call. In Paxos Commit, different requests under one call number are different calls.
+/// Names the call that a transaction belongs to. In two- and three-phase commit, a call that is retried after
+/// its coordinator restarts is still the same call. In Paxos Commit, different requests under one call number
+/// are different calls.
 fn call_of(txn: TxnId) -> String {
     let TxnId { client, number, run } = txn;
     match run.life() {
@@ -95,10 +100,11 @@ fn rm_state(record: &BranchRecord) -> &'static str {
     }
 }
 
-/// Sorts the actions of a run by call. A crash or a boot belongs to no call, and is repeated in each call in progress.
+/// Sorts the actions of a run by call. A crash or a boot belongs to no call, and is repeated in each call in
+/// progress.
 ///
-/// Each call begins with an action `Call`, which has the node that began it, its participants, and the nodes that were down.
-/// `complete` may add to it, and may change the call's actions.
+/// Each call begins with an action `Call`, which has the node that began it, its participants, and the nodes
+/// that were down. `complete` may add to it, and may change the call's actions.
 fn by_call(actions: Vec<(u64, Json)>, complete: impl Fn(&mut Json, &mut [(u64, Json)])) -> Vec<(u64, Json)> {
     let mut calls: Vec<Vec<(u64, Json)>> = Vec::new();
     let mut down_at_start: Vec<BTreeSet<String>> = Vec::new();

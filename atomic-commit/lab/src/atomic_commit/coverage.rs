@@ -1,7 +1,9 @@
-//! The coverage goals of the protocols. A sweep counts the seeds that reach each goal, and reports unreached goals as untested.
+//! The coverage goals of the protocols. A sweep counts the seeds that reach each goal, and reports unreached
+//! goals as untested.
 //!
-//! `P::SOMETIMES` lists a protocol's goals. A participant has "promised" when it has voted yes: it then keeps its part of the
-//! transaction, the branch, until it learns the decision. A client's `home` is the node that coordinates its calls.
+//! `P::SOMETIMES` lists a protocol's goals. A participant has "promised" when it has voted yes: it then keeps
+//! its part of the transaction, the branch, until it learns the decision. A client's `home` is the node that
+//! coordinates its calls.
 use std::collections::BTreeMap;
 
 use synod_atomic_commit::{CommitEvent, TxnId, View};
@@ -34,8 +36,9 @@ impl<P: CommitProtocol> Sometimes<P> for CommitCoverage {
             }
             StepKind::Crashed { .. } => {
                 let Some(view) = self.views.remove(&id) else { return };
-                // The view counts the node's transactions: those that it has not decided as a coordinator (`open`), those whose decision
-                // lacks an acknowledgement, and those that it has prepared as a participant.
+                // The view counts the node's transactions: those that it has not decided as a coordinator
+                // (`open`), those whose decision lacks an acknowledgement, and those that it has prepared as
+                // a participant.
                 if view.open > 0 {
                     reach::<P>(tally, "coordinator_crashed_before_it_decided");
                 }
@@ -71,8 +74,8 @@ fn on_event<P: CommitProtocol>(id: NodeId, event: &CommitEvent, nodes: Nodes<'_,
         CommitEvent::Presumed { .. } => reach("abort_was_presumed"),
         CommitEvent::SawCallAgain { .. } => reach("call_was_seen_again"),
         CommitEvent::SentAgain { .. } => reach("commit_was_sent_again"),
-        // `holder` is the transaction with a conflicting lock. A participant also refuses if it is asked for the outcome before it has
-        // voted.
+        // `holder` is the transaction with a conflicting lock. A participant also refuses if it is asked for
+        // the outcome before it has voted.
         CommitEvent::Refused { holder: Some(_), .. } => reach("transaction_was_refused_for_a_lock"),
         CommitEvent::Refused { holder: None, .. } => reach("participant_refused_because_another_asked"),
         CommitEvent::Told { to, .. } if *to != id => reach("participant_was_told_by_another"),
@@ -83,7 +86,8 @@ fn on_event<P: CommitProtocol>(id: NodeId, event: &CommitEvent, nodes: Nodes<'_,
     }
 }
 
-/// Returns whether the participants of a transaction can only wait: its coordinator is down, and all of them that are up are in doubt.
+/// Returns whether the participants of a transaction can only wait: its coordinator is down, and all of them
+/// that are up are in doubt.
 fn are_blocked<P: CommitProtocol>(txn: TxnId, nodes: Nodes<'_, P>) -> bool {
     let in_doubt = nodes.iter().find_map(|(_, node)| Some((node, node.branches().branch(txn)?)));
     let Some((node, branch)) = in_doubt else { return false };
@@ -115,8 +119,8 @@ fn has_promised<P: CommitProtocol>(node: &P, txn: TxnId) -> bool {
     node.branches().branch(txn).is_some()
 }
 
-/// Returns the coordinator of a transaction whose participants have all reached the given state without learning the decision. In two-phase
-/// commit, they block without it.
+/// Returns the coordinator of a transaction whose participants have all reached the given state without
+/// learning the decision. In two-phase commit, they block without it.
 fn awaited_coordinator<P: CommitProtocol>(
     nodes: Nodes<'_, P>,
     has_reached: fn(&P, TxnId) -> bool,

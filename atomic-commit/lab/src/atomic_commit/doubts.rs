@@ -30,7 +30,8 @@ struct Transaction {
 struct Participant {
     prepared_at: Time,
     last_timeout: Option<Time>,
-    /// The outcome, when the participant learned it, and the sender of that news, unless it decided by itself.
+    /// The outcome, when the participant learned it, and the sender of that news, unless it decided by
+    /// itself.
     learned: Option<(Decision, Time, Option<NodeId>)>,
 }
 

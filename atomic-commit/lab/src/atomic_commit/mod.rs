@@ -1,5 +1,6 @@
-//! Atomic commit: two-phase commit, three-phase commit and Paxos Commit, with the same participants and the same clients. The protocols are
-//! the crate `synod-atomic-commit`. This module connects them to the harnesses.
+//! Atomic commit: two-phase commit, three-phase commit and Paxos Commit, with the same participants and the
+//! same clients. The protocols are the crate `synod-atomic-commit`. This module connects them to the
+//! harnesses.
 //!
 //! | file | contents |
 //! |---|---|
@@ -17,7 +18,8 @@
 //!
 //! `forward!` implements members of `Simulated` by delegation.
 //!
-//! * `promise` is the consistency model that the clients' history is checked against, and `sometimes` the coverage goals.
+//! * `promise` is the consistency model that the clients' history is checked against, and `sometimes` the
+//!   coverage goals.
 //! * `typed` parses a request that a user types.
 //! * `holds` draws a node's state, and `narrator` groups steps into traces.
 //! * `is_favourite` picks the nodes that fault injection prefers.
@@ -56,7 +58,8 @@ pub use protocols::CommitProtocol;
 #[doc(hidden)]
 pub use protocols::CommitProtocol as Style;
 
-/// Rust cannot deprecate a re-export. A `use` of the trait's old name also imports this constant, which gives the warning.
+/// Rust cannot deprecate a re-export. A `use` of the trait's old name also imports this constant, which gives
+/// the warning.
 #[doc(hidden)]
 #[deprecated(note = "the trait was renamed to `CommitProtocol`")]
 #[allow(non_upper_case_globals, reason = "the constant must have the name of the trait")]
@@ -110,12 +113,13 @@ impl<P: CommitProtocol> Simulated for Commit<P> {
         matches!(response, Response::Committed { .. })
     }
 
-    /// After a heal some nodes may stay down, and every transaction that needs one of them is aborted. A single slow client may
-    /// have to ask thirty times until five transactions have committed.
+    /// After a heal some nodes may stay down, and every transaction that needs one of them is aborted. A
+    /// single slow client may have to ask thirty times until five transactions have committed.
     const SERVES_WITHIN: Duration = Duration::from_secs(60);
 
-    /// Property AC5: once all failures are repaired, every participant learns the decision. Until then it holds locks. The coordinator
-    /// must learn the decision, too, or it never answers its client. No other check would notice, as that client has given up by then.
+    /// Property AC5: once all failures are repaired, every participant learns the decision. Until then it
+    /// holds locks. The coordinator must learn the decision, too, or it never answers its client. No other
+    /// check would notice, as that client has given up by then.
     fn unsettled(node: &P) -> Option<String> {
         if let Some((txn, _)) = node.branches().prepared().next() {
             return Some(format!("has voted yes on {txn} and does not know how it ended"));

@@ -1,4 +1,5 @@
-//! Says in plain words what a coordinator or a participant does, where an event's own caption is too terse for a student.
+//! Says in plain words what a coordinator or a participant does, where an event's own caption is too terse
+//! for a student.
 use synod_atomic_commit::CommitEvent;
 use synod_protocol::Step;
 

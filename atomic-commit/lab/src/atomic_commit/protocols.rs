@@ -21,7 +21,8 @@ pub trait CommitProtocol: Protocol<Message: fmt::Display> {
     /// The protocol's coverage goals, which `coverage.rs` detects.
     const SOMETIMES: &'static [&'static str];
 
-    /// Whether a participant in doubt may have to wait for a node that is down. If so, the run summary reports participants in doubt.
+    /// Whether a participant in doubt may have to wait for a node that is down. If so, the run summary
+    /// reports participants in doubt.
     const MAY_BLOCK: bool = true;
 
     /// Returns the defaults of `synod run`.
@@ -35,23 +36,26 @@ pub trait CommitProtocol: Protocol<Message: fmt::Display> {
     /// Returns how many of `nodes` must be up for every client to get a response.
     fn needed(nodes: u32) -> u32;
 
-    /// Returns whether this node is the coordinator of a transaction. By default, that is the node that all calls of the client go to.
+    /// Returns whether this node is the coordinator of a transaction. By default, that is the node that all
+    /// calls of the client go to.
     fn coordinates(&self, id: NodeId, txn: TxnId) -> bool {
         self.config().home(txn.client) == id
     }
 
-    /// Returns an undecided transaction that this node has begun, perhaps before a crash. Returns `None` if such transactions do not
-    /// survive a crash of their coordinator.
+    /// Returns an undecided transaction that this node has begun, perhaps before a crash. Returns `None` if
+    /// such transactions do not survive a crash of their coordinator.
     fn undecided(&self) -> Option<TxnId> {
         None
     }
 
-    /// Returns whether this node knows that all have voted yes, and does not know the decision yet. Only three-phase commit has such a state.
+    /// Returns whether this node knows that all have voted yes, and does not know the decision yet. Only
+    /// three-phase commit has such a state.
     fn has_pre_committed(&self, _txn: TxnId) -> bool {
         false
     }
 
-    /// Returns the span name of a request message. A response has none, even if it goes to a node other than the requester.
+    /// Returns the span name of a request message. A response has none, even if it goes to a node other than
+    /// the requester.
     fn question(message: &Self::Message) -> Option<&'static str> {
         let questions = ["Prepare", "PreCommit", "Commit", "Abort", "Inquire", "AskState"];
         Some(message.kind()).filter(|kind| questions.contains(kind))
@@ -62,8 +66,8 @@ pub trait CommitProtocol: Protocol<Message: fmt::Display> {
         None
     }
 
-    /// Adjusts a seed's random configuration to the protocol's limits. `patience` is the coordinator's timeout for votes, and `doubt` the
-    /// participants' timeout for the decision.
+    /// Adjusts a seed's random configuration to the protocol's limits. `patience` is the coordinator's
+    /// timeout for votes, and `doubt` the participants' timeout for the decision.
     fn drawn_config(config: Config, _draws: &mut Draws) -> Config {
         config
     }
@@ -84,15 +88,17 @@ impl CommitProtocol for TwoPhase {
         "transaction_was_refused_for_a_lock",
     ];
 
-    /// All nodes are needed, because each holds keys that no other node holds, and coordinates the transactions of its own clients.
+    /// All nodes are needed, because each holds keys that no other node holds, and coordinates the
+    /// transactions of its own clients.
     fn needed(nodes: u32) -> u32 {
         nodes
     }
 }
 
 impl CommitProtocol for ThreePhase {
-    /// Three-phase commit assumes a synchronous network: nodes may crash and come back, and a message between two nodes that
-    /// are up arrives in time. Under faults that delay or lose messages its properties are violated.
+    /// Three-phase commit assumes a synchronous network: nodes may crash and come back, and a message between
+    /// two nodes that are up arrives in time. Under faults that delay or lose messages its properties are
+    /// violated.
     const FAULTS: &'static [Fault] = &[Fault::Duplication, Fault::Crash, Fault::Torn, Fault::CrashLoop];
 
     const SOMETIMES: &'static [&'static str] = &[
@@ -108,8 +114,8 @@ impl CommitProtocol for ThreePhase {
         "transaction_was_refused_for_a_lock",
     ];
 
-    /// All nodes are needed. A crash does not block the others, but each node holds keys that no other node holds, and has clients of its
-    /// own.
+    /// All nodes are needed. A crash does not block the others, but each node holds keys that no other node
+    /// holds, and has clients of its own.
     fn needed(nodes: u32) -> u32 {
         nodes
     }
@@ -178,14 +184,15 @@ impl CommitProtocol for PaxosCommit {
         }
     }
 
-    /// The scenario crashes leaders in the middle of their transactions. Other nodes then finish these, which is the purpose of Paxos
-    /// Commit.
+    /// The scenario crashes leaders in the middle of their transactions. Other nodes then finish these, which
+    /// is the purpose of Paxos Commit.
     fn usual() -> RunDefaults {
         let defaults = RunDefaults::following::<Commit<Self>>(include_str!("lost-leaders.toml"));
         RunDefaults { operations: 400, sim_time: Duration::from_secs(15), ..defaults }
     }
 
-    /// Any node may lead a transaction here, whereas the other protocols' lecture crashes the client's home node.
+    /// Any node may lead a transaction here, whereas the other protocols' lecture crashes the client's home
+    /// node.
     const LECTURE: &'static str = include_str!("lecture-paxos-commit.toml");
 
     /// A majority of the acceptors ends every transaction, and so every client is answered.

@@ -7,7 +7,8 @@ use synod_protocol::{Effect, NodeId, Step, StepKind};
 use super::CommitProtocol;
 use crate::film::{Rank, Role, Roles};
 
-/// A node's role in a transaction that it knows to be open. If a node has several, the timeline shows the greatest.
+/// A node's role in a transaction that it knows to be open. If a node has several, the timeline shows the
+/// greatest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum TxnRole {
     /// It has voted yes, and holds its locks.
@@ -40,7 +41,8 @@ impl<N: CommitProtocol> Roles<N> for CommitRoles {
         let parts = self.nodes.entry(id).or_default();
         let view = match &step.what {
             StepKind::Booted { view, .. } => {
-                // After a crash, the node leads no open transaction. Its votes are on its disk, but it may have missed the outcome.
+                // After a crash, the node leads no open transaction. Its votes are on its disk, but it may
+                // have missed the outcome.
                 parts.open.retain(|_, part| *part != TxnRole::Leads);
                 parts.open.values_mut().for_each(|part| *part = TxnRole::InDoubt);
                 view
@@ -103,8 +105,8 @@ impl NodeRoles {
         self.last = Some((txn, how));
     }
 
-    /// Returns the role that the timeline shows. If several transactions are open, one for which the node waits comes first, and then one
-    /// that it leads.
+    /// Returns the role that the timeline shows. If several transactions are open, one for which the node
+    /// waits comes first, and then one that it leads.
     fn role(&self, coordinator_of: impl Fn(TxnId) -> Option<NodeId>) -> Role {
         let Some((txn, part)) = self.open.iter().max_by_key(|(_, part)| **part) else {
             return match self.last {

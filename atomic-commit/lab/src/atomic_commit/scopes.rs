@@ -1,9 +1,11 @@
 //! The model checker's scopes for the three protocols, and the invariants that it checks at each step.
 //!
-//! * A scope is a small cluster that is explored exhaustively, within a `Budget` of faults, timeouts and requests.
+//! * A scope is a small cluster that is explored exhaustively, within a `Budget` of faults, timeouts and
+//!   requests.
 //! * `scripts` lists the requests of each client.
 //! * `fires` selects the timers that may fire.
-//! * `opening` is a fixed sequence of steps before the search. `Call(i, node)` sends the next request of script `i`.
+//! * `opening` is a fixed sequence of steps before the search. `Call(i, node)` sends the next request of
+//!   script `i`.
 //! * `due` makes the network synchronous, and ranks the timers: the lowest fires first.
 //! * `ALWAYS` names the invariants, and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
 use std::collections::BTreeMap;
@@ -26,7 +28,8 @@ fn append(key: u64, value: i64) -> MicroOp {
     MicroOp::Append { key: Key(key), value }
 }
 
-/// Returns a scope whose only client has one transaction, with the first `participants` nodes. The client's home is n2.
+/// Returns a scope whose only client has one transaction, with the first `participants` nodes. The client's
+/// home is n2.
 fn scope<P: CommitProtocol>(
     name: &'static str,
     about: &'static str,
@@ -83,7 +86,8 @@ impl Explored for Commit<ThreePhase> {
     }
 }
 
-/// Orders the timers as in a synchronous network: the coordinator times out first, and then the participants, one after the other.
+/// Orders the timers as in a synchronous network: the coordinator times out first, and then the participants,
+/// one after the other.
 fn due(node: NodeId, timer: &three_phase::Timer) -> u32 {
     match timer {
         three_phase::Timer::Doubt(_) => node.0,
@@ -114,7 +118,8 @@ impl Explored for Commit<PaxosCommit> {
     }
 }
 
-/// The history variables of Paxos Commit. They stay empty for the other protocols. The history checker covers the responses to clients.
+/// The history variables of Paxos Commit. They stay empty for the other protocols. The history checker covers
+/// the responses to clients.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Memory {
     /// The node that began each transaction, if that is not its client's home node.
@@ -169,7 +174,8 @@ impl<P: CommitProtocol> Watch<P> for Memory {
         let is_up = |id| id == moment.node || moment.others().any(|(other, _)| other == id);
         // Count the votes that this node has accepted, and check that no participant has two chosen votes.
         self.tally.follow(moment.node, after, is_up)?;
-        // A fact is a vote or a decision that an effect shows. Each decision must fit the state of every live node.
+        // A fact is a vote or a decision that an effect shows. Each decision must fit the state of every live
+        // node.
         for fact in moment.effects.iter().filter_map(P::fact) {
             let participants = participants_of(moment, fact.txn());
             for (id, node) in moment.others().chain([(moment.node, after)]) {
@@ -221,8 +227,8 @@ fn has_committed_before<P: Protocol>(one: &P, other: &P) -> bool {
     closed.any(|(txn, close)| close.decision() == Decision::Commit && other.branches().branch(txn).is_some())
 }
 
-/// Returns the participants of a transaction. They are known as long as one of them is up that has voted yes and does not know the
-/// decision.
+/// Returns the participants of a transaction. They are known as long as one of them is up that has voted yes
+/// and does not know the decision.
 fn participants_of<P: Protocol>(moment: &Moment<'_, P>, txn: TxnId) -> Vec<NodeId> {
     let knows = |node: &P| node.branches().branch(txn).map(|branch| branch.participants.to_vec());
     let own = moment.before.and_then(knows);
@@ -230,7 +236,8 @@ fn participants_of<P: Protocol>(moment: &Moment<'_, P>, txn: TxnId) -> Vec<NodeI
 }
 
 impl Memory {
-    /// Records the stepping node as the coordinator of `txn`. The home node is the default, and needs no entry.
+    /// Records the stepping node as the coordinator of `txn`. The home node is the default, and needs no
+    /// entry.
     fn began<P: Protocol>(&mut self, moment: &Moment<'_, P>, txn: TxnId) {
         match moment.node == moment.after.config().home(txn.client) {
             true => self.began.remove(&txn),

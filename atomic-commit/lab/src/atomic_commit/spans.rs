@@ -1,5 +1,5 @@
-//! Assigns the steps and messages of atomic commit to Jaeger traces. There is a trace for each transaction: that of the call which asked
-//! for it.
+//! Assigns the steps and messages of atomic commit to Jaeger traces. There is a trace for each transaction:
+//! that of the call which asked for it.
 //!
 //! * A `Milestone` records an event on a trace's root span.
 //! * `question` names the span of a request message.

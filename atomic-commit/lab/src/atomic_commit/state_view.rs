@@ -13,7 +13,8 @@ use crate::{
 /// Shows a node's own votes, and the votes that it has collected for the transaction that it led last.
 #[derive(Debug, Default)]
 pub(super) struct Votes {
-    /// A coordinator forgets the votes when it decides, just when a class wants to look at them. So they are kept here.
+    /// A coordinator forgets the votes when it decides, just when a class wants to look at them. So they are
+    /// kept here.
     tallies: BTreeMap<NodeId, Tally>,
 }
 

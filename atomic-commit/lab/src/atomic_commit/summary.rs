@@ -1,7 +1,8 @@
-//! The run summary of atomic commit: which participants are in doubt, and who ends the transactions of a node that is down.
+//! The run summary of atomic commit: which participants are in doubt, and who ends the transactions of a node
+//! that is down.
 //!
-//! `tell` turns an event into a line of the summary, if it deserves one. A `major` note is always printed, and a `detail` only with
-//! `--verbose`. A transaction's leader is the node that began it.
+//! `tell` turns an event into a line of the summary, if it deserves one. A `major` note is always printed,
+//! and a `detail` only with `--verbose`. A transaction's leader is the node that began it.
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Map, Value, json};
@@ -33,10 +34,11 @@ pub(super) struct CommitSummary {
     down: BTreeSet<NodeId>,
     /// Transactions that other nodes ended while the one that began them was down.
     ended_without: BTreeSet<TxnId>,
-    /// The leaders of `ended_without` that are still down, until no live node holds locks for their transactions.
+    /// The leaders of `ended_without` that are still down, until no live node holds locks for their
+    /// transactions.
     absent_leaders: BTreeSet<NodeId>,
-    /// The transactions whose end must be reported, because an earlier line said that this node is in doubt about them or took them over.
-    /// The value is the phrase that refers to that line.
+    /// The transactions whose end must be reported, because an earlier line said that this node is in doubt
+    /// about them or took them over. The value is the phrase that refers to that line.
     pending_endings: BTreeMap<(TxnId, NodeId), String>,
 }
 
@@ -54,7 +56,8 @@ impl<N: CommitProtocol> Summary<N> for CommitSummary {
             StepKind::Booted { .. } => {
                 self.down.remove(&id);
                 self.absent_leaders.remove(&id);
-                // Forget the yes votes that the crash lost. They had not reached the disk, so they were never sent.
+                // Forget the yes votes that the crash lost. They had not reached the disk, so they were never
+                // sent.
                 let has = |txn| nodes.get(id).is_some_and(|node| node.branches().branch(txn).is_some());
                 self.prepared.retain(|(txn, by)| *by != id || has(*txn));
             }
@@ -98,7 +101,8 @@ impl<N: CommitProtocol> Summary<N> for CommitSummary {
 }
 
 impl CommitSummary {
-    /// Updates the counts, and returns the event's line. Being in doubt is highlighted only if the protocol `may_block`.
+    /// Updates the counts, and returns the event's line. Being in doubt is highlighted only if the protocol
+    /// `may_block`.
     fn line(&mut self, node: NodeId, event: &CommitEvent, mut note: Note, may_block: bool) -> Option<Line> {
         match *event {
             CommitEvent::Began { txn, .. } => {
@@ -166,7 +170,8 @@ impl CommitSummary {
         Some(Line::new(format!("{node} ends {txn}, {how}: it {}", decision.in_past())))
     }
 
-    /// Returns the line for the end of a transaction, if an earlier line reported that it was open at this node.
+    /// Returns the line for the end of a transaction, if an earlier line reported that it was open at this
+    /// node.
     fn ending(&mut self, node: NodeId, txn: TxnId, decision: Decision) -> Option<Line> {
         let how = self.pending_endings.remove(&(txn, node))?;
         Some(Line::ending(format!("{txn}, {how}, {}", decision.in_past())))

@@ -1,7 +1,8 @@
 //! Compares each answer of a resource with what its earlier calls imply.
 //!
-//! If every resource is serializable in the order of its commits, then atomic commit makes the whole history serializable (commitment
-//! ordering, Raz 1992). So each resource is checked alone, and no search over the clients' history is needed.
+//! If every resource is serializable in the order of its commits, then atomic commit makes the whole history
+//! serializable (commitment ordering, Raz 1992). So each resource is checked alone, and no search over the
+//! clients' history is needed.
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
@@ -31,7 +32,8 @@ pub(super) struct Checked<R: Workload> {
     prepared: BTreeMap<TxnId, Option<Promise<R>>>,
     /// This transaction's `prepare` has failed, and the next `in_doubt` tells whether it took effect.
     failed: Option<TxnId>,
-    /// The highest id of each client that the resource has seen. A resource may refuse an id that comes again.
+    /// The highest id of each client that the resource has seen. A resource may refuse an id that comes
+    /// again.
     highest: BTreeMap<ClientId, TxnId>,
     violation: Option<(Property, String)>,
 }

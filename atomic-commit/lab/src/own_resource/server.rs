@@ -1,7 +1,7 @@
 //! A manager and its resource as one simulated node.
 //!
-//! Each call of the resource becomes a record, ahead of the manager's records of the same step. A crash can therefore keep the call and
-//! lose the manager's record of it, as with two real disks.
+//! Each call of the resource becomes a record, ahead of the manager's records of the same step. A crash can
+//! therefore keep the call and lose the manager's record of it, as with two real disks.
 use std::{collections::BTreeMap, fmt, time::Duration};
 
 use serde::{Deserialize, Serialize};
@@ -19,7 +19,8 @@ use super::{Workload, checked::Checked};
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Server<P, R: Workload>(Manager<P, Faulty<R>>);
 
-/// Crashes of the resource are timers, so that every harness can schedule and shrink them. Each timer fires once after a boot.
+/// Crashes of the resource are timers, so that every harness can schedule and shrink them. Each timer fires
+/// once after a boot.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Timer<T> {

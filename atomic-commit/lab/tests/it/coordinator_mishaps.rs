@@ -71,7 +71,8 @@ fn two_logs_leave_each_other_alone() {
     assert_ended(&databases, 2, true);
 }
 
-/// Leaves a commit prepared at west, runs transactions with another database in its place, and starts with the right one.
+/// Leaves a commit prepared at west, runs transactions with another database in its place, and starts with
+/// the right one.
 fn after_a_wrong_address(
     folder: &TempDir,
     databases: &[Database],
@@ -200,7 +201,8 @@ fn a_lost_commit_is_reported_until_it_is_accepted() {
     commit(&mut start(&folder, &databases), 2);
 }
 
-/// Two logs and their copies take turns, with errors and kills at any call, and with starts on wrong addresses.
+/// Two logs and their copies take turns, with errors and kills at any call, and with starts on wrong
+/// addresses.
 fn check_random_mishaps(seed: u64) -> usize {
     let mut draws = Draws::new(seed, Site::Workload, 0, 0);
     let databases = if draws.below(2) == 0 { with_journals() } else { Default::default() };

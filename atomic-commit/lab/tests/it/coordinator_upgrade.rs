@@ -1,4 +1,5 @@
-//! The coordinator on logs that release `80bb256` wrote, which are stored without most of the zeros at their ends.
+//! The coordinator on logs that release `80bb256` wrote, which are stored without most of the zeros at their
+//! ends.
 //!
 //! In each log, transaction 1 has finished, and west still has transaction 2 prepared.
 //!

@@ -1,4 +1,5 @@
-//! A resource that outlives its manager, fails when it is told to, and asserts the rules that `Resource` promises it.
+//! A resource that outlives its manager, fails when it is told to, and asserts the rules that `Resource`
+//! promises it.
 use std::{
     cell::RefCell,
     collections::{BTreeMap, VecDeque},

@@ -1,8 +1,8 @@
 //! Two-phase commit, three-phase commit and Paxos Commit under the simulator and the model checker.
 //!
-//! A sweep simulates many seeds with random faults. Its goals are rare situations that some seed must reach. A scope is a small cluster
-//! that the model checker explores exhaustively. The files in `scopes/` pin the expected state counts. stateright is an independent model
-//! checker, which must agree.
+//! A sweep simulates many seeds with random faults. Its goals are rare situations that some seed must reach.
+//! A scope is a small cluster that the model checker explores exhaustively. The files in `scopes/` pin the
+//! expected state counts. stateright is an independent model checker, which must agree.
 use synod_atomic_commit::{paxos_commit::PaxosCommit, three_phase::ThreePhase, two_phase::TwoPhase};
 use synod_atomic_commit_lab::atomic_commit::Commit;
 use synod_lab_checks as checks;
@@ -87,7 +87,8 @@ fn the_smallest_scope_of_paxos_commit_holds() {
     checks::smallest_scope_holds::<Commit<PaxosCommit>>(include_str!("../../scopes/paxos-commit.toml"));
 }
 
-/// The search finds the classic counterexample by itself: one side pre-commits and commits, and the other aborts.
+/// The search finds the classic counterexample by itself: one side pre-commits and commits, and the other
+/// aborts.
 #[test]
 #[ignore = "slow"]
 fn a_partition_breaks_three_phase_commit() {

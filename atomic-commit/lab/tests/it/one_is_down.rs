@@ -1,4 +1,5 @@
-//! While a participant stays down, the rate of messages to it must not grow with the number of transactions that it has missed.
+//! While a participant stays down, the rate of messages to it must not grow with the number of transactions
+//! that it has missed.
 use std::time::Duration;
 
 use synod_atomic_commit::{paxos_commit::PaxosCommit, three_phase::ThreePhase, two_phase::TwoPhase};
@@ -25,8 +26,8 @@ impl<N: Node> Observer<N> for Sent {
     }
 }
 
-/// Runs five nodes under constant load, with one down for a minute. The last ten seconds must see less than 25 % more messages to it than
-/// the first ten.
+/// Runs five nodes under constant load, with one down for a minute. The last ten seconds must see less than
+/// 25 % more messages to it than the first ten.
 fn costs_the_same_at_the_end<P: CommitProtocol>() {
     let windows = 6;
     let crash = Action::new(Fault::Crash, SECOND * 60..SECOND * 60).who(Who::Node(DOWN));

@@ -1,6 +1,7 @@
 //! A transaction is one trace: its prepares, votes and decisions are spans under the client's request.
 //!
-//! `spans(seed, &size(nodes, calls, seconds), faults)` simulates a run, and returns its Jaeger spans and its outcome.
+//! `spans(seed, &size(nodes, calls, seconds), faults)` simulates a run, and returns its Jaeger spans and its
+//! outcome.
 use std::collections::{BTreeMap, BTreeSet};
 
 use synod_atomic_commit::{

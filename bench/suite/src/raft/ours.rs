@@ -1,10 +1,10 @@
 //! Synod's servers with `Settings::new`: sessions, early sends, limits and snapshots are on.
 //!
-//! Each outstanding call needs a client with a session. With thousands of them, searching the sessions and writing them into each
-//! snapshot take much of the time; raft-rs leaves that work to its user.
+//! Each outstanding call needs a client with a session. With thousands of them, searching the sessions and
+//! writing them into each snapshot take much of the time; raft-rs leaves that work to its user.
 //!
-//! An early send leaves without waiting for the sender's fsync. Time stands still here: a timer fires only if its delay is zero, or if
-//! the benchmark fires it.
+//! An early send leaves without waiting for the sender's fsync. Time stands still here: a timer fires only if
+//! its delay is zero, or if the benchmark fires it.
 use std::{collections::VecDeque, hint::black_box};
 
 use synod_protocol::{Caller, ClientId, Durable, Effect, Effects, Input, NodeId, Time};

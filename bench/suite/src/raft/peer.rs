@@ -1,6 +1,7 @@
 //! raft-rs with `MemStorage`, batched appends, messages of any size, and no logging.
 //!
-//! raft-rs has no sessions, and its log is cut without a snapshot. A server takes all messages that wait before it makes one `Ready`.
+//! raft-rs has no sessions, and its log is cut without a snapshot. A server takes all messages that wait
+//! before it makes one `Ready`.
 use std::hint::black_box;
 
 use raft::{
@@ -67,8 +68,8 @@ impl<const LAZY_COMMIT: bool> Cluster for Servers<LAZY_COMMIT> {
         let logger = slog::Logger::root(slog::Discard, slog::o!());
         let servers = [1, 2, 3].map(|id| {
             let config = Config {
-                // The default is one entry a message. With any limit, `MemStorage` copies the whole rest of the log for each
-                // message, which makes a catch-up several times slower.
+                // The default is one entry a message. With any limit, `MemStorage` copies the whole rest of
+                // the log for each message, which makes a catch-up several times slower.
                 max_size_per_msg: raft::NO_LIMIT,
                 batch_append: true,
                 skip_bcast_commit: LAZY_COMMIT,

@@ -69,8 +69,8 @@ pub fn calm() -> Config {
     config
 }
 
-/// The simulator draws loss, duplication, long delays and clock drift for each message. Loss and duplication are so unlikely that
-/// they never happen, because they would change the number of messages.
+/// The simulator draws loss, duplication, long delays and clock drift for each message. Loss and duplication
+/// are so unlikely that they never happen, because they would change the number of messages.
 pub fn rough() -> Config {
     let mut config = calm().with_faults(&[Fault::Delay, Fault::Clock]);
     config.network.loss = 1e-12;

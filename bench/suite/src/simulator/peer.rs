@@ -1,6 +1,7 @@
 //! This module runs the simulator's benchmark workloads on turmoil, over UDP.
 //!
-//! A ball is a message that its receiver sends straight back. `MESSAGES` allows for `FLIGHTS` deliveries of each ball.
+//! A ball is a message that its receiver sends straight back. `MESSAGES` allows for `FLIGHTS` deliveries of
+//! each ball.
 use std::{cell::Cell, net::Ipv4Addr, rc::Rc, time::Duration};
 
 use turmoil::{Builder, Result, Sim, net::UdpSocket};
@@ -26,7 +27,8 @@ fn name(node: u32) -> String {
     format!("n{node}")
 }
 
-/// Five nodes throw 24 bytes back and forth, with twenty balls in the air. Returns the number of delivered messages.
+/// Five nodes throw 24 bytes back and forth, with twenty balls in the air. Returns the number of delivered
+/// messages.
 pub fn echo() -> Result<u64> {
     let lasts = MS(100 * FLIGHTS);
     let mut sim = sim(MS(1), lasts);

@@ -1,4 +1,5 @@
-//! Adapts Synod's text CRDT to the benchmark's traits: `Editor` for local edits, and `Replica` for exchanging them.
+//! Adapts Synod's text CRDT to the benchmark's traits: `Editor` for local edits, and `Replica` for exchanging
+//! them.
 use synod_text::{ProcessId, Text, decode, encode};
 
 use super::{Editor, Replica, traces::Edit};

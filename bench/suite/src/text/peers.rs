@@ -1,5 +1,6 @@
-//! Adapts the text CRDTs of diamond-types (`ListCRDT`) and yrs to the benchmark's traits. `edit_and_tell` makes an edit and returns the
-//! message for other replicas, and `hear` applies such a message. The `0` in calls of diamond-types is the id of its only agent.
+//! Adapts the text CRDTs of diamond-types (`ListCRDT`) and yrs to the benchmark's traits. `edit_and_tell`
+//! makes an edit and returns the message for other replicas, and `hear` applies such a message. The `0` in
+//! calls of diamond-types is the id of its only agent.
 use diamond_types::list::{ListCRDT, encoding::ENCODE_FULL};
 use yrs::{Doc, GetString, ReadTxn, StateVector, Text, TextRef, Transact, Update, updates::decoder::Decode};
 

@@ -19,13 +19,15 @@ pub const CONCURRENT: (&str, usize) = ("friendsforever", 26_078);
 const REMEDY: &str = "copy automerge-paper.json.gz, sveltecomponent.json.gz and the concurrent friendsforever.json.gz \
     from github.com/josephg/editing-traces into one folder, and set SYNOD_TRACES to it";
 
-/// Returns the folder of the recorded traces, or says how to get them. Ends the process if the folder lacks one.
+/// Returns the folder of the recorded traces, or says how to get them. Ends the process if the folder lacks
+/// one.
 pub fn folder() -> Option<PathBuf> {
     let Some(folder) = env::var_os("SYNOD_TRACES").filter(|folder| !folder.is_empty()) else {
         eprintln!("skipping the text benchmarks on recorded edits: {REMEDY}");
         return None;
     };
-    // Cargo starts a benchmark in the folder of its package, but the user gives a path from the top of the repository.
+    // Cargo starts a benchmark in the folder of its package, but the user gives a path from the top of the
+    // repository.
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2)?.join(folder);
     for (name, _) in SEQUENTIAL.into_iter().chain([CONCURRENT]) {
         open(&folder, name);
@@ -89,7 +91,8 @@ impl Trace {
         self.txns.iter().flat_map(|transaction| &transaction.patches)
     }
 
-    /// Replays the two authors, who receive each other's edits as they did in the recording. Returns their messages in causal order.
+    /// Replays the two authors, who receive each other's edits as they did in the recording. Returns their
+    /// messages in causal order.
     pub fn messages<R: Replica>(&self) -> Vec<Vec<u8>> {
         let mut authors = [R::new(1), R::new(2)];
         let mut messages: Vec<Vec<u8>> = Vec::new();
@@ -120,8 +123,8 @@ pub const LETTERS: usize = 100_000;
 
 type Generate = fn() -> Trace;
 
-/// These edits are hard for a text that stores neighbouring characters as one run. At random positions no two letters form a run,
-/// so each is an item of its own in the order, in the tree and in the history.
+/// These edits are hard for a text that stores neighbouring characters as one run. At random positions no two
+/// letters form a run, so each is an item of its own in the order, in the tree and in the history.
 pub const WORST_CASES: [(&str, Generate); 3] = [
     ("prepend", || Trace::of((0..LETTERS).map(|n| letter(0, n)))),
     ("backspace", || {

@@ -24,8 +24,8 @@ impl Conforms for Broadcast {
         vec![("Server", json!(names(nodes))), ("Guarantee", json!(config.guarantee))]
     }
 
-    /// The arguments of an action are in the effect after its event: the record of a delivery, or the packet that passes messages
-    /// on.
+    /// The arguments of an action are in the effect after its event: the record of a delivery, or the packet
+    /// that passes messages on.
     fn actions(done: &Done<'_, BroadcastNode>) -> Vec<(usize, Json)> {
         let mut actions = Vec::new();
         for (at, effect) in done.effects.iter().enumerate() {
@@ -65,7 +65,8 @@ impl Conforms for Broadcast {
     }
 }
 
-/// Checks records and replies against the clients' requests. The spec identifies messages only by their clocks.
+/// Checks records and replies against the clients' requests. The spec identifies messages only by their
+/// clocks.
 #[derive(Default)]
 struct Bodies(BTreeMap<Dot, u64>);
 
@@ -94,7 +95,8 @@ impl Judge<BroadcastNode> for Bodies {
     }
 }
 
-/// Converts a message for the spec: its sender, and how many messages of each server precede it, itself included. Counts of 0 are omitted.
+/// Converts a message for the spec: its sender, and how many messages of each server precede it, itself
+/// included. Counts of 0 are omitted.
 fn to_spec(message: &CausalMessage<u64>) -> Json {
     let server = |process: ProcessId| format!("n{}", process.0);
     let clock = message.clock.iter().map(|(process, counter)| (server(process), json!(counter)));

@@ -1,5 +1,5 @@
-//! Broadcast in a group, with the guarantee that `node.guarantee` names. The algorithm is the crate `synod-broadcast`. This module connects
-//! it to the harnesses.
+//! Broadcast in a group, with the guarantee that `node.guarantee` names. The algorithm is the crate
+//! `synod-broadcast`. This module connects it to the harnesses.
 //!
 //! | file | contents |
 //! |---|---|
@@ -65,7 +65,8 @@ impl Algorithm for Broadcast {
 }
 
 impl Simulated for Broadcast {
-    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, and `narrator` Jaeger traces.
+    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, and `narrator`
+    // Jaeger traces.
     crate::forward! {
         sometimes: coverage::BroadcastCoverage::default(),
         predicates: coverage::predicates(),

@@ -1,8 +1,9 @@
 //! The model checker's scopes for broadcast, and the invariants that it checks at each step.
 //!
-//! A scope is a small cluster whose executions are all explored, within a `Budget` of faults, timers and requests. Its `opening` is a
-//! fixed sequence of steps before the search. `scripts` lists each client's requests, and `Opening::Call(i, node)` sends the next one of
-//! script `i`. `ALWAYS` names the invariants, and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
+//! A scope is a small cluster whose executions are all explored, within a `Budget` of faults, timers and
+//! requests. Its `opening` is a fixed sequence of steps before the search. `scripts` lists each client's
+//! requests, and `Opening::Call(i, node)` sends the next one of script `i`. `ALWAYS` names the invariants,
+//! and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
 use synod_broadcast::{BroadcastEvent, Config, Guarantee, History};
 use synod_model_check::{Budget, Moment, Opening, Scope, Seen, Watch};
 use synod_protocol::{Algorithm as _, Effect, NodeId, Violation};
@@ -25,7 +26,8 @@ impl Explored for Broadcast {
     }
 }
 
-/// One server has sent a message, another has it and has sent one of its own; it may send a second one. The third has nothing yet.
+/// One server has sent a message, another has it and has sent one of its own; it may send a second one. The
+/// third has nothing yet.
 fn reply_scope(name: &'static str, guarantee: Guarantee, budget: Budget) -> Scope<BroadcastNode> {
     let config = Config { guarantee, ..Broadcast::config(3) };
     let about = match guarantee {

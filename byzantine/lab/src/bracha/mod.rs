@@ -1,4 +1,5 @@
-//! Bracha's reliable broadcast. The algorithm is in the crate `synod-byzantine`; this module connects it to the harnesses.
+//! Bracha's reliable broadcast. The algorithm is in the crate `synod-byzantine`; this module connects it to
+//! the harnesses.
 //!
 //! A twin is a second copy of a Byzantine node with the same identity, so the pair can equivocate.
 use std::time::Duration;
@@ -54,7 +55,8 @@ impl Algorithm for Bracha {
 }
 
 impl Simulated for Bracha {
-    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, and `narrator` Jaeger traces.
+    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, and `narrator`
+    // Jaeger traces.
     crate::forward! {
         invariants: Watch::<u64>::default(),
         properties: watch::PROPERTIES,
@@ -76,8 +78,8 @@ impl Simulated for Bracha {
         *request = number(request.cast_signed()).cast_unsigned();
     }
 
-    /// Checks Totality: all correct nodes deliver what one of them delivers. The liveness check covers Validity, because a sender answers
-    /// only when it has delivered.
+    /// Checks Totality: all correct nodes deliver what one of them delivers. The liveness check covers
+    /// Validity, because a sender answers only when it has delivered.
     fn disagreement() -> Option<Disagreement<BrachaNode>> {
         Some(|nodes| watch::lacking(&nodes.iter().map(|(_, node)| node).collect::<Vec<_>>()))
     }

@@ -1,11 +1,12 @@
 //! The scopes of the model checker, and the properties that it checks.
 //!
-//! A scope is a small cluster whose executions are all explored, within a `Budget` of faults, timers and requests. Its `opening` is a
-//! fixed sequence of steps before the search. `scripts` lists each client's requests, and `Opening::Call(i, node)` sends the next one of
-//! script `i`. `ALWAYS` names the invariants, and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
+//! A scope is a small cluster whose executions are all explored, within a `Budget` of faults, timers and
+//! requests. Its `opening` is a fixed sequence of steps before the search. `scripts` lists each client's
+//! requests, and `Opening::Call(i, node)` sends the next one of script `i`. `ALWAYS` names the invariants,
+//! and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
 //!
-//! A twin is a second copy of a Byzantine node with the same identity, so the pair can equivocate. The cluster has four nodes, so the
-//! twins of n1 and n2 run as nodes 5 and 6.
+//! A twin is a second copy of a Byzantine node with the same identity, so the pair can equivocate. The
+//! cluster has four nodes, so the twins of n1 and n2 run as nodes 5 and 6.
 use synod_byzantine::bracha::{BrachaEvent, Config, watch};
 use synod_model_check::{Budget, Moment, Opening, Scope, Search, Seen, Watch};
 use synod_protocol::{NodeId, Violation, liars::Liars};
@@ -17,7 +18,8 @@ impl Explored for Bracha {
     type Memory = Memory;
 
     fn scopes() -> Vec<Scope<BrachaNode>> {
-        // The nodes in `ids` get twins. Those in `talk_to_twins` talk to the twins, and the other correct nodes to the originals.
+        // The nodes in `ids` get twins. Those in `talk_to_twins` talk to the twins, and the other correct
+        // nodes to the originals.
         let twins = |ids: &[u32], talk_to_twins: &[u32]| {
             Liars::with_twins(4, &nodes(ids)).split(&nodes(talk_to_twins))
         };
@@ -66,7 +68,8 @@ const TOTALITY: &str = "Totality";
 const ALL: &str = "all correct nodes deliver";
 const OTHER_VALUE: &str = "a node delivers another value than it echoed";
 
-/// Remembers whether a node has crashed. The safety properties need no other history, because the nodes' logs contain it.
+/// Remembers whether a node has crashed. The safety properties need no other history, because the nodes' logs
+/// contain it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Memory {
     /// Some node has taken a step, so every later boot follows a crash.
@@ -103,7 +106,8 @@ impl Watch<BrachaNode> for Memory {
         Ok(())
     }
 
-    /// A crash loses votes, which only a timer brings back. Totality is therefore checked only in runs without crashes.
+    /// A crash loses votes, which only a timer brings back. Totality is therefore checked only in runs
+    /// without crashes.
     fn settled(&self, nodes: &mut dyn Iterator<Item = &BrachaNode>) -> Result<(), Violation> {
         let lacking = watch::lacking(&nodes.collect::<Vec<_>>()).filter(|_| !self.has_crashed);
         lacking.map_or(Ok(()), |message| Err(Violation::new(TOTALITY, message)))

@@ -1,8 +1,8 @@
 //! Turns the steps of correct replicas into actions of `tla/pbft/PbftTrace.tla`.
 //!
-//! An action is a JSON object. `votes` and `asks` hold the votes and view changes that it sends, and `{"$set": [...]}` encodes a TLA+
-//! set. `Look` is a placeholder action for what a step sends before its first event. `Seats` numbers the replicas from 0, and `Null` is
-//! the digest of the empty batch.
+//! An action is a JSON object. `votes` and `asks` hold the votes and view changes that it sends, and
+//! `{"$set": [...]}` encodes a TLA+ set. `Look` is a placeholder action for what a step sends before its
+//! first event. `Seats` numbers the replicas from 0, and `Null` is the digest of the empty batch.
 use serde_json::{Value as Json, json};
 use synod_byzantine::pbft::{self, Config, Event, Message, Phase, Record, Signed, View, ViewChange, Vote};
 use synod_kv::Store;

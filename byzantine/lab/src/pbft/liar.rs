@@ -2,8 +2,8 @@
 //!
 //! Each part of a message is usually valid, so that most messages pass all but one of the receiver's checks.
 //!
-//! A liar is a Byzantine replica. `Draws` is a seeded random generator: `strategy` gives the same values throughout a run, and `draws`
-//! depends on the message.
+//! A liar is a Byzantine replica. `Draws` is a seeded random generator: `strategy` gives the same values
+//! throughout a run, and `draws` depends on the message.
 use synod_byzantine::pbft::{
     Batch, Certificate, Certified, Message, NewView, Phase, Request, Signed, Statement, ViewChange, Vote,
     digest, pre_prepares,
@@ -14,13 +14,15 @@ use synod_simulator::Draws;
 
 use crate::Parts;
 
-/// A message is made from this many of the latest messages, and as many from some earlier time. So its cost does not grow with the run.
+/// A message is made from this many of the latest messages, and as many from some earlier time. So its cost
+/// does not grow with the run.
 const HISTORY_WINDOW: usize = 400;
 
 type Change = Shared<Signed<ViewChange<Store>>>;
 
-/// Returns a replacement for `original`, the message that correct code would send, or `None` to leave it alone. A quarter of the liars
-/// censor clients. The others replace messages at a fixed rate, using those that they have sent or received (`seen`).
+/// Returns a replacement for `original`, the message that correct code would send, or `None` to leave it
+/// alone. A quarter of the liars censor clients. The others replace messages at a fixed rate, using those
+/// that they have sent or received (`seen`).
 pub(super) fn composed(parts: Parts<'_, Message<Store>>) -> Option<Message<Store>> {
     let Parts { liar, original, seen, sign, mut strategy, mut draws, .. } = parts;
     let censors = strategy.chance(0.25);
@@ -86,8 +88,8 @@ fn recent<T: Copy>(parts: &[T], draws: &mut Draws) -> Option<T> {
 }
 
 impl Liar<'_> {
-    /// Builds a message of a random kind. A `NewView` or a `PrePrepare` is more likely to be replaced by one of its own kind. Returns
-    /// `None` if the needed parts are unknown.
+    /// Builds a message of a random kind. A `NewView` or a `PrePrepare` is more likely to be replaced by one
+    /// of its own kind. Returns `None` if the needed parts are unknown.
     fn any_message(&mut self, original: &Message<Store>) -> Option<Message<Store>> {
         let last = self.known.batches.last()?.0;
         let view = self.known.changes.iter().map(|it| it.body.view).fold(last.view, u64::max);
@@ -120,7 +122,8 @@ impl Liar<'_> {
         Message::PrePrepare(self.signed(Vote { digest: digest(&batch), ..vote }), batch)
     }
 
-    /// Sorts the parts of a proof by their signers, and sometimes drops some of them or puts the liar's own in their place.
+    /// Sorts the parts of a proof by their signers, and sometimes drops some of them or puts the liar's own
+    /// in their place.
     fn proof<T: Clone>(&mut self, mut parts: Vec<T>, own: T, signer: fn(&T) -> NodeId) -> Vec<T> {
         parts.insert(0, own.clone());
         parts.sort_by_key(signer);
@@ -128,14 +131,16 @@ impl Liar<'_> {
         if self.draws.chance(0.4) {
             self.draws.shuffle(&mut parts);
             parts.truncate(self.draws.below(parts.len() as u64) as usize);
-            // Three copies of the liar's own part may fool a receiver that counts parts instead of distinct signers.
+            // Three copies of the liar's own part may fool a receiver that counts parts instead of distinct
+            // signers.
             parts.extend(vec![own; self.draws.below(2) as usize * 3]);
             parts.sort_by_key(signer);
         }
         parts
     }
 
-    /// Builds a certificate from the known signatures on `vote` and the liar's own. It may fall short of a quorum.
+    /// Builds a certificate from the known signatures on `vote` and the liar's own. It may fall short of a
+    /// quorum.
     fn certificate(&mut self, vote: Vote) -> Certificate {
         let cast = self.known.votes.iter().filter(|it| it.0 == vote).map(|it| (it.1, it.2.clone())).collect();
         let own = (self.id, self.signed(vote).signature);

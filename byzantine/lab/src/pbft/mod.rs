@@ -2,7 +2,8 @@
 //!
 //! A cluster of n nodes has n − 1 replicas, and the last node is the clients' gateway.
 //!
-//! The gateway is trusted: it signs requests, and counts the replicas' replies. A liar is a Byzantine replica.
+//! The gateway is trusted: it signs requests, and counts the replicas' replies. A liar is a Byzantine
+//! replica.
 use std::time::Duration;
 
 use synod_byzantine::pbft::{self, Config, Event, Message, Watch};
@@ -64,8 +65,9 @@ impl Algorithm for Pbft {
 }
 
 impl Simulated for Pbft {
-    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a node's rows in the timeline,
-    // `narrator` Jaeger traces, `promise` the check of the clients' history, and `typed` the parser of requests.
+    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a
+    // node's rows in the timeline, `narrator` Jaeger traces, `promise` the check of the clients' history, and
+    // `typed` the parser of requests.
     crate::forward! {
         request: key_value::command,
         load: key_value::read_load,
@@ -133,7 +135,8 @@ impl Simulated for Pbft {
         node.replica().is_some_and(pbft::Replica::is_primary)
     }
 
-    /// Clients that give up soon and call again must not keep a faulty primary in office, so their load goes on after the faults.
+    /// Clients that give up soon and call again must not keep a faulty primary in office, so their load goes
+    /// on after the faults.
     fn drawn_load(_: u32, draws: &mut Draws) -> crate::load::WorkloadParams {
         let mut params = key_value::drawn_with_deadlines(draws);
         if params.contains_key("client.keeps_id") {
@@ -142,7 +145,8 @@ impl Simulated for Pbft {
         params
     }
 
-    /// Small windows and frequent checkpoints make replicas fall behind, and small pieces make state transfer long.
+    /// Small windows and frequent checkpoints make replicas fall behind, and small pieces make state transfer
+    /// long.
     fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
         let mut pick = |among: [u64; 3]| among[draws.below(3) as usize];
         let checkpoint_every = pick([2, 5, 16]);
@@ -195,7 +199,8 @@ impl Simulated for Pbft {
     /// The demonstration scenario of `--lecture`.
     const LECTURE: &'static str = include_str!("lecture.toml");
 
-    /// The default size of `synod run`. Each batch takes two rounds of messages from all to all, so a minute of them makes a large trace.
+    /// The default size of `synod run`. Each batch takes two rounds of messages from all to all, so a minute
+    /// of them makes a large trace.
     fn usual() -> RunDefaults {
         RunDefaults { operations: 400, sim_time: Duration::from_secs(15), ..RunDefaults::default() }
     }

@@ -1,4 +1,5 @@
-//! Says in plain words what a replica or a gateway does, where an event's own caption is too terse for a student.
+//! Says in plain words what a replica or a gateway does, where an event's own caption is too terse for a
+//! student.
 use synod_byzantine::pbft::Event;
 use synod_protocol::Step;
 

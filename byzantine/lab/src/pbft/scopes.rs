@@ -1,9 +1,10 @@
 //! The model checker's scopes for PBFT. Both have four replicas, of which the first primary, n1, has a twin.
 //!
-//! A twin is a second copy of a Byzantine node with the same identity, so the pair can equivocate. A scope is a small cluster whose
-//! executions are all explored, within a `Budget` of faults, timers and requests. Its `opening` is a fixed sequence of steps before the
-//! search. `scripts` lists each client's requests, and `Opening::Call(i, node)` sends the next one of script `i`. `ALWAYS` names the
-//! invariants, and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
+//! A twin is a second copy of a Byzantine node with the same identity, so the pair can equivocate. A scope is
+//! a small cluster whose executions are all explored, within a `Budget` of faults, timers and requests. Its
+//! `opening` is a fixed sequence of steps before the search. `scripts` lists each client's requests, and
+//! `Opening::Call(i, node)` sends the next one of script `i`. `ALWAYS` names the invariants, and `SOMETIMES`
+//! the coverage goals, which `seen.see` marks as reached.
 use synod_byzantine::pbft::{Config, Event, Facts, PROPERTIES, Timer};
 use synod_kv::{Command, Value};
 use synod_model_check::{Budget, Moment, Opening, Scope, Seen, Watch};
@@ -32,7 +33,8 @@ fn put(value: i64) -> Vec<Command> {
     vec![Command::Put { key: 0, value: Value::Number(value) }]
 }
 
-/// n1 talks to n2, and its twin to n3 and n4. Neither copy replies to the gateway, which would only add states.
+/// n1 talks to n2, and its twin to n3 and n4. Neither copy replies to the gateway, which would only add
+/// states.
 fn scope(name: &'static str, about: &'static str) -> Scope<PbftNode> {
     let liar = NodeId(1);
     let kind = Some("Reply".to_owned());
@@ -73,7 +75,8 @@ fn equivocation() -> Scope<PbftNode> {
     }
 }
 
-/// n3 has committed a batch on the votes of n4 and the twin. n2, the next primary, never saw the batch. n2 and n4 have just timed out.
+/// n3 has committed a batch on the votes of n4 and the twin. n2, the next primary, never saw the batch. n2
+/// and n4 have just timed out.
 fn view_change() -> Scope<PbftNode> {
     let fire = |node, timer| vec![Opening::Fire(NodeId(node), timer)];
     let opening = [

@@ -1,7 +1,7 @@
 //! The traces in Jaeger. They show the phases of a batch and a view change as the primary sees them.
 //!
-//! A `Round` describes one phase: its start, and when each other replica's vote arrived. `question` names the span of a request between
-//! nodes, and `verdict` its outcome.
+//! A `Round` describes one phase: its start, and when each other replica's vote arrived. `question` names the
+//! span of a request between nodes, and `verdict` its outcome.
 use std::collections::BTreeMap;
 
 use synod_byzantine::pbft::{Batch, Event, Invalid, Message, Phase, Record, Timer, View};
@@ -46,7 +46,8 @@ fn view_change(node: NodeId, view: u64) -> TraceKey {
 }
 
 impl PbftNarrator {
-    /// Queues the finished phase `what` for export. `primary_id` is the primary, and `votes` has the arrival time of each counted vote.
+    /// Queues the finished phase `what` for export. `primary_id` is the primary, and `votes` has the arrival
+    /// time of each counted vote.
     fn end_round(
         &mut self,
         what: &'static str,
@@ -69,14 +70,15 @@ impl PbftNarrator {
         }
     }
 
-    /// Starts timing a batch, keyed by node and sequence number. An empty batch is skipped, because it belongs to no call's trace.
+    /// Starts timing a batch, keyed by node and sequence number. An empty batch is skipped, because it
+    /// belongs to no call's trace.
     fn begin(&mut self, slot: (NodeId, u64), primary: NodeId, batch: &Batch<Store>, since: Time) {
         let open = OpenBatch { primary, calls: calls(batch), since, arrivals: BTreeMap::new() };
         self.open.extend((!batch.is_empty()).then_some((slot, open)));
     }
 
-    /// Starts or ends phases for a record that `node` persists. `leads` says that the step proposes a batch or a new view. The signer
-    /// differs from `node` if that is the second copy of a Byzantine replica.
+    /// Starts or ends phases for a record that `node` persists. `leads` says that the step proposes a batch
+    /// or a new view. The signer differs from `node` if that is the second copy of a Byzantine replica.
     fn on_record(&mut self, node: NodeId, record: &Record<Store>, leads: bool, now: Time) {
         let (what, certificate) = match record {
             Record::Prepared(certificate) => ("prepare", certificate),
@@ -107,7 +109,8 @@ impl PbftNarrator {
                         Vec::new(),
                     );
                     self.ended.push(Round::announcement(NEW_VIEW, now));
-                    // The batches that the new view carries over are prepared and committed again, so their timing starts anew.
+                    // The batches that the new view carries over are prepared and committed again, so their
+                    // timing starts anew.
                     for it in new.body.view_changes.iter().flat_map(|change| &change.body.prepared) {
                         let vote = it.certificate.vote;
                         if new

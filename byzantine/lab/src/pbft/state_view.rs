@@ -69,7 +69,8 @@ impl Captions<PbftNode> for ByRequests {
         Some((message.kind().to_owned(), Look::Plain))
     }
 
-    /// The timeline of the lecture scenario opens at the first commit. It then shows all three phases, and the primary's equivocation.
+    /// The timeline of the lecture scenario opens at the first commit. It then shows all three phases, and
+    /// the primary's equivocation.
     fn opens_lecture(&self, step: &Step<'_, PbftNode>) -> bool {
         step.what.effects().iter().any(|effect| matches!(effect, Effect::Event(Event::Committed { .. })))
     }

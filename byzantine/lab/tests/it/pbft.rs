@@ -1,7 +1,8 @@
 //! PBFT in the simulator and the model checker.
 //!
-//! A sweep simulates many seeds with random faults. Its goals are rare situations that some seed must reach. A scope is a small cluster
-//! that the model checker explores exhaustively; `scopes/` records (pins) the expected state counts.
+//! A sweep simulates many seeds with random faults. Its goals are rare situations that some seed must reach.
+//! A scope is a small cluster that the model checker explores exhaustively; `scopes/` records (pins) the
+//! expected state counts.
 use synod_byzantine_lab::pbft::Pbft;
 use synod_lab_checks as checks;
 use synod_lab_core::Simulated;
@@ -28,15 +29,16 @@ fn the_smallest_scope_of_pbft_holds() {
     checks::smallest_scope_holds::<Pbft>(include_str!("../../scopes/pbft.toml"));
 }
 
-/// Four replicas and the gateway tolerate one Byzantine replica. In these five seeds, two equivocate by running as two copies (twins).
+/// Four replicas and the gateway tolerate one Byzantine replica. In these five seeds, two equivocate by
+/// running as two copies (twins).
 #[test]
 fn one_liar_too_many_breaks_pbft() {
     let tally = checks::run_sweep::<Pbft>(5, Pbft::FAULTS, &[("nodes", "5"), ("liars.twins", "2")]);
     assert!(!tally.violated.is_empty());
 }
 
-/// Checks the Jaeger spans of runs with 30 calls. Each pair names a span and a child that must appear below it. Numbers are stripped from
-/// the names, which leaves the gaps.
+/// Checks the Jaeger spans of runs with 30 calls. Each pair names a span and a child that must appear below
+/// it. Numbers are stripped from the names, which leaves the gaps.
 #[test]
 #[ignore = "slow"]
 fn a_view_change_reads_like_an_election_and_a_call_like_its_three_phases() {

@@ -1,7 +1,7 @@
 //! Progress with impatient clients, under load, and beside a primary that wastes space.
 //!
-//! Sections refer to Castro and Liskov (1999). n1 to n4 are replicas, n1 is the first primary, and n5 is the clients' gateway. A command
-//! appends a digit to the state. The helpers are:
+//! Sections refer to Castro and Liskov (1999). n1 to n4 are replicas, n1 is the first primary, and n5 is the
+//! clients' gateway. A command appends a digit to the state. The helpers are:
 //!
 //! * `cluster()` takes a checkpoint after every two batches.
 //! * `call(cluster, digit)` runs one command to its end.
@@ -14,7 +14,8 @@ use synod_protocol::Effect;
 
 use super::*;
 
-/// §4.4. The primary is down, and one client goes on to its next call after each deadline. Each timer fires as early as it may.
+/// §4.4. The primary is down, and one client goes on to its next call after each deadline. Each timer fires
+/// as early as it may.
 #[test]
 fn a_client_that_gives_up_and_calls_again_gets_a_dead_primary_replaced() {
     for deadline_ms in [100, 400, 1000] {

@@ -1,7 +1,9 @@
-//! Turns the steps of a chain into actions of its specs, as `ChainReplicationTrace.tla` and `CraqTrace.tla` read them. Only the
-//! spec of CRAQ has objects, so only there do actions name the object that a call is about.
+//! Turns the steps of a chain into actions of its specs, as `ChainReplicationTrace.tla` and `CraqTrace.tla`
+//! read them. Only the spec of CRAQ has objects, so only there do actions name the object that a call is
+//! about.
 //!
-//! * `Done` is one step of a node. `actions` pairs each spec action with the index of the effect that reports it.
+//! * `Done` is one step of a node. `actions` pairs each spec action with the index of the effect that reports
+//!   it.
 //! * `post` gives the part of a node's state that the spec compares after a step.
 //! * `on_disk` derives such fields from the durable state, as a cross-check.
 //! * `unknown` returns the reason why runs with a configuration cannot be validated, if there is one.
@@ -121,7 +123,8 @@ fn unknown(config: &Config, nodes: u32) -> Option<&'static str> {
 /// The largest number of servers for which the trace specs have names.
 const MAX_SERVERS: u32 = 8;
 
-/// Returns the spec actions of a step. `with_objects` adds the key of each call, which only CRAQ's spec models.
+/// Returns the spec actions of a step. `with_objects` adds the key of each call, which only CRAQ's spec
+/// models.
 fn actions(done: &Done<'_, ChainNode>, with_objects: bool) -> Vec<(usize, Json)> {
     let mut actions: Vec<_> = ack_action(done).map(|action| (0, action)).into_iter().collect();
     for (at, effect) in done.effects.iter().enumerate() {
@@ -197,7 +200,8 @@ fn action_of(name: &str, event: &ChainEvent, at: usize, done: &Done<'_, ChainNod
             let alive: Vec<String> = chain.iter().chain(joining).map(ToString::to_string).collect();
             action["alive"] = json!({ "$set": alive });
         }
-        // The master has registered a disk of this server. The spec has separate actions for a replacement and for a first disk.
+        // The master has registered a disk of this server. The spec has separate actions for a replacement
+        // and for a first disk.
         ChainEvent::Named { server, was_known, .. } => {
             action["action"] = json!(if *was_known { "Name" } else { "NameFirst" });
             action["server"] = json!(server.to_string());
@@ -217,7 +221,8 @@ fn action_of(name: &str, event: &ChainEvent, at: usize, done: &Done<'_, ChainNod
     Some(action)
 }
 
-/// Names a read for the specs. The name includes the server, because the same call may also wait at another server.
+/// Names a read for the specs. The name includes the server, because the same call may also wait at another
+/// server.
 fn read(caller: Caller, done: &Done<'_, ChainNode>) -> String {
     format!("{} at {}", read_id(caller), done.node)
 }

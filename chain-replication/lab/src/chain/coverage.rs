@@ -1,7 +1,9 @@
-//! The coverage goals of a chain. A sweep counts the seeds that reach each goal, and reports unreached goals as untested.
+//! The coverage goals of a chain. A sweep counts the seeds that reach each goal, and reports unreached goals
+//! as untested.
 //!
-//! `acked < last` means that a server has updates which the tail has not acknowledged. A tail has "handed over" when it answers only what
-//! the joining server has as well. `Named { was_known: true }` reports that a server has replaced its disk.
+//! `acked < last` means that a server has updates which the tail has not acknowledged. A tail has "handed
+//! over" when it answers only what the joining server has as well. `Named { was_known: true }` reports that a
+//! server has replaced its disk.
 use std::collections::{BTreeMap, BTreeSet};
 
 use synod_chain_replication::{ChainEvent, Reads, RoleName, View};
@@ -102,8 +104,8 @@ impl ChainCoverage {
                 }
             }
             ChainEvent::Configured { role, .. } => {
-                // `views` still has the view from before this step. A server that becomes the tail with unacknowledged updates must
-                // finish what the old tail left open.
+                // `views` still has the view from before this step. A server that becomes the tail with
+                // unacknowledged updates must finish what the old tail left open.
                 let before = self.views.get(&id);
                 if matches!(role, RoleName::Tail | RoleName::Alone)
                     && before.is_some_and(|view| {

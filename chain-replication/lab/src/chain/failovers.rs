@@ -1,4 +1,5 @@
-//! The trace of each exclusion of servers, from the master's last contact with them to the first commit of the shorter chain.
+//! The trace of each exclusion of servers, from the master's last contact with them to the first commit of
+//! the shorter chain.
 use std::collections::{BTreeMap, BTreeSet};
 
 use synod_chain_replication::{Body, ChainEvent, DEAF, Epoch, RoleName};

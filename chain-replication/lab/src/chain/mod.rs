@@ -1,5 +1,5 @@
-//! Chain replication and CRAQ, replicating the key–value store. The algorithm is the crate `synod-chain-replication`. This module connects
-//! it to the harnesses.
+//! Chain replication and CRAQ, replicating the key–value store. The algorithm is the crate
+//! `synod-chain-replication`. This module connects it to the harnesses.
 //!
 //! | file | contents |
 //! |---|---|
@@ -11,14 +11,17 @@
 //! | `scopes.rs` | the model checker's scopes and invariants |
 //! | `conform.rs` | steps as actions of the specs `tla/chain-replication/ChainReplication.tla` and `Craq.tla` |
 //!
-//! The last node of a cluster is the master, which decides who is in the chain. It never fails: the papers leave that to a
-//! group that runs a consensus algorithm, and `chain_raft` has one. All other nodes are servers.
+//! The last node of a cluster is the master, which decides who is in the chain. It never fails: the papers
+//! leave that to a group that runs a consensus algorithm, and `chain_raft` has one. All other nodes are
+//! servers.
 //!
 //! Clients use the common workload of the store (`key_value.rs`).
 //!
-//! `Config::least` is the shortest chain that may serve. `forward!` implements members of `Simulated` by delegation.
+//! `Config::least` is the shortest chain that may serve. `forward!` implements members of `Simulated` by
+//! delegation.
 //!
-//! * `promise` is the consistency model that the clients' history is checked against, and `sometimes` the coverage goals.
+//! * `promise` is the consistency model that the clients' history is checked against, and `sometimes` the
+//!   coverage goals.
 //! * `typed` parses a request that a user types.
 //! * `holds` draws a node's state, and `narrator` groups steps into traces.
 //! * `is_favourite` picks the nodes that fault injection prefers.
@@ -95,12 +98,14 @@ impl Answered for AtEveryServer {
     const READS: Reads = Reads::Apportioned;
 }
 
-/// Returns how many servers a cluster has: all nodes but the last. The only node of a cluster of one is a server and its own master.
+/// Returns how many servers a cluster has: all nodes but the last. The only node of a cluster of one is a
+/// server and its own master.
 fn servers(nodes: u32) -> u32 {
     (nodes - 1).max(1)
 }
 
-/// Returns how many servers may fail permanently: fewer than half. The others form a chain that is long enough to serve.
+/// Returns how many servers may fail permanently: fewer than half. The others form a chain that is long
+/// enough to serve.
 fn spare(nodes: u32) -> u32 {
     (servers(nodes) - 1) / 2
 }
@@ -174,8 +179,8 @@ impl<R: Answered> Simulated for ChainReplication<R> {
         is_at_an_end(node.role())
     }
 
-    /// With small messages, a lagging server needs many to catch up. With a short detection interval, the master often suspects servers
-    /// that are only slow.
+    /// With small messages, a lagging server needs many to catch up. With a short detection interval, the
+    /// master often suspects servers that are only slow.
     fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
         let ms = Duration::from_millis;
         let batch = draws.pick(&[1, 2, 64]).copied().unwrap_or(64);
@@ -188,7 +193,8 @@ impl<R: Answered> Simulated for ChainReplication<R> {
         }
     }
 
-    /// A server that lost its disk asks the master to let it rejoin. A single-node cluster has no other node to ask.
+    /// A server that lost its disk asks the master to let it rejoin. A single-node cluster has no other node
+    /// to ask.
     fn losing_disks(config: Config) -> Config {
         let rejoins = !config.servers.contains(&config.master);
         Config { rejoins, ..config }

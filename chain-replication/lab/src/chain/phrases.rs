@@ -1,4 +1,5 @@
-//! Says in plain words what a server or the master does, where an event's own caption is too terse for a student.
+//! Says in plain words what a server or the master does, where an event's own caption is too terse for a
+//! student.
 use synod_chain_replication::{ChainEvent, RoleName};
 use synod_protocol::{Effect, NodeId, Step};
 

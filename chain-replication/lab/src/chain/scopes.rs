@@ -1,11 +1,14 @@
 //! The model checker's scopes for chain replication and CRAQ, and the invariants that it checks at each step.
 //!
-//! The last node is the master, and the others are the chain: three servers in the scope `middle`, and two in the other scopes.
+//! The last node is the master, and the others are the chain: three servers in the scope `middle`, and two in
+//! the other scopes.
 //!
-//! * A scope is a small cluster that is explored exhaustively, within a `Budget` of faults, timeouts and requests.
+//! * A scope is a small cluster that is explored exhaustively, within a `Budget` of faults, timeouts and
+//!   requests.
 //! * `scripts` lists the requests of each client.
 //! * `fires` selects the timers that may fire.
-//! * `opening` is a fixed sequence of steps before the search. `Call(i, node)` sends the next request of script `i`.
+//! * `opening` is a fixed sequence of steps before the search. `Call(i, node)` sends the next request of
+//!   script `i`.
 //! * `Settle` delivers messages until none is in flight.
 //! * `ALWAYS` names the invariants, and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
 use synod_chain_replication::{ChainEvent, Config, Timer, invariants};
@@ -25,7 +28,8 @@ impl<R: Answered> Explored for ChainReplication<R> {
         let none = Budget::default();
         let master = Self::config(3).master;
         let heartbeat = |id| Opening::Fire(NodeId(id), Timer::Heartbeat);
-        // The master has received one heartbeat from every server. From now on, it suspects any server that stays silent.
+        // The master has received one heartbeat from every server. From now on, it suspects any server that
+        // stays silent.
         let opening = || vec![Opening::Settle, Opening::Fire(master, Timer::Detect)];
         // The master hears only n1 at first, and suspects n2. Then it hears both, and lets n2 join.
         let joins = [
@@ -36,8 +40,8 @@ impl<R: Answered> Explored for ChainReplication<R> {
             opening(),
         ]
         .concat();
-        // The tail n2 has asked the master to confirm a read, and the response is in flight. Then n2 is declared dead, and only n1 learns
-        // that.
+        // The tail n2 has asked the master to confirm a read, and the response is in flight. Then n2 is
+        // declared dead, and only n1 learns that.
         let confirmed_late = vec![
             Opening::Settle,
             Opening::Fire(master, Timer::Detect),
@@ -100,7 +104,8 @@ impl<R: Answered> Explored for ChainReplication<R> {
         ]
     }
 
-    /// Openings name the master and the tail of three servers. In a cluster of another size, those are other nodes.
+    /// Openings name the master and the tail of three servers. In a cluster of another size, those are other
+    /// nodes.
     fn resized_opening(part: &mut Opening<ChainNode>, config: &Config) {
         if let Opening::Fire(node, Timer::Detect) | Opening::Deliver("Confirm" | "Heartbeat", node) = part {
             *node = config.master;
@@ -113,8 +118,9 @@ impl<R: Answered> Explored for ChainReplication<R> {
     }
 }
 
-/// The middle server n2 has a write that the tail lacks, and sends no more heartbeats. Once the master has excluded it, the head must send
-/// the write again (van Renesse & Schneider §3). A client reads meanwhile, and may ask the excluded server.
+/// The middle server n2 has a write that the tail lacks, and sends no more heartbeats. Once the master has
+/// excluded it, the head must send the write again (van Renesse & Schneider §3). A client reads meanwhile,
+/// and may ask the excluded server.
 ///
 /// The opening does not name the master, so that it also fits a cluster of three nodes.
 fn middle(config: Config) -> Scope<ChainNode> {
@@ -144,8 +150,8 @@ fn get() -> Command {
     Command::Get { key: 1 }
 }
 
-/// This memory is empty, because the invariants compare only the nodes' current states. The history checker covers the responses to
-/// clients.
+/// This memory is empty, because the invariants compare only the nodes' current states. The history checker
+/// covers the responses to clients.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Memory;
 
@@ -185,7 +191,8 @@ impl Watch<ChainNode> for Memory {
     }
 }
 
-/// Returns whether a server is missing between this one and its predecessor. The first chain has all servers in the order of their ids.
+/// Returns whether a server is missing between this one and its predecessor. The first chain has all servers
+/// in the order of their ids.
 fn follows_a_gap(server: &ChainNode) -> bool {
     let predecessor = server.configuration().predecessor(server.id());
     predecessor.is_some_and(|predecessor| predecessor.0 + 1 < server.id().0)

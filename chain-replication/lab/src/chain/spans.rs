@@ -1,5 +1,5 @@
-//! Assigns the steps and messages of a chain to Jaeger traces. There is a trace for each call of a client, for each server that joins, and
-//! for the heartbeats of each server.
+//! Assigns the steps and messages of a chain to Jaeger traces. There is a trace for each call of a client,
+//! for each server that joins, and for the heartbeats of each server.
 //!
 //! A `Milestone` records an event on a trace's root span. `question` names the span of a request message.
 use std::collections::BTreeMap;

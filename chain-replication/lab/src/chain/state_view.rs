@@ -1,5 +1,5 @@
-//! The rows of a server in the timeline and the debugger: its store, the updates that the tail has not acknowledged yet, and
-//! the chain as it knows it.
+//! The rows of a server in the timeline and the debugger: its store, the updates that the tail has not
+//! acknowledged yet, and the chain as it knows it.
 use synod_chain_replication::Chain;
 use synod_protocol::StateMachine;
 

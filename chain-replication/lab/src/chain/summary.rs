@@ -1,7 +1,9 @@
-//! The run summary of a chain: which servers are in it, and why. For CRAQ, it also shows how servers other than the tail answer reads.
+//! The run summary of a chain: which servers are in it, and why. For CRAQ, it also shows how servers other
+//! than the tail answer reads.
 //!
-//! A read is dirty if the server has an unacknowledged write of its object, and must ask the tail. Otherwise it is clean. `tell` turns an
-//! event into a line: a `major` one is always printed, and a `detail` only with `--verbose`.
+//! A read is dirty if the server has an unacknowledged write of its object, and must ask the tail. Otherwise
+//! it is clean. `tell` turns an event into a line: a `major` one is always printed, and a `detail` only with
+//! `--verbose`.
 use std::{
     collections::{BTreeMap, BTreeSet},
     mem,
@@ -126,7 +128,8 @@ impl ChainSummary {
     fn answered_dirty(&mut self, node: &ChainNode, read: &Command, output: &Output) -> Line {
         let id = node.id();
         let acked = node.acked();
-        // `sent` yields the server's uncommitted updates, from index `acked + 1`. Keep those that affect this read.
+        // `sent` yields the server's uncommitted updates, from index `acked + 1`. Keep those that affect this
+        // read.
         let later =
             node.sent().zip(acked.0 + 1..).filter(|(entry, _)| Store::interferes(&entry.command, read));
         let why = match later.last() {

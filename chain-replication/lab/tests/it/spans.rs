@@ -1,4 +1,5 @@
-//! The spans of a write match van Renesse & Schneider (2004): one trace that goes from the head to the tail, server by server.
+//! The spans of a write match van Renesse & Schneider (2004): one trace that goes from the head to the tail,
+//! server by server.
 //!
 //! `spans(seed, &size(nodes, calls, seconds), faults)` simulates a run.
 use synod_chain_replication::ChainEvent;

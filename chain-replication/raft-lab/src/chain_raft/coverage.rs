@@ -1,5 +1,5 @@
-//! Coverage goals for the cases in which the chain needs a replicated master. A sweep counts the seeds that reach each goal, and reports
-//! unreached goals as untested.
+//! Coverage goals for the cases in which the chain needs a replicated master. A sweep counts the seeds that
+//! reach each goal, and reports unreached goals as untested.
 use std::collections::BTreeSet;
 
 use synod_chain_replication::ChainEvent;

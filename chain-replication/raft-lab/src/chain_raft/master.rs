@@ -1,16 +1,16 @@
-//! One of the masters: a server of Raft, whose replicated state is the configuration of the chain. The master that leads
-//! listens to the servers of the chain, and proposes changes.
+//! One of the masters: a server of Raft, whose replicated state is the configuration of the chain. The master
+//! that leads listens to the servers of the chain, and proposes changes.
 //!
-//! A change takes effect when Raft has committed it. A server that asks whether its epoch is the latest is answered by a read
-//! of the replicated state. Raft answers a read only after a majority has confirmed its leader, so a master that was replaced
-//! confirms nothing.
+//! A change takes effect when Raft has committed it. A server that asks whether its epoch is the latest is
+//! answered by a read of the replicated state. Raft answers a read only after a majority has confirmed its
+//! leader, so a master that was replaced confirms nothing.
 //!
-//! Chain servers send each message to every master, and the leader acts on it. To look for the leader, a server would have to wait for a
-//! response that a deposed leader never sends. A new leader has not monitored the servers before, so it waits a whole detection interval
-//! before it declares any dead.
+//! Chain servers send each message to every master, and the leader acts on it. To look for the leader, a
+//! server would have to wait for a response that a deposed leader never sends. A new leader has not monitored
+//! the servers before, so it waits a whole detection interval before it declares any dead.
 //!
-//! A server with an empty disk sends `Unnamed` to get a new disk number, by which the masters detect lost data. That also needs a Raft
-//! read, so that no number is used twice.
+//! A server with an empty disk sends `Unnamed` to get a new disk number, by which the masters detect lost
+//! data. That also needs a Raft read, so that no number is used twice.
 use std::collections::BTreeMap;
 
 use synod_chain_replication::{
@@ -32,19 +32,21 @@ pub struct Master {
     detector: Detector,
     /// How often this master has read the replicated state since it came up.
     reads: u64,
-    /// The servers that have asked whether their epoch is the latest, each with the number of the read that will answer it, and its query.
+    /// The servers that have asked whether their epoch is the latest, each with the number of the read that
+    /// will answer it, and its query.
     asked: BTreeMap<NodeId, (u64, Epoch, Round)>,
-    /// Servers that ask for a name for their disk, with the number of the read that will return the previous name, and the reading of the
-    /// server's clock.
+    /// Servers that ask for a name for their disk, with the number of the read that will return the previous
+    /// name, and the reading of the server's clock.
     unnamed: BTreeMap<NodeId, (u64, Time)>,
-    /// The last change that this master proposed, with the number of its call, and the configuration that it leads to unless
-    /// another change is decided before.
+    /// The last change that this master proposed, with the number of its call, and the configuration that it
+    /// leads to unless another change is decided before.
     proposed: Option<(u64, Change, Configuration)>,
 }
 
 type RaftEffects = Effects<Raft<Configurations>>;
 
-/// The client id under which a master reads the replicated state. Reads change nothing, so the state keeps no call number for it.
+/// The client id under which a master reads the replicated state. Reads change nothing, so the state keeps no
+/// call number for it.
 const READER: ClientId = ClientId(0);
 
 impl Master {
@@ -148,13 +150,15 @@ impl Master {
         self.reads
     }
 
-    /// Returns the number of the next change, which is its log index. At most one entry is ever committed there. So no two changes take
-    /// effect under one number, and later changes have larger numbers, even if a crash or another leader has truncated the log.
+    /// Returns the number of the next change, which is its log index. At most one entry is ever committed
+    /// there. So no two changes take effect under one number, and later changes have larger numbers, even if
+    /// a crash or another leader has truncated the log.
     fn next_change(&self) -> u64 {
         self.raft.log().last_index().next().0
     }
 
-    /// Runs one step of the embedded Raft server, passes its effects on, and handles its responses to this master's own calls.
+    /// Runs one step of the embedded Raft server, passes its effects on, and handles its responses to this
+    /// master's own calls.
     fn run(
         &mut self,
         out: &mut Effects<ChainRaftNode>,
@@ -170,7 +174,8 @@ impl Master {
             }
         }
         if !self.raft.is_leader() {
-            // Drop the leader's state. The servers repeat their requests, and a later leader collects its own heartbeats.
+            // Drop the leader's state. The servers repeat their requests, and a later leader collects its own
+            // heartbeats.
             self.asked.clear();
             self.unnamed.clear();
             self.proposed = None;
@@ -178,14 +183,16 @@ impl Master {
         }
     }
 
-    /// Handles Raft's response to a read. If the read was not executed, this master no longer leads, and the servers will retry.
+    /// Handles Raft's response to a read. If the read was not executed, this master no longer leads, and the
+    /// servers will retry.
     fn on_read(&mut self, number: u64, answer: Answer<Configuration>, out: &mut Effects<ChainRaftNode>) {
         let asked = self.asked.iter().find(|(_, (of, ..))| *of == number).map(|(server, _)| *server);
         let question = asked.and_then(|server| Some((server, self.asked.remove(&server)?)));
         let unnamed = self.unnamed.extract_if(.., |_, (of, _)| *of == number).next();
         let Answer::Done(latest) = answer else { return };
         if let Some((server, (_, clock))) = unnamed {
-            // The read has shown that this master's state is current, so it can send the server its next disk number.
+            // The read has shown that this master's state is current, so it can send the server its next disk
+            // number.
             self.name(server, clock, out);
         }
         if let Some((server, (_, epoch, round))) = question {
@@ -197,9 +204,11 @@ impl Master {
         }
     }
 
-    /// Handles Raft's response to a change. Either it is decided, or this master no longer leads and will learn the outcome later.
+    /// Handles Raft's response to a change. Either it is decided, or this master no longer leads and will
+    /// learn the outcome later.
     fn on_change(&mut self, number: u64, answer: Answer<Configuration>, out: &mut Effects<ChainRaftNode>) {
-        // Announce the change only if it led to the expected configuration, because another change may have been decided first.
+        // Announce the change only if it led to the expected configuration, because another change may have
+        // been decided first.
         let change = self.proposed.take_if(|(of, ..)| *of == number);
         if let Some((_, change, next)) = change
             && let Answer::Done(latest) = answer

@@ -1,9 +1,10 @@
-//! Chain replication whose master is a group of servers that run Raft. The papers about chains ask for such a master (van
-//! Renesse & Schneider 2004, §3); here the crate `synod-raft` carries the decisions of the crate `synod-chain-replication`, by
-//! that crate's trait `Master`. Neither crate knows of the other.
+//! Chain replication whose master is a group of servers that run Raft. The papers about chains ask for such a
+//! master (van Renesse & Schneider 2004, §3); here the crate `synod-raft` carries the decisions of the crate
+//! `synod-chain-replication`, by that crate's trait `Master`. Neither crate knows of the other.
 //!
-//! The first three nodes are the masters (in a cluster of up to four nodes, only the first), and all others are servers of the chain.
-//! Faults affect both: a leader of the masters may crash, or be cut off from the chain, or from the other masters.
+//! The first three nodes are the masters (in a cluster of up to four nodes, only the first), and all others
+//! are servers of the chain. Faults affect both: a leader of the masters may crash, or be cut off from the
+//! chain, or from the other masters.
 //!
 //! | file | contents |
 //! |---|---|
@@ -19,7 +20,8 @@
 //!
 //! `forward!` implements members of `Simulated` by delegation.
 //!
-//! * `promise` is the consistency model that the clients' history is checked against, and `sometimes` the coverage goals.
+//! * `promise` is the consistency model that the clients' history is checked against, and `sometimes` the
+//!   coverage goals.
 //! * `typed` parses a request that a user types.
 //! * `holds` draws a node's state, and `narrator` groups steps into traces.
 //! * `is_favourite` picks the nodes that fault injection prefers.
@@ -71,8 +73,8 @@ fn masters(nodes: u32) -> u32 {
     if nodes > 4 { 3 } else { 1 }
 }
 
-/// Returns the configuration of the chain, which is made of all nodes after the masters. Everything but the nodes' names is taken from
-/// `defaults`.
+/// Returns the configuration of the chain, which is made of all nodes after the masters. Everything but the
+/// nodes' names is taken from `defaults`.
 fn chain_config(nodes: u32, defaults: chain::Config) -> chain::Config {
     let masters = masters(nodes);
     let servers = (masters + 1..=nodes).map(NodeId).collect();
@@ -130,7 +132,8 @@ impl Simulated for ChainRaft {
 
     const FAULTS: &'static [Fault] = &Fault::WITH_WIPE;
 
-    /// The failed nodes may all be masters or all be chain servers, so each group must tolerate that many failures.
+    /// The failed nodes may all be masters or all be chain servers, so each group must tolerate that many
+    /// failures.
     fn tolerance(nodes: u32) -> Tolerance {
         let masters = masters(nodes);
         let lost = ((masters - 1) / 2).min((nodes - masters - 1) / 2);
@@ -138,7 +141,8 @@ impl Simulated for ChainRaft {
         Tolerance { needed: Some(nodes - lost), keep_disks, ..Tolerance::default() }
     }
 
-    /// The cluster needs all masters and the shortest chain that may serve, because the failed nodes may all be chain servers.
+    /// The cluster needs all masters and the shortest chain that may serve, because the failed nodes may all
+    /// be chain servers.
     fn needed(config: &Config) -> Option<u32> {
         Some((config.masters.members.len() + config.chain.least) as u32)
     }

@@ -1,5 +1,5 @@
-//! A node: a server of the chain, or one of the masters. Its messages, records, timers and events are those of the two crates,
-//! in an enum each.
+//! A node: a server of the chain, or one of the masters. Its messages, records, timers and events are those
+//! of the two crates, in an enum each.
 use std::ops::Range;
 use std::time::Duration;
 
@@ -14,7 +14,8 @@ use synod_raft::{self as raft, Raft, RaftEvent, RaftMessage};
 
 use super::master::Master;
 
-/// The name by which a server of the chain knows its master. It stands for all masters, and is no node's name.
+/// The name by which a server of the chain knows its master. It stands for all masters, and is no node's
+/// name.
 pub const MASTER: NodeId = NodeId(0);
 
 /// The masters are the first nodes, and the chain is made of the others.
@@ -44,7 +45,8 @@ pub enum ChainRaftNode {
     Link(Link),
 }
 
-/// A server of the chain. It sends each message for its master to all masters, and the one that leads answers.
+/// A server of the chain. It sends each message for its master to all masters, and the one that leads
+/// answers.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Link {
     pub(super) chain: Chain<Store>,
@@ -77,7 +79,8 @@ pub enum Record {
     Chain(chain::Record<Store>),
 }
 
-/// A node's durable state. One of the two parts stays empty, because a master is not in the chain, and a server does not run Raft.
+/// A node's durable state. One of the two parts stays empty, because a master is not in the chain, and a
+/// server does not run Raft.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Disk {
     pub(super) raft: raft::Persistent<Ask>,

@@ -1,5 +1,5 @@
-//! Assigns steps and messages to Jaeger traces. There is a trace for each call of a client, as for any chain, and one for each timer of
-//! each node in a term or epoch.
+//! Assigns steps and messages to Jaeger traces. There is a trace for each call of a client, as for any chain,
+//! and one for each timer of each node in a term or epoch.
 //!
 //! A `Milestone` records an event on a trace's root span. `question` names the span of a request message.
 use synod_protocol::{Effect, NodeId, Note};
@@ -8,7 +8,8 @@ use synod_telemetry::{Milestone, Narrator, TraceKey, first_word};
 use super::node::{ChainRaftNode, Event, Message, Timer, View};
 use crate::chain::{ChainNarrator, ChainNode};
 
-/// Delegates the chain's messages and events to the chain's narrator. Those of the masters stay in the trace of the timer that caused them.
+/// Delegates the chain's messages and events to the chain's narrator. Those of the masters stay in the trace
+/// of the timer that caused them.
 #[derive(Debug, Default)]
 pub struct ChainRaftNarrator {
     chain: ChainNarrator,

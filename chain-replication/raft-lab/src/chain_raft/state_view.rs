@@ -1,4 +1,5 @@
-//! The rows of a node in the timeline and the debugger: a master has a log of changes to the chain, and a server its store and updates.
+//! The rows of a node in the timeline and the debugger: a master has a log of changes to the chain, and a
+//! server its store and updates.
 use synod_chain_replication::{Ask, Change};
 
 use super::ChainRaftNode;

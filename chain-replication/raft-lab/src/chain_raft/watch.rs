@@ -1,5 +1,5 @@
-//! Checks the chain's own invariants, Raft's pairwise invariants and Election Safety among the masters, and that the masters decided every
-//! configuration that a server adopts.
+//! Checks the chain's own invariants, Raft's pairwise invariants and Election Safety among the masters, and
+//! that the masters decided every configuration that a server adopts.
 use std::collections::BTreeMap;
 
 use synod_chain_replication::{
@@ -24,7 +24,8 @@ pub struct Watch {
     steps: u64,
 }
 
-/// The masters are compared with each other after each of the first steps, so that nothing is missed in a short run.
+/// The masters are compared with each other after each of the first steps, so that nothing is missed in a
+/// short run.
 const FULLY_CHECKED_STEPS: u64 = 64;
 /// After that they are compared at this interval of steps, which is cheaper.
 const CHECK_INTERVAL: u64 = 256;
@@ -58,7 +59,8 @@ impl Observer<ChainRaftNode> for Watch {
         let Place::Node(id) = step.place else { return Ok(()) };
         match step.what {
             StepKind::Booted { .. } | StepKind::Handled { .. } => {}
-            // What survives a crash is durable. The chain's watch knows of no masters, and ignores their records.
+            // What survives a crash is durable. The chain's watch knows of no masters, and ignores their
+            // records.
             StepKind::Synced { records } | StepKind::Crashed { records } => {
                 return self.chain.synced(id, records);
             }
@@ -119,8 +121,8 @@ impl Watch {
 
     /// Masters never decide two configurations for one epoch.
     ///
-    /// A single master commits before its record is durable, because its outputs wait for the fsync. So it may decide differently after a
-    /// crash, as long as no server has adopted the configuration.
+    /// A single master commits before its record is durable, because its outputs wait for the fsync. So it
+    /// may decide differently after a crash, as long as no server has adopted the configuration.
     fn decided(&mut self, latest: &Configuration, is_only_master: bool) -> Result<(), Violation> {
         let (first, was_adopted) =
             self.decided.entry(latest.epoch).or_insert_with(|| (latest.clone(), false));

@@ -1,7 +1,8 @@
 //! A node of chain-raft, which composes two algorithms, must answer, ignore or refuse any input.
 //!
-//! With five nodes, n1 to n3 are masters that run Raft, and n4 and n5 form the chain. With two, n1 is the master. `Whatever` is an
-//! arbitrary input or a restart. `survives` feeds such inputs to one node, and calls a check after each step.
+//! With five nodes, n1 to n3 are masters that run Raft, and n4 and n5 form the chain. With two, n1 is the
+//! master. `Whatever` is an arbitrary input or a restart. `survives` feeds such inputs to one node, and calls
+//! a check after each step.
 use std::{
     panic::{AssertUnwindSafe, catch_unwind},
     sync::Arc,
@@ -156,8 +157,9 @@ const ALLOWED_PANICS: [&str; 2] = ["Election Safety: ", "Leader Completeness: "]
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(512))]
 
-    /// Tests three masters with a chain of two, and one master with a chain of one. For any messages, timers and requests, each action
-    /// writes one record, terms and epochs never decrease, and the disk matches the memory.
+    /// Tests three masters with a chain of two, and one master with a chain of one. For any messages, timers
+    /// and requests, each action writes one record, terms and epochs never decrease, and the disk matches the
+    /// memory.
     #[test]
     #[ignore = "slow"]
     fn a_composed_node_survives_whatever_comes(
@@ -201,7 +203,8 @@ fn effects(node: &mut ChainRaftNode, from: u32, message: Message) -> Vec<Effect<
     out.drain().collect()
 }
 
-/// Servers address all masters by one id that no node has. A message from that id is treated as coming from an unknown node.
+/// Servers address all masters by one id that no node has. A message from that id is treated as coming from
+/// an unknown node.
 #[test]
 fn nobody_takes_the_masters_name() {
     let config = ChainRaft::config(5);

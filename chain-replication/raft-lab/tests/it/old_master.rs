@@ -1,8 +1,10 @@
-//! Chain replication with replicated masters: a master that was replaced, and does not know it, does no harm to the chain.
+//! Chain replication with replicated masters: a master that was replaced, and does not know it, does no harm
+//! to the chain.
 //!
 //! n1 to n3 are the masters, and n4 to n6 the chain.
 //!
-//! `call(node, client, number, command)` submits a call, and `hand(from, to, message)` delivers a message that was held back.
+//! `call(node, client, number, command)` submits a call, and `hand(from, to, message)` delivers a message
+//! that was held back.
 use synod_chain_replication::{self as chain, RoleName};
 use synod_chain_replication_raft_lab::chain_raft::{ChainRaft, ChainRaftNode, Config, Message, Timer};
 use synod_kv::{Command, Output, Store, Value};
@@ -66,7 +68,8 @@ fn detect_failures(cluster: &mut Cluster, master: u32, reachable: &[u32]) {
     deliver_among(cluster, reachable);
 }
 
-/// Submits a client's call at node `via`, delivers the messages among the `reachable` nodes, and returns the call's id.
+/// Submits a client's call at node `via`, delivers the messages among the `reachable` nodes, and returns the
+/// call's id.
 fn ask(
     cluster: &mut Cluster,
     (via, client, number): (u32, u32, u64),
@@ -78,8 +81,8 @@ fn ask(
     call
 }
 
-/// An excluded tail asks a deposed master whether its epoch is still the latest. That master receives a late rejection of a request from
-/// its earlier term. The rejection confirms nothing, so the tail does not answer.
+/// An excluded tail asks a deposed master whether its epoch is still the latest. That master receives a late
+/// rejection of a request from its earlier term. The rejection confirms nothing, so the tail does not answer.
 #[test]
 fn a_tail_of_the_past_is_confirmed_by_no_master_of_the_past() {
     let mut cluster = begun(|config| config);
@@ -120,8 +123,9 @@ fn a_tail_of_the_past_is_confirmed_by_no_master_of_the_past() {
     );
 }
 
-/// A master's changes are numbered by their places in the log, and its reads take none of these numbers. If they did, the reads of a long
-/// term would use up numbers of the next one. After a restart, the other masters would then take new changes for old ones.
+/// A master's changes are numbered by their places in the log, and its reads take none of these numbers. If
+/// they did, the reads of a long term would use up numbers of the next one. After a restart, the other
+/// masters would then take new changes for old ones.
 #[test]
 fn reads_take_no_numbers_of_changes() {
     let changes = |reads| {
@@ -144,7 +148,8 @@ fn reads_take_no_numbers_of_changes() {
     assert_eq!(changes(0).len(), 2, "the first chain, and one without n6");
 }
 
-/// Masters give each empty disk a new number, its name. A master without a majority gives none, as it may not know the latest.
+/// Masters give each empty disk a new number, its name. A master without a majority gives none, as it may not
+/// know the latest.
 #[test]
 fn a_master_of_the_past_names_no_disk() {
     let mut cluster = begun(|Config { masters, chain }| {

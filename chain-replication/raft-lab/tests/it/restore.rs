@@ -1,7 +1,7 @@
 //! Backups of chains.
 //!
-//! A joining server receives a large state in pieces, of which only the last has `entries`. A backup of its disk must fail until that
-//! piece has arrived, both in a plain chain and in one with Raft masters.
+//! A joining server receives a large state in pieces, of which only the last has `entries`. A backup of its
+//! disk must fail until that piece has arrived, both in a plain chain and in one with Raft masters.
 use std::sync::Arc;
 
 use insta::assert_snapshot;

@@ -67,7 +67,8 @@ impl<'a> Label<'a> {
         Ok(Label(parts))
     }
 
-    /// Returns the text for each message. Some message must supply each field, so that a misspelt one cannot hide in a choice.
+    /// Returns the text for each message. Some message must supply each field, so that a misspelt one cannot
+    /// hide in a choice.
     pub(super) fn fill_all(&self, messages: &[Json], nodes: u32) -> Result<Vec<String>, String> {
         let mut found = BTreeSet::new();
         let texts = messages.iter().map(|it| self.fill(it, nodes, &mut found)).collect::<Result<_, _>>()?;
@@ -159,7 +160,8 @@ fn vector(value: &Json, nodes: u32) -> Option<String> {
     Some(format!("({})", (1..=nodes).map(count).collect::<Vec<_>>().join(", ")))
 }
 
-/// Follows a path such as `vote.ballot.round`. A number picks an item of a list, and a dot alone is the value itself.
+/// Follows a path such as `vote.ballot.round`. A number picks an item of a list, and a dot alone is the value
+/// itself.
 fn find<'v>(scope: &'v Json, path: &str) -> Option<&'v Json> {
     path.split('.').filter(|name| !name.is_empty()).try_fold(scope, |value, name| {
         match (value, name.parse::<usize>()) {

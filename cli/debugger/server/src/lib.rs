@@ -1,5 +1,5 @@
-//! Serves the debugger to a browser on this machine, for `synod play`, `synod learn` and a lab's `cargo lab play`. It has no
-//! stable interface.
+//! Serves the debugger to a browser on this machine, for `synod play`, `synod learn` and a lab's
+//! `cargo lab play`. It has no stable interface.
 use std::{
     hash::{BuildHasher, RandomState},
     io::{self, Read, Write},
@@ -59,8 +59,8 @@ impl Server {
         };
         let host = header("Host");
         let origin = header("Origin");
-        // Another website may make the browser send requests here, even under a host name of its own that leads to this machine.
-        // Port forwarding, as in a dev container, turns the address into `localhost`.
+        // Another website may make the browser send requests here, even under a host name of its own that
+        // leads to this machine. Port forwarding, as in a dev container, turns the address into `localhost`.
         let is_ours = host.is_some_and(|host| {
             host.replacen("localhost:", "127.0.0.1:", 1) == self.address
                 && origin.is_none_or(|origin| origin == format!("http://{host}"))
@@ -88,8 +88,9 @@ impl Server {
     }
 }
 
-/// Responds in HTTP/1.0, so that the browser closes the connection. tiny_http has a thread for each connection, and starts too few for a
-/// burst of them. A chapter's figures would then wait for connections that the browser keeps open.
+/// Responds in HTTP/1.0, so that the browser closes the connection. tiny_http has a thread for each
+/// connection, and starts too few for a burst of them. A chapter's figures would then wait for connections
+/// that the browser keeps open.
 fn respond(request: Request, answer: Answer) -> io::Result<()> {
     let is_head = *request.method() == Method::Head;
     let mut writer = request.into_writer();

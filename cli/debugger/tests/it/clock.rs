@@ -35,7 +35,8 @@ fn a_run_that_fails_only_strict_serializability_says_so() {
     assert_eq!(saved(&mut session, "spanner").violation.property, "Serializability");
 }
 
-/// n1 has the new value, and n2 the old one. The read at n2 is stale only if it begins after the read at n1 has ended.
+/// n1 has the new value, and n2 the old one. The read at n2 is stale only if it begins after the read at n1
+/// has ended.
 #[test]
 fn calls_at_the_same_time_keep_their_order() {
     let overlapping = "ask n2 get x; deliver Answer n1 c2; deliver Answer n2 c3";

@@ -1,8 +1,9 @@
 //! The commands of a session determine its run, and can be taken back.
 //!
-//! `session(algorithm, nodes)` opens a debugger session. `order` executes commands, whose times are in microseconds, and returns the
-//! state as JSON. There, `held` lists the properties that hold and `told` is the message about the last command. `missing` lists the
-//! messages that never arrived, and `instead N` delivers one of them.
+//! `session(algorithm, nodes)` opens a debugger session. `order` executes commands, whose times are in
+//! microseconds, and returns the state as JSON. There, `held` lists the properties that hold and `told` is
+//! the message about the last command. `missing` lists the messages that never arrived, and `instead N`
+//! delivers one of them.
 use insta::assert_snapshot;
 use synod_lab::explore::Options;
 use synod_model_check::{Engine, Limits};

@@ -1,7 +1,8 @@
 //! Tests the interactive debugger by sending it the commands that its web page sends.
 //!
-//! A response has the session's `state` and its `film`, the timeline's data: an array with the captions at index 8 and the clients' calls
-//! at index 9. In the state, `beyond` lists the injected faults that the algorithm does not claim to tolerate. Times are in microseconds.
+//! A response has the session's `state` and its `film`, the timeline's data: an array with the captions at
+//! index 8 and the clients' calls at index 9. In the state, `beyond` lists the injected faults that the
+//! algorithm does not claim to tolerate. Times are in microseconds.
 use insta::assert_snapshot;
 use serde_json::{Value as Json, json};
 use synod_cli_debugger::{Answer, Session};

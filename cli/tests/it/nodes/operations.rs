@@ -1,8 +1,9 @@
 //! Running nodes say whether they are ready, hand over, read their files again, and limit their clients.
 //!
-//! `Cluster::new(name, nodes)` writes a config, `start` runs one node until its result is dropped, and `says` waits for a line in that
-//! node's log. `page` and `metric` take a node's id. `frame(kind, flags, stream, content)` builds an HTTP/2 frame: kind 0 is DATA, 1
-//! HEADERS, 4 SETTINGS and 7 GOAWAY.
+//! `Cluster::new(name, nodes)` writes a config, `start` runs one node until its result is dropped, and `says`
+//! waits for a line in that node's log. `page` and `metric` take a node's id.
+//! `frame(kind, flags, stream, content)` builds an HTTP/2 frame: kind 0 is DATA, 1 HEADERS, 4 SETTINGS and 7
+//! GOAWAY.
 use std::{
     fs,
     io::{Read, Write},
@@ -163,7 +164,8 @@ fn a_node_warns_of_its_certificate_and_reads_a_new_one() {
     assert_eq!(hours_left("node"), 365 * 24);
 }
 
-/// This test holds about 800 connections. It runs only on Linux, because other systems allow a process fewer file descriptors.
+/// This test holds about 800 connections. It runs only on Linux, because other systems allow a process fewer
+/// file descriptors.
 #[cfg(target_os = "linux")]
 #[test]
 #[ignore = "slow"]
@@ -171,7 +173,8 @@ fn clients_cannot_keep_a_peer_out_and_hear_why_they_are_refused() {
     let cluster = Cluster::new("nodes-crowd", 2);
     let mut first = cluster.start("--id 1");
     let mut crowd = Vec::new();
-    // The node closes a connection that has answered no ping for 20 s, so a slow machine has to open further ones.
+    // The node closes a connection that has answered no ping for 20 s, so a slow machine has to open further
+    // ones.
     let mut fill = || {
         // A node accepts at most 768 client connections.
         let missing = 768 - cluster.metric(1, "synod_client_connections");
@@ -196,7 +199,8 @@ fn a_client_that_does_not_read_holds_a_bounded_number_of_bytes() {
     let cluster = Cluster::new("nodes-unread", 1);
     let _node = cluster.start("--id 1");
     cluster.prints(&format!("kv put k {}", "v".repeat(100_000)));
-    // These are the HPACK headers of a gRPC `Get`. The test sends 200 of them, and the node may buffer 16 MiB of answers.
+    // These are the HPACK headers of a gRPC `Get`. The test sends 200 of them, and the node may buffer 16 MiB
+    // of answers.
     let head = b"\x83\x86\x04\x10/synod.v1.Kv/Get\x01\x01n\x0f\x10\x10application/grpc";
     let get = |stream| [frame(1, 4, stream, head), frame(0, 1, stream, b"\0\0\0\0\x03\x0a\x01k")].concat();
     let answered = cluster.metric(1, "synod_calls_answered_total");

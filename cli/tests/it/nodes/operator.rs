@@ -1,4 +1,5 @@
-//! An operator's mistakes with configs and data folders lose no acknowledged write. This file starts the nodes for its modules.
+//! An operator's mistakes with configs and data folders lose no acknowledged write. This file starts the
+//! nodes for its modules.
 use std::{collections::BTreeMap, fs, path::PathBuf, time::Instant};
 
 use serde_json::Value as Json;
@@ -22,7 +23,8 @@ mod replaced;
 mod scenarios;
 mod namesakes;
 
-/// A setting for chain replication that keeps the master from declaring a server dead only because the machine is busy.
+/// A setting for chain replication that keeps the master from declaring a server dead only because the
+/// machine is busy.
 const SLOW_FAILURE_DETECTION: &str = "detection_interval = \"2s\"";
 
 /// The nodes of a cluster, which are killed when this is dropped.
@@ -78,7 +80,8 @@ impl Nodes {
         self.spawn_on(id, id, options)
     }
 
-    /// Starts a node on another machine than its first. The other methods then take the machine's number in place of the id.
+    /// Starts a node on another machine than its first. The other methods then take the machine's number in
+    /// place of the id.
     fn spawn_on(&mut self, machine: u16, id: u16, options: &str) -> &mut Child {
         assert!(!self.running.contains_key(&machine), "n{id} runs already");
         let mut node = program(&self.folder, &format!("node {} --id {id} {options}", self.algorithm));
@@ -98,7 +101,8 @@ impl Nodes {
         ids.iter().for_each(|id| self.says(*id, "listens on"));
     }
 
-    /// Starts nodes as on machines of their own, where they see no other node's folder. It does not wait for them.
+    /// Starts nodes as on machines of their own, where they see no other node's folder. It does not wait for
+    /// them.
     fn spawn_apart(&mut self, ids: &[u16], options: &str) {
         for id in ids {
             let mut config = read_file(&self.folder, "cluster.toml");

@@ -1,8 +1,8 @@
 //! The spans and metrics that real nodes send to a collector, and links that are cut by hand.
 //!
-//! `Cluster::new(name, nodes)` configures Raft processes, and `start_after` runs a shell command before it starts one. `synod cluster
-//! --cuttable` starts a cluster whose links `synod cluster cut` can cut. `frame(kind, flags, stream, content)` builds an HTTP/2 frame:
-//! kind 0 is DATA, 1 HEADERS and 4 SETTINGS.
+//! `Cluster::new(name, nodes)` configures Raft processes, and `start_after` runs a shell command before it
+//! starts one. `synod cluster --cuttable` starts a cluster whose links `synod cluster cut` can cut.
+//! `frame(kind, flags, stream, content)` builds an HTTP/2 frame: kind 0 is DATA, 1 HEADERS and 4 SETTINGS.
 use std::{
     io::{Read, Write},
     net::TcpStream,
@@ -194,7 +194,8 @@ fn a_call_is_a_server_span_in_the_trace_of_its_client_with_its_tracestate_on_eve
     let variables = format!("{JSON} OTEL_TRACES_SAMPLER=ParentBased_Always_Off");
     let nodes =
         [1, 2].map(|id| cluster.start_after(&variables, &format!("--id {id} {}", collector.option())));
-    // Neither of these calls may be traced: an upper-case trace id is invalid, and the flags `00` mean not sampled.
+    // Neither of these calls may be traced: an upper-case trace id is invalid, and the flags `00` mean not
+    // sampled.
     put(&cluster, &[("traceparent", &traceparent("A", "01"))]);
     put(&cluster, &[("traceparent", &traceparent("2", "00"))]);
     let sampled = traceparent("1", "01");

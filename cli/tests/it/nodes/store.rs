@@ -1,7 +1,8 @@
 //! `synod kv` and `synod call` against real nodes.
 //!
-//! `Cluster::new(name, nodes)` configures real processes, and `refuses(command, code, text)` asserts an exit code and an error. The codes
-//! are 1 for a negative answer, 2 for a refusal, 3 for an unknown outcome and 10 if no node is reached.
+//! `Cluster::new(name, nodes)` configures real processes, and `refuses(command, code, text)` asserts an exit
+//! code and an error. The codes are 1 for a negative answer, 2 for a refusal, 3 for an unknown outcome and 10
+//! if no node is reached.
 use std::time::Instant;
 
 use insta::assert_snapshot;
@@ -25,8 +26,8 @@ impl Cluster {
         }
     }
 
-    /// Sends a command to node `id`, asserts the exit code, and returns the output. It retries if the node is not reached, which is safe
-    /// because the call was not made.
+    /// Sends a command to node `id`, asserts the exit code, and returns the output. It retries if the node is
+    /// not reached, which is safe because the call was not made.
     fn at(&self, id: u16, line: &str, code: i32) -> String {
         self.until(&format!("{line} --node {id} --timeout 60s"), code, &[10])
     }

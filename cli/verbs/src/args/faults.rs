@@ -1,7 +1,7 @@
 //! The flag `--faults`. Its names and its help come from the table of fault kinds.
 //!
-//! `FaultKind` lists every fault. The older enum `Fault` (a class) covers most of them, and each of the others is enabled through a
-//! setting of the simulator.
+//! `FaultKind` lists every fault. The older enum `Fault` (a class) covers most of them, and each of the
+//! others is enabled through a setting of the simulator.
 use synod_protocol::fault::FaultKind;
 use synod_simulator::{Config, Fault};
 

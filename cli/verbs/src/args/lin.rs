@@ -36,29 +36,33 @@ pub(crate) struct LinArgs {
     pub files: Vec<PathBuf>,
 
     /// The data type [default: inferred from the operations]: register, cas-register, kv, queue, stack, set,
-    /// priority-queue, counter, bank, append-log, lock, reentrant-lock, fenced-lock, versioned-kv, etcd. The last is the
-    /// whole store of etcd's robustness tests; Jepsen's etcd logs are a cas-register
+    /// priority-queue, counter, bank, append-log, lock, reentrant-lock, fenced-lock, versioned-kv, etcd. The
+    /// last is the whole store of etcd's robustness tests; Jepsen's etcd logs are a cas-register
     #[arg(long, value_name = "MODEL")]
     pub model: Option<DataType>,
 
-    /// Check only this consistency model: linearizable, sequential, causal, read-your-writes, monotonic-reads,
-    /// monotonic-writes, writes-follow-reads. For transactions: read-uncommitted, read-committed, snapshot-isolation,
-    /// serializable, strict-serializable; the first four also take the prefix strong-session- or strong-
-    /// [default: linearizable, and the weaker models if that fails; serializable for transactions]
+    /// Check only this consistency model: linearizable, sequential, causal, read-your-writes,
+    /// monotonic-reads, monotonic-writes, writes-follow-reads. For transactions: read-uncommitted,
+    /// read-committed, snapshot-isolation, serializable, strict-serializable; the first four also take the
+    /// prefix strong-session- or strong- [default: linearizable, and the weaker models if that fails;
+    /// serializable for transactions]
     #[arg(long, value_name = "C")]
     pub consistency: Option<RequestedModel>,
 
-    /// The file format [default: detected]: jsonl, jepsen, etcd, porcupine-kv. `etcd` is Porcupine's copy of Jepsen's
-    /// etcd logs, where `:fail :cas` means that the comparison failed; in `jepsen` it means that nothing happened
+    /// The file format [default: detected]: jsonl, jepsen, etcd, porcupine-kv. `etcd` is Porcupine's copy of
+    /// Jepsen's etcd logs, where `:fail :cas` means that the comparison failed; in `jepsen` it means that
+    /// nothing happened
     #[arg(long, value_name = "FORMAT")]
     pub format: Option<Format>,
 
-    /// The initial value of a register, a key, a counter, or each bank account. "{0 100, 1 0}" sets accounts one by one
-    /// [default: nil; 0 for a counter; 10 for an account, but inferred from the reads in Jepsen histories]
+    /// The initial value of a register, a key, a counter, or each bank account. "{0 100, 1 0}" sets accounts
+    /// one by one [default: nil; 0 for a counter; 10 for an account, but inferred from the reads in Jepsen
+    /// histories]
     #[arg(long, value_name = "VALUE", allow_negative_numbers = true)]
     pub initial: Option<String>,
 
-    /// The column or member that names the object of an operation, besides one called `key`. Separate several by commas
+    /// The column or member that names the object of an operation, besides one called `key`. Separate several
+    /// by commas
     #[arg(long, value_name = "COLUMN", value_delimiter = ',')]
     pub key: Vec<String>,
 
@@ -66,10 +70,11 @@ pub(crate) struct LinArgs {
     #[arg(long, value_name = "COLUMN", value_delimiter = ',')]
     pub not_key: Vec<String>,
 
-    /// The role of a column or member: client, op, key, value, output, start, end, latency (times may end in _s, _ms,
-    /// _us or _ns), from, to, amount, owner, version, status, code, error, the flags ok, found, failed and timed-out,
-    /// type and time of an event, or ignore. NAME may be nested, as in request.key, or a position, as in column-3 if
-    /// that has no name. command.0 is the first word of a cell such as `SET k v`
+    /// The role of a column or member: client, op, key, value, output, start, end, latency (times may end in
+    /// _s, _ms, _us or _ns), from, to, amount, owner, version, status, code, error, the flags ok, found,
+    /// failed and timed-out, type and time of an event, or ignore. NAME may be nested, as in request.key, or
+    /// a position, as in column-3 if that has no name. command.0 is the first word of a cell such as
+    /// `SET k v`
     #[arg(long, value_name = "NAME=ROLE")]
     pub column: Vec<String>,
 
@@ -77,8 +82,8 @@ pub(crate) struct LinArgs {
     #[arg(long, value_name = "NAME=OPERATION")]
     pub operation: Vec<String>,
 
-    /// Whether a text stands for no value (TEXT=absent) or for itself (TEXT=literal). With "Some(*)=unwrap", the
-    /// result Some(5) stands for 5
+    /// Whether a text stands for no value (TEXT=absent) or for itself (TEXT=literal). With "Some(*)=unwrap",
+    /// the result Some(5) stands for 5
     #[arg(long, value_name = "TEXT=MEANING", allow_hyphen_values = true)]
     pub value: Vec<String>,
 
@@ -90,11 +95,13 @@ pub(crate) struct LinArgs {
     #[arg(long)]
     pub ignore_write_results: bool,
 
-    /// In a table, read a delete's 1, 0, true or false as whether it removed the key, even if that could be a return code
+    /// In a table, read a delete's 1, 0, true or false as whether it removed the key, even if that could be a
+    /// return code
     #[arg(long, conflicts_with = "ignore_write_results")]
     pub delete_counts: bool,
 
-    /// Give each row of a table its own client: for tables without clients, or whose clients overlap their calls
+    /// Give each row of a table its own client: for tables without clients, or whose clients overlap their
+    /// calls
     #[arg(long)]
     pub no_clients: bool,
 
@@ -106,13 +113,15 @@ pub(crate) struct LinArgs {
     #[arg(long, value_name = "PATTERN", allow_hyphen_values = true)]
     pub skip: Vec<String>,
 
-    /// The meaning of a status or an error: ok, fail (no effect), unknown (may have taken effect), not-found (a read
-    /// found no value), or false (a condition did not hold). Repeat it for each word. A WORD with `*` matches only
-    /// unfamiliar words, and "*=unknown" matches them all. In get:false=not-found, the word is defined for one operation
+    /// The meaning of a status or an error: ok, fail (no effect), unknown (may have taken effect), not-found
+    /// (a read found no value), or false (a condition did not hold). Repeat it for each word. A WORD with `*`
+    /// matches only unfamiliar words, and "*=unknown" matches them all. In get:false=not-found, the word is
+    /// defined for one operation
     #[arg(long, value_name = "WORD=MEANING", allow_hyphen_values = true)]
     pub outcome: Vec<Definition>,
 
-    /// Whether the accounts of a bank in a Jepsen history may be overdrawn [default: refuse a history with a negative balance]
+    /// Whether the accounts of a bank in a Jepsen history may be overdrawn [default: refuse a history with a
+    /// negative balance]
     #[arg(long, value_name = "BOOL")]
     pub negative_balances: Option<bool>,
 
@@ -120,8 +129,8 @@ pub(crate) struct LinArgs {
     #[arg(long, value_name = "D", value_parser = time_limit, allow_hyphen_values = true)]
     pub timeout: Option<Duration>,
 
-    /// Memory limit of a search, such as 512MB [default: 8GiB, but on Linux at most a third of what the machine, the
-    /// container and ulimit allow]
+    /// Memory limit of a search, such as 512MB [default: 8GiB, but on Linux at most a third of what the
+    /// machine, the container and ulimit allow]
     #[arg(long, value_name = "B", value_parser = bytes)]
     pub memory: Option<usize>,
 

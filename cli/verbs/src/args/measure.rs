@@ -26,7 +26,8 @@ pub(crate) struct MeasureArgs {
     #[arg(value_parser = algorithm())]
     pub algorithm: &'static Entry,
 
-    /// The setting to vary and its values: nodes, clients, or any name that --set takes. 1..10 includes 10. `time` gives a row for each second
+    /// The setting to vary and its values: nodes, clients, or any name that --set takes. 1..10 includes 10.
+    /// `time` gives a row for each second
     #[arg(long, value_name = "SETTING=VALUES", value_parser = over)]
     pub over: Over,
 
@@ -78,7 +79,8 @@ pub(crate) struct MeasureArgs {
     #[arg(long, value_name = "FILE")]
     pub out: Option<PathBuf>,
 
-    /// Include runs that violate a property in the averages, and exit with 0. They are still counted and reported
+    /// Include runs that violate a property in the averages, and exit with 0. They are still counted and
+    /// reported
     #[arg(long)]
     pub allow_violations: bool,
 

@@ -45,12 +45,13 @@ pub(crate) struct RunArgs {
     #[arg(long, value_name = "LIST", value_parser = Faults::parse, help = Faults::help(), long_help = Faults::long_help())]
     pub faults: Option<Faults>,
 
-    /// Script the fault injection (a nemesis schedule): which faults, when, on which nodes (docs/scenarios.md)
+    /// Script the fault injection (a nemesis schedule): which faults, when, on which nodes
+    /// (docs/scenarios.md)
     #[arg(long, value_name = "FILE")]
     pub scenario: Option<PathBuf>,
 
-    /// Override a setting of the simulator (network.loss=10%, disk.checksums=false, client.think=0ms..5ms) or of the
-    /// nodes (node.window=8, node.quorums.phase_1=4). --verbose prints all settings (docs/settings.md)
+    /// Override a setting of the simulator (network.loss=10%, disk.checksums=false, client.think=0ms..5ms) or
+    /// of the nodes (node.window=8, node.quorums.phase_1=4). --verbose prints all settings (docs/settings.md)
     #[arg(long, value_name = "NAME=VALUE", value_parser = parse_run_setting)]
     pub set: Vec<Setting>,
 
@@ -65,12 +66,13 @@ pub(crate) struct RunArgs {
     #[arg(long, value_name = "N", value_parser = integer_in::<u32>(1..=10_000), allow_negative_numbers = true)]
     pub clients: Option<u32>,
 
-    /// Stop injecting faults after N client calls [default: 3000, or fewer in an algorithm's default scenario]
+    /// Stop injecting faults after N client calls [default: 3000, or fewer in an algorithm's default
+    /// scenario]
     #[arg(long, value_name = "N", value_parser = integer_in::<u64>(1..=10_000_000), allow_negative_numbers = true)]
     pub ops: Option<u64>,
 
-    /// Stop injecting faults after this much virtual time, unless --ops is reached first: 60s, 5m, 1500ms [default:
-    /// 60s, or less in an algorithm's default scenario]
+    /// Stop injecting faults after this much virtual time, unless --ops is reached first: 60s, 5m, 1500ms
+    /// [default: 60s, or less in an algorithm's default scenario]
     #[arg(long, value_name = "D", value_parser = virtual_duration, allow_hyphen_values = true)]
     pub sim_time: Option<Duration>,
 
@@ -90,13 +92,13 @@ pub(crate) struct RunArgs {
     #[arg(long, value_name = "FILE")]
     pub html: Option<PathBuf>,
 
-    /// Make a small run for a class: few clients, one fault, seed 1. Writes its timeline to lecture.html in --out,
-    /// or to --html
+    /// Make a small run for a class: few clients, one fault, seed 1. Writes its timeline to lecture.html in
+    /// --out, or to --html
     #[arg(long, conflicts_with_all = ["scenario", "swarm", "faults"])]
     pub lecture: bool,
 
-    /// Also export the run as OpenTelemetry spans: http://127.0.0.1:4317 for gRPC, http://127.0.0.1:4318 for HTTP
-    /// [default: OTEL_EXPORTER_OTLP_ENDPOINT, or http://localhost:4317]
+    /// Also export the run as OpenTelemetry spans: http://127.0.0.1:4317 for gRPC, http://127.0.0.1:4318 for
+    /// HTTP [default: OTEL_EXPORTER_OTLP_ENDPOINT, or http://localhost:4317]
     #[arg(long, value_name = "ENDPOINT")]
     pub otlp: Option<Option<String>>,
 

@@ -1,8 +1,8 @@
 //! `synod check`: every behaviour of a small cluster within a budget of faults.
 //!
-//! A scope is a named model-checking configuration: a cluster, a start state, and a budget that limits the crashes, drops, timers and
-//! requests of one path. `Listed` describes one. A search may return two paths: `found` leads to a violation, and `shown` to the event of
-//! `--show`.
+//! A scope is a named model-checking configuration: a cluster, a start state, and a budget that limits the
+//! crashes, drops, timers and requests of one path. `Listed` describes one. A search may return two paths:
+//! `found` leads to a violation, and `shown` to the event of `--show`.
 use std::{
     net::SocketAddr,
     path::{Path, PathBuf},
@@ -137,7 +137,8 @@ fn warn_of_unused_requests(scopes: &[Listed], options: &Options) {
     );
 }
 
-/// Returns the scope to explore after this one: the next that shows more. After one without calls, that is one with calls.
+/// Returns the scope to explore after this one: the next that shows more. After one without calls, that is
+/// one with calls.
 fn next<'a>(scopes: &'a [Listed], explored: &str) -> Option<&'a Listed> {
     let mut later = scopes.iter().skip_while(|scope| scope.name != explored);
     let has_calls = later.next()?.calls > 0;
@@ -182,7 +183,8 @@ fn explore(
 fn write(entry: &Entry, exploration: &CheckReport, folder: Folder) -> anyhow::Result<Vec<PathBuf>> {
     let found = exploration.found.as_ref().map(|found| &found.counterexample);
     let found = found.map(|found| (&*found.violation.property, found));
-    // The path to an event is stored as a counterexample too, whose `story` describes the event. That text names its files.
+    // The path to an event is stored as a counterexample too, whose `story` describes the event. That text
+    // names its files.
     let shown = exploration.shown.as_ref().map(|shown| (&*shown.violation.story, shown));
     if found.is_none() && shown.is_none() {
         return Ok(Vec::new());

@@ -1,8 +1,8 @@
-//! `synod doctor --determinism`: checks that a seed always means the same run. Each run is made twice in this process, once in a
-//! fresh one, and once over another event queue.
+//! `synod doctor --determinism`: checks that a seed always means the same run. Each run is made twice in this
+//! process, once in a fresh one, and once over another event queue.
 //!
-//! Runs are compared by their hashes. After a mismatch they are repeated with a `Journal`, which lists every event, to find the first
-//! difference.
+//! Runs are compared by their hashes. After a mismatch they are repeated with a `Journal`, which lists every
+//! event, to find the first difference.
 use std::{
     fmt,
     io::{self, Write as _},
@@ -25,7 +25,8 @@ use super::{grouped, sweep::progress};
 use crate::{algorithms, args::DoctorArgs, exit::Exit, failure::Failure};
 
 pub(crate) fn doctor(args: DoctorArgs) -> Result<Exit, Failure> {
-    // The hidden flags `--hashes` and `--journal` mean that this is the fresh process, which prints its runs for the parent to compare.
+    // The hidden flags `--hashes` and `--journal` mean that this is the fresh process, which prints its runs
+    // for the parent to compare.
     if let Some(entry) = args.algorithm.filter(|_| args.hashes) {
         // Printing fails if the process that asked is gone. Then there is nothing left to do.
         let mut out = io::stdout().lock();

@@ -2,8 +2,8 @@
 use synod_lab_core::Entry;
 use synod_simulator::{Counts, Fault};
 
-/// Describes the algorithm's assumptions, and the faults of these runs that broke them. Returns `None` if the algorithm tolerates all
-/// faults that occurred: then the violation is a bug.
+/// Describes the algorithm's assumptions, and the faults of these runs that broke them. Returns `None` if the
+/// algorithm tolerates all faults that occurred: then the violation is a bug.
 pub(super) fn broken_assumptions(
     entry: &Entry,
     faults: impl Iterator<Item = Fault>,

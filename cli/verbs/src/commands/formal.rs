@@ -1,4 +1,5 @@
-//! The parts that `synod net` and `synod pi` share: the limits of a search, its progress, and the reading of a model.
+//! The parts that `synod net` and `synod pi` share: the limits of a search, its progress, and the reading of
+//! a model.
 use std::{
     fmt::Display,
     io::Read,
@@ -87,14 +88,16 @@ impl SearchLimiter<'_> {
         } else if elapsed >= *timeout {
             format!("the time limit of {} is reached; raise --timeout", humantime::format_duration(*timeout))
         } else {
-            // An earlier stop is cleared: an unbounded net may exceed a limit, while the coverability graph built next stays within it.
+            // An earlier stop is cleared: an unbounded net may exceed a limit, while the coverability graph
+            // built next stays within it.
             self.stop = None;
             return true;
         });
         false
     }
 
-    /// Prints the report, and returns the exit code. A violation counts even if the search was stopped after it.
+    /// Prints the report, and returns the exit code. A violation counts even if the search was stopped after
+    /// it.
     fn finish(self, mut report: Report, is_json: bool) -> Exit {
         self.bar.finish_and_clear();
         let stop = self.stop.or(report.stop.take());

@@ -1,4 +1,5 @@
-//! `synod learn`: serves the course, checks its lessons, and writes its generated parts. The crate `synod-cli-course` does the work.
+//! `synod learn`: serves the course, checks its lessons, and writes its generated parts. The crate
+//! `synod-cli-course` does the work.
 use std::{
     env, fs,
     io::{IsTerminal, stdout},
@@ -50,7 +51,8 @@ pub(crate) struct LearnArgs {
     #[arg(long, value_name = "PORT", conflicts_with_all = ["check", "write"])]
     port: Option<u16>,
 
-    /// Play the lessons, and compare their expected facts with the runs. For chapters, also look for stale generated parts
+    /// Play the lessons, and compare their expected facts with the runs. For chapters, also look for stale
+    /// generated parts
     #[arg(long)]
     check: bool,
 
@@ -151,7 +153,8 @@ fn serve(args: &LearnArgs, root: PathBuf, target: Target) -> Result<Exit, Failur
     Ok(Exit::Holds)
 }
 
-/// An experiment at the command line has no page of its own, so this returns the place where its chapter asks it.
+/// An experiment at the command line has no page of its own, so this returns the place where its chapter asks
+/// it.
 fn questions_with(root: &Path, file: &Path) -> Option<String> {
     let lesson = Lesson::read(file).ok().filter(|it| it.algorithm.is_none() && file.starts_with(root))?;
     let chapter = Course::chapter(root, lesson.name.split('-').next()?)?;

@@ -83,7 +83,8 @@ fn name() -> String {
 }
 
 fn cli() -> Command {
-    // clap takes only names that are never freed. Leaking this one does no harm, because a process makes it once.
+    // clap takes only names that are never freed. Leaking this one does no harm, because a process makes it
+    // once.
     let name: &'static str = name().leak();
     let mut cli = Cli::command().name(name);
     // Without this, the subcommands do not know their full names, such as `synod run` and `synod-run`.

@@ -58,8 +58,8 @@ pub(crate) struct MapReduceArgs {
     #[arg(long, value_name = "N", value_parser = integer_in::<u32>(1..=256), allow_negative_numbers = true)]
     pub workers: Option<u32>,
 
-    /// Number of reduce tasks and output files; `grep` has one, and 0 makes `streaming` a map-only job [default: one
-    /// per worker]
+    /// Number of reduce tasks and output files; `grep` has one, and 0 makes `streaming` a map-only job
+    /// [default: one per worker]
     #[arg(long, value_name = "N", value_parser = integer_in::<u32>(0..=10_000), allow_negative_numbers = true)]
     pub reducers: Option<u32>,
 
@@ -95,8 +95,8 @@ pub(crate) fn mapreduce(args: &MapReduceArgs) -> Result<Exit, Failure> {
         workers: args.workers.unwrap_or(cores),
         reducers: args.reducers,
         memory: args.memory,
-        // Each number is a count of messages after which a worker is killed. They are seven apart, so that a replacement has time to
-        // begin working.
+        // Each number is a count of messages after which a worker is killed. They are seven apart, so that a
+        // replacement has time to begin working.
         kill_at: (0..args.kill_workers).map(|kill| 3 + 7 * kill).collect(),
         stop: interruptible("job"),
         ..Options::new(&args.inputs, &args.out)
@@ -139,7 +139,8 @@ pub(crate) fn mapreduce(args: &MapReduceArgs) -> Result<Exit, Failure> {
     Ok(Exit::Holds)
 }
 
-/// Refuses options that would change nothing, because a user who gives them expects something else of the job.
+/// Refuses options that would change nothing, because a user who gives them expects something else of the
+/// job.
 fn refuse_ignored_options(args: &MapReduceArgs) -> Result<(), Failure> {
     let is_grep = args.job == "grep";
     let is_streaming = args.job == STREAMING;

@@ -1,7 +1,7 @@
 //! `synod measure`: runs a list of seeds for each value of one setting, and prints or draws the numbers.
 //!
-//! Each value is one row of the table, and has its own `Options`, the resolved command line of `synod run`. `--over time` has no values,
-//! and makes a row for each second instead.
+//! Each value is one row of the table, and has its own `Options`, the resolved command line of `synod run`.
+//! `--over time` has no values, and makes a row for each second instead.
 use std::{fs, path::Path, sync::atomic::Ordering};
 
 use anstream::{eprintln, print};
@@ -78,7 +78,8 @@ pub(crate) fn measure(args: &MeasureArgs) -> Result<Exit, Failure> {
     Ok(exit)
 }
 
-/// Applies `--columns`. The algorithm's own columns are known only after the runs, and runs that failed may have kept them from appearing.
+/// Applies `--columns`. The algorithm's own columns are known only after the runs, and runs that failed may
+/// have kept them from appearing.
 fn keep_columns(
     args: &MeasureArgs,
     exit: Exit,
@@ -160,7 +161,8 @@ fn run_args(args: &MeasureArgs) -> RunArgs {
 fn run_args_for_value(args: &MeasureArgs, value: &str) -> RunArgs {
     let mut run = run_args(args);
     run.set.push(Setting((args.over.setting.clone(), value.to_owned())));
-    // An algorithm's own defaults apply to one number of nodes only. Naming the faults gives all rows the common defaults.
+    // An algorithm's own defaults apply to one number of nodes only. Naming the faults gives all rows the
+    // common defaults.
     if args.over.setting == "nodes"
         && args.over.values.len() > 1
         && run.faults.is_none()
@@ -202,7 +204,8 @@ fn warn(args: &MeasureArgs, rows: &[Options]) {
     }
 }
 
-/// Names the first run of a list of seeds that failed, and the first that could not be checked. Returns the exit code for them.
+/// Names the first run of a list of seeds that failed, and the first that could not be checked. Returns the
+/// exit code for them.
 fn report_failures(
     args: &MeasureArgs,
     which: &str,

@@ -47,7 +47,8 @@ pub(crate) struct NewArgs {
     #[arg(long, conflicts_with = "git")]
     pub copy: bool,
 
-    /// Copy the library from this checkout of Synod [default: the sources that this program was installed with, or built from]
+    /// Copy the library from this checkout of Synod [default: the sources that this program was installed
+    /// with, or built from]
     #[arg(long, value_name = "DIR", conflicts_with = "git")]
     pub path: Option<PathBuf>,
 
@@ -55,13 +56,15 @@ pub(crate) struct NewArgs {
     #[arg(long, value_name = "URL", value_parser = git_url)]
     pub git: Option<String>,
 
-    /// With --git: pin this commit or tag of that repository [default: the installed commit or the clone's HEAD, if the repository is known to have it]
+    /// With --git: pin this commit or tag of that repository [default: the installed commit or the clone's
+    /// HEAD, if the repository is known to have it]
     #[arg(long, value_name = "REV", requires = "git", conflicts_with_all = ["algorithms", "copy", "path"])]
     #[arg(value_parser = NonEmptyStringValueParser::new())]
     pub rev: Option<String>,
 }
 
-/// The project that `synod new register` writes. The tests of the crate `synod` compile and run these very files.
+/// The project that `synod new register` writes. The tests of the crate `synod` compile and run these very
+/// files.
 const FILES: &Files = &[
     ("Cargo.toml", include_str!("../../template/manifest.toml")),
     (".gitignore", include_str!("../../template/gitignore")),
@@ -76,7 +79,8 @@ const FILES: &Files = &[
     ("spec/RegisterTrace.follow.cfg", include_str!("../../template/spec/RegisterTrace.follow.cfg")),
 ];
 
-/// The project that `synod new register --library` writes. The tests of `lab/library` compile and run its adapter.
+/// The project that `synod new register --library` writes. The tests of `lab/library` compile and run its
+/// adapter.
 const LIBRARY_FILES: &Files = &[
     ("Cargo.toml", include_str!("../../template-library/manifest.toml")),
     (".gitignore", include_str!("../../template/gitignore")),
@@ -97,7 +101,8 @@ const COPY: &str = "synod";
 /// Writes the project, and says what to type next.
 ///
 /// # Errors
-/// The name cannot be that of a crate, the folder exists, the library was not found, or the project cannot be written.
+/// The name cannot be that of a crate, the folder exists, the library was not found, or the project cannot be
+/// written.
 pub(crate) fn new(args: &NewArgs) -> Result<Exit, Failure> {
     let folder = &args.folder;
     // `.` has no name of its own.

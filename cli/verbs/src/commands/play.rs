@@ -1,8 +1,8 @@
 //! `synod play`: serves the interactive debugger to a browser on this machine.
 //!
-//! The session starts from a `Counterexample`, which here is any replayable run, possibly empty and without a violation. An HTML timeline
-//! (a film) embeds its replay file, which is called its origin. A `Recording` is the fingerprint at the end of a replay file: the crate
-//! that made the run, and hashes of its steps.
+//! The session starts from a `Counterexample`, which here is any replayable run, possibly empty and without a
+//! violation. An HTML timeline (a film) embeds its replay file, which is called its origin. A `Recording` is
+//! the fingerprint at the end of a replay file: the crate that made the run, and hashes of its steps.
 use std::{
     io::{BufRead, Read},
     path::Path,
@@ -47,8 +47,8 @@ On the page you run the cluster, deliver or drop messages, fire timers, crash no
 #[derive(Debug, Args)]
 #[command(after_help = format!("{EXAMPLES}\n\n{}", exit::HELP))]
 pub(crate) struct PlayArgs {
-    /// An algorithm, a link to the playground, a lesson file, an HTML timeline, or a counterexample from `synod sweep`, `synod check`
-    /// or `synod shrink`
+    /// An algorithm, a link to the playground, a lesson file, an HTML timeline, or a counterexample from
+    /// `synod sweep`, `synod check` or `synod shrink`
     #[arg(value_name = "ALGORITHM|LINK|FILE", value_hint = clap::ValueHint::AnyPath)]
     pub what: String,
 
@@ -64,8 +64,8 @@ pub(crate) struct PlayArgs {
     #[arg(long, value_name = "NAME=VALUE")]
     pub set: Vec<String>,
 
-    /// Start after this step of the file, numbered as in its timeline [default: the last step of a counterexample; the timeline of a
-    /// simulated run needs one]
+    /// Start after this step of the file, numbered as in its timeline [default: the last step of a
+    /// counterexample; the timeline of a simulated run needs one]
     #[arg(long, value_name = "N", value_parser = integer_in::<u64>(0..=u64::MAX), allow_negative_numbers = true)]
     pub step: Option<u64>,
 
@@ -205,7 +205,8 @@ fn subject_and_beginning(
         }
     };
     let found = found.map_err(Failure::of_file(file))?;
-    // A run that needs timing is a whole simulation and not a list of actions, so the debugger can only start from a chosen step of it.
+    // A run that needs timing is a whole simulation and not a list of actions, so the debugger can only start
+    // from a chosen step of it.
     if found.needs_timing() && args.step.is_none() && !found.is_violated() {
         return Err(usage(format!(
             "{}: say from which step of this run to continue, as in --step 120; the timeline's button \"continue from here\" shows the command",
@@ -237,8 +238,8 @@ fn subject_and_beginning(
     Ok((subject, found, differs))
 }
 
-/// Returns a warning if the replay does not reproduce the file's violation. For a file without a recording, that is the only sign that
-/// other code made it.
+/// Returns a warning if the replay does not reproduce the file's violation. For a file without a recording,
+/// that is the only sign that other code made it.
 fn lost_violation(subject: &Subject, found: &Counterexample) -> Option<String> {
     let replayed = (subject.replay)(found, Until::default()).ok().filter(|_| found.is_violated())?;
     let property = &found.violation.property;

@@ -1,8 +1,8 @@
 //! `synod replay`: plays a counterexample again, up to any of its steps.
 //!
-//! The replay is printed as a diagram with one row for each step. If the file has a `recording` (hashes of its steps), a warning names
-//! the first step at which this program's code differs. In the JSON, `as_told` means that the replay ended in the violation that the file
-//! records.
+//! The replay is printed as a diagram with one row for each step. If the file has a `recording` (hashes of
+//! its steps), a warning names the first step at which this program's code differs. In the JSON, `as_told`
+//! means that the replay ended in the violation that the file records.
 use std::{io::ErrorKind, path::PathBuf};
 
 use anstream::{eprintln, println};
@@ -108,7 +108,8 @@ pub(crate) fn replay(args: ReplayArgs) -> Result<Exit, Failure> {
         println!("{document:#}");
         return Ok(exit);
     }
-    // A timed simulation is long, so its diagram has a selection of rows. That of a list of actions has the last rows.
+    // A timed simulation is long, so its diagram has a selection of rows. That of a list of actions has the
+    // last rows.
     let rows = match found.needs_timing() {
         true => replayed.rows.significant_lines(MOST_ROWS),
         false => replayed.rows.last_lines(MOST_ROWS),

@@ -1,8 +1,8 @@
 //! `synod run`: simulates one run, summarises it and checks it.
 //!
-//! The first simulation only checks and summarises. Since it is deterministic, it is repeated to record the trace, when the times of the
-//! main events (`moments`) are known and a long run can be excerpted around them. `node` is the nodes' configuration as JSON, and a
-//! lecture is an algorithm's small demonstration run.
+//! The first simulation only checks and summarises. Since it is deterministic, it is repeated to record the
+//! trace, when the times of the main events (`moments`) are known and a long run can be excerpted around
+//! them. `node` is the nodes' configuration as JSON, and a lecture is an algorithm's small demonstration run.
 use std::{
     fs,
     hash::{BuildHasher, RandomState},
@@ -57,7 +57,8 @@ const LECTURE_SEED: u64 = 1;
 /// Simulates and checks the run, writes the files, and prints the report.
 ///
 /// # Errors
-/// The command line is invalid, or the files cannot be written. An unreachable endpoint appears in the report instead.
+/// The command line is invalid, or the files cannot be written. An unreachable endpoint appears in the report
+/// instead.
 pub(crate) fn run(mut args: RunArgs) -> Result<Exit, Failure> {
     let entry = args.algorithm;
     // The seed comes from the randomness of hash maps, and is short so that it is easy to type.
@@ -171,7 +172,8 @@ fn record(
     let limit = (!args.whole).then_some(Limit { bytes, steps: report.run.counts.steps, moments: &moments });
     let detail = args.otlp_detail.into();
     let mut spans = None;
-    // One repetition yields both the trace and the spans, so it is made here only if no trace is written below.
+    // One repetition yields both the trace and the spans, so it is made here only if no trace is written
+    // below.
     if wants_spans && !wants(FileKind::Trace) {
         let wanted = RecordOptions { trace: None, spans: true, limit, is_violated };
         spans = rerun_and_record(report, node, &header, wanted, detail).map_err(Failure::internal)?;
@@ -240,7 +242,8 @@ fn rerun_and_record(
     Ok(spans)
 }
 
-/// Warns of each class in a short list of faults that the run was too short to inject. A long list is not expected to occur in full.
+/// Warns of each class in a short list of faults that the run was too short to inject. A long list is not
+/// expected to occur in full.
 fn warn_of_absent_faults(listed: &[Fault], config: &Config, counts: &Counts) {
     let is_absent = |fault: &&Fault| {
         // `warn_of_skipped_disk_faults` covers the disk faults that this cluster cannot tolerate.
@@ -257,7 +260,8 @@ fn warn_of_absent_faults(listed: &[Fault], config: &Config, counts: &Counts) {
     }
 }
 
-/// Warns of requested faults that cannot be injected, so that the user does not believe that the algorithm survived them.
+/// Warns of requested faults that cannot be injected, so that the user does not believe that the algorithm
+/// survived them.
 pub(crate) fn warn_of_skipped_disk_faults(name: &str, config: &Config, is_asked_for: &dyn Fn(Fault) -> bool) {
     let nodes = config.nodes;
     let idle = config.idle_damage().into_iter().filter(|fault| is_asked_for(*fault));

@@ -1,8 +1,8 @@
 //! `synod shrink`: shortens a counterexample, or the trace of a run that failed.
 //!
-//! A counterexample is a list of untimed actions or, if it needs timing, a simulated run whose size is counted in deviations, the random
-//! choices that differ from a fault-free run. `investigate` repeats a simulated run and shrinks it. `Found` has the result, its size
-//! `before`, and the effort spent.
+//! A counterexample is a list of untimed actions or, if it needs timing, a simulated run whose size is
+//! counted in deviations, the random choices that differ from a fault-free run. `investigate` repeats a
+//! simulated run and shrinks it. `Found` has the result, its size `before`, and the effort spent.
 use std::{
     io::BufRead,
     path::{Path, PathBuf},
@@ -106,8 +106,9 @@ fn of_counterexample(entry: &Entry, file: &Path, edited: bool) -> Result<Option<
     })
 }
 
-/// Replays the actions of a trace to find the violation, which a trace does not record. If the untimed actions violate nothing, the run is
-/// repeated from the header: a list of actions cannot express an unavailable cluster or a damaged disk.
+/// Replays the actions of a trace to find the violation, which a trace does not record. If the untimed
+/// actions violate nothing, the run is repeated from the header: a list of actions cannot express an
+/// unavailable cluster or a damaged disk.
 fn of_trace(entry: &Entry, file: &Path) -> Result<Option<Found>, Failure> {
     let subject = &entry.subject;
     let usage =

@@ -1,9 +1,10 @@
 //! `synod sweep`: runs many seeds, each with a cluster and faults of its own, and shrinks the runs that fail.
 //!
-//! A `Tally` has the totals of a sweep or of one shard, and `left` counts its seeds that were not run. `Coverage` counts the seeds in
-//! which each property was checked. A `Report` is one shrunk counterexample, and a violation's `story` is its message. A counterexample
-//! is a list of untimed actions or, if it needs timing, a simulated run whose size is counted in deviations, the random choices that
-//! differ from a fault-free run.
+//! A `Tally` has the totals of a sweep or of one shard, and `left` counts its seeds that were not run.
+//! `Coverage` counts the seeds in which each property was checked. A `Report` is one shrunk counterexample,
+//! and a violation's `story` is its message. A counterexample is a list of untimed actions or, if it needs
+//! timing, a simulated run whose size is counted in deviations, the random choices that differ from a
+//! fault-free run.
 use std::{
     fs,
     path::{Path, PathBuf},
@@ -108,8 +109,8 @@ pub(crate) fn sweep(args: SweepArgs) -> Result<Exit, Failure> {
     summary(&outcome.tally, &outcome.coverage);
     if !outcome.tally.violated.is_empty() {
         let counts = serde_json::from_value(outcome.tally.counts.clone().into()).unwrap_or_default();
-        // A setting or a scenario may enable further faults in every seed. Drawing any seed with an empty list of faults leaves exactly
-        // those.
+        // A setting or a scenario may enable further faults in every seed. Drawing any seed with an empty
+        // list of faults leaves exactly those.
         let overridden = synod_lab_core::draw::draw(&entry.subject, 0, &[], &options.overrides);
         let further = Fault::striking()
             .filter(|fault| overridden.uses_fault(*fault) && !options.faults.contains(fault));
@@ -155,8 +156,8 @@ fn execute(
         }
         eprintln!("warning: the sweep ends there: {}", error_chain(&error));
     }
-    // The report is written before anything is shrunk, and each counterexample as soon as it is there, because shrinking may be
-    // interrupted.
+    // The report is written before anything is shrunk, and each counterexample as soon as it is there,
+    // because shrinking may be interrupted.
     let mut files = Vec::new();
     let mut unwritten = None;
     let mut keep = |written: anyhow::Result<Vec<PathBuf>>| match written {
@@ -177,8 +178,8 @@ fn execute(
             let message =
                 tally.violated.iter().find(|violated| violated.seed == seed).map_or("", |it| &it.story);
             eprintln!("seed {seed}: shrinking its counterexample: {message}");
-            // A `Limit` is a guard for the time limit of shrinking. Dropping it restores the earlier limit, so the old one must go before
-            // the new one starts.
+            // A `Limit` is a guard for the time limit of shrinking. Dropping it restores the earlier limit,
+            // so the old one must go before the new one starts.
             drop(limit.take());
             limit = Some(Limit::start(shrink_timeout, |line| eprintln!("{line}")));
         }
@@ -307,7 +308,8 @@ impl Outcome {
     }
 }
 
-/// The key under which a sweep's report says in how many seeds each property was checked. Versions up to 0.1.0 do not write it.
+/// The key under which a sweep's report says in how many seeds each property was checked. Versions up to
+/// 0.1.0 do not write it.
 const PROPERTIES: &str = "properties";
 
 fn document(tally: &Tally, coverage: &Coverage) -> Value {

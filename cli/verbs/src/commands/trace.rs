@@ -51,7 +51,8 @@ pub(crate) struct TraceArgs {
     #[arg(long, value_name = "FILE", conflicts_with_all = ["before", "to"])]
     pub html: Option<PathBuf>,
 
-    /// Draw part of the run as an SVG sequence diagram [default: the steps around the violation or the main event]
+    /// Draw part of the run as an SVG sequence diagram [default: the steps around the violation or the main
+    /// event]
     #[arg(long, value_name = "FILE", conflicts_with_all = ["before", "to", "html"])]
     pub svg: Option<PathBuf>,
 

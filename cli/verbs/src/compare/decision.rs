@@ -13,7 +13,8 @@ const INTRODUCTION: &str = "\n## One decision, with and without liars\n\n\
     | | servers | messages | of which | delays |\n|---|---:|---:|---|---:|\n";
 
 impl Page {
-    /// Adds the table of messages and delays for one decision, for those of the contestants that are Raft or PBFT.
+    /// Adds the table of messages and delays for one decision, for those of the contestants that are Raft or
+    /// PBFT.
     #[must_use]
     pub fn with_decisions(mut self, contestants: &[Contestant]) -> Page {
         self.text += INTRODUCTION;
@@ -37,7 +38,8 @@ impl Page {
     }
 }
 
-/// One client that only writes. `patience` is its retry timeout, `window` the measured interval, and servers take no `service` time.
+/// One client that only writes. `patience` is its retry timeout, `window` the measured interval, and servers
+/// take no `service` time.
 fn one_at_a_time(servers: u32) -> Load {
     let ms = Duration::from_millis;
     let think = ms(10)..ms(10);
@@ -55,7 +57,8 @@ fn one_at_a_time(servers: u32) -> Load {
     }
 }
 
-/// Counts the messages of each kind for one call. The sequence of a call is cut at both ends of the window, so the count is rounded.
+/// Counts the messages of each kind for one call. The sequence of a call is cut at both ends of the window,
+/// so the count is rounded.
 fn per_call(measured: &Measured, servers: u32) -> BTreeMap<&'static str, u64> {
     let calls = measured.writes.len().max(1) as u64;
     let mut kinds = BTreeMap::new();

@@ -1,7 +1,8 @@
 //! The measurements of the comparison page, and their workloads.
 //!
-//! A `Contestant` is an algorithm, and its `victims` are the roles whose crash is measured. In a `Load`, `think` is a client's pause
-//! between calls, `patience` its retry timeout, and `window` the interval of virtual time that is measured.
+//! A `Contestant` is an algorithm, and its `victims` are the roles whose crash is measured. In a `Load`,
+//! `think` is a client's pause between calls, `patience` its retry timeout, and `window` the interval of
+//! virtual time that is measured.
 use std::time::Duration;
 
 use synod_protocol::NodeId;
@@ -39,7 +40,8 @@ pub(super) const SERVERS: u32 = 5;
 /// The numbers of servers that are compared.
 pub(super) const LENGTHS: [u32; 4] = [1, 3, 5, 7];
 pub(super) const WRITE_SHARES: [u32; 5] = [5, 10, 20, 40, 80];
-/// The share of writes for which the page shows latencies, in per cent: neither reads nor writes are rare then.
+/// The share of writes for which the page shows latencies, in per cent: neither reads nor writes are rare
+/// then.
 pub(super) const MIXED: u32 = 20;
 const KEYS: u32 = 100;
 /// At this share of writes, in per cent, the tail of a chain answers more calls than it receives messages.
@@ -67,14 +69,15 @@ fn quiet(writes_percent: u32) -> Load {
 
 /// Returns a load of more calls than the servers can answer at once.
 ///
-/// It is measured after 700 ms: by then there is a leader, and a queue of all clients, which is 60 ms long, has gone by
-/// several times. A test measures later as well, and expects the same.
+/// It is measured after 700 ms: by then there is a leader, and a queue of all clients, which is 60 ms long,
+/// has gone by several times. A test measures later as well, and expects the same.
 pub fn busy(servers: u32, writes_percent: u32) -> Load {
     Load {
         servers,
         clients: MANY,
         think: MS(0)..MS(0),
-        // Clients wait longer than the longest queue takes. If they asked again sooner, the queue would only grow.
+        // Clients wait longer than the longest queue takes. If they asked again sooner, the queue would only
+        // grow.
         patience: MS(2_000),
         reads_percent: 100 - writes_percent,
         keys: KEYS,
@@ -91,7 +94,8 @@ fn loss(victim: Victim) -> Load {
 
 impl Figures {
     pub fn measure(contestants: &[Contestant]) -> Figures {
-        // `Side::of` runs twice. The first time it lists the loads, and the second time it gets their measurements.
+        // `Side::of` runs twice. The first time it lists the loads, and the second time it gets their
+        // measurements.
         let mut jobs = Vec::new();
         for one in contestants {
             Side::of(one, |load| {
@@ -122,7 +126,8 @@ impl Side {
         }
     }
 
-    /// Returns the measurement of many clients with this share of writes, in per cent. `None`: that share was not measured.
+    /// Returns the measurement of many clients with this share of writes, in per cent. `None`: that share was
+    /// not measured.
     pub fn with_writes(&self, percent: u32) -> Option<&Measured> {
         self.by_writes.iter().find(|(share, _)| *share == percent).map(|(_, measured)| measured)
     }

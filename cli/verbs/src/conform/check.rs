@@ -1,8 +1,8 @@
 //! Validates a recorded run, and reports where it departs from the spec.
 //!
-//! The trace is converted to spec actions, each a JSON event with the number of its step, and `follow_with_details` replays them in the TLA+
-//! spec. The converter marks an event with `beyond` if the run had a fault outside the algorithm's assumptions, which makes a rejection
-//! inconclusive.
+//! The trace is converted to spec actions, each a JSON event with the number of its step, and
+//! `follow_with_details` replays them in the TLA+ spec. The converter marks an event with `beyond` if the run
+//! had a fault outside the algorithm's assumptions, which makes a rejection inconclusive.
 use std::{
     fs::File,
     io::{BufReader, Read},

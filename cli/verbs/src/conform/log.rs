@@ -1,4 +1,5 @@
-//! `synod conform --spec`: validates any program's log against the user's spec, and prints the verdict as text or JSON.
+//! `synod conform --spec`: validates any program's log against the user's spec, and prints the verdict as
+//! text or JSON.
 use std::{fs::File, io, path::Path};
 
 use anstream::{eprintln, println};

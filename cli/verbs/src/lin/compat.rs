@@ -15,7 +15,8 @@ pub(super) fn skippable_line(error: &HistoryError) -> Option<usize> {
     (!names_a_flag && !is_unknown_key).then_some(*line)
 }
 
-/// Removes each clause of an error whose flags were all passed. The first clause describes the error, and stays.
+/// Removes each clause of an error whose flags were all passed. The first clause describes the error, and
+/// stays.
 pub(super) fn without_advice(text: &str, passed: &[String]) -> String {
     let mut starts: Vec<usize> = ["; ", "\n", ", or "]
         .iter()

@@ -1,5 +1,5 @@
-//! Checks models weaker than linearizability: the one that `--consistency` names, or those that a non-linearizable history may still
-//! satisfy.
+//! Checks models weaker than linearizability: the one that `--consistency` names, or those that a
+//! non-linearizable history may still satisfy.
 use std::str::FromStr;
 
 use serde_json::{Map, Value, json};
@@ -59,8 +59,8 @@ impl Weaker {
         if kept.is_empty() { String::new() } else { format!("; still {}", kept.join(", ")) }
     }
 
-    /// Returns the lines below the counterexample: the weakest models that are violated, with the reason for the first of them, and the
-    /// models that were not decided.
+    /// Returns the lines below the counterexample: the weakest models that are violated, with the reason for
+    /// the first of them, and the models that were not decided.
     pub(crate) fn lines(&self) -> Vec<String> {
         let is_violated = |found: &Judgement| matches!(found, Judgement::Violated(_));
         let weakest = |model, found: &Judgement| {
@@ -73,7 +73,8 @@ impl Weaker {
             lines.push(format!("  {not} {}:", self.names(weakest).join(" or ")));
             lines.push(format!("    {}", explanation(found)));
         }
-        // Models that do not apply to this history are omitted. A user who requests one of them gets the reason.
+        // Models that do not apply to this history are omitted. A user who requests one of them gets the
+        // reason.
         let open = self.names(|_, found| matches!(found, Judgement::Unknown(_)));
         let is_late = self.0.iter().any(|(_, found)| matches!(found, Judgement::Unknown(Why::Time(_))));
         if let Some(first) = open.first() {

@@ -1,11 +1,12 @@
-//! The lines below a verdict: the operations of a counterexample, or where an undecided search stood and what may help it.
+//! The lines below a verdict: the operations of a counterexample, or where an undecided search stood and what
+//! may help it.
 use synod_linearizability::{History, Op, Operation, Output, Why};
 
 /// The number of operations that are listed at most.
 const FEW: usize = 12;
 
-/// Lists a counterexample, which is given in the order of its calls. Of a long one it lists the `wrong` answer and the operations that
-/// were answered last before it, since the cause is most likely among them.
+/// Lists a counterexample, which is given in the order of its calls. Of a long one it lists the `wrong`
+/// answer and the operations that were answered last before it, since the cause is most likely among them.
 pub(super) fn counterexample(history: &History, numbers: &[usize], wrong: Option<usize>) -> Vec<String> {
     let line = |&number: &usize| format!("  line {}: {}", history.line(number), history.describe(number));
     match numbers.len() {
@@ -58,7 +59,8 @@ pub(super) fn undecided(history: &History, why: Why, reached: Option<usize>) -> 
     position.into_iter().chain([advice]).chain(on_deletes).collect()
 }
 
-/// Warns that a counterexample has a delete whose 1 may be a return code, because no delete returns anything else.
+/// Warns that a counterexample has a delete whose 1 may be a return code, because no delete returns anything
+/// else.
 pub(super) fn on_return_codes(history: &History, counterexample: &[usize]) -> Option<String> {
     let has_count = counterexample.iter().any(|&number| delete_count(history.operation(number)).is_some());
     let mut counts = history.operations().filter_map(delete_count);

@@ -7,7 +7,8 @@ use synod_linearizability::outcomes::flag;
 use super::refusal::Refusal;
 use crate::args::LinArgs;
 
-/// Returns the text of the object's array of operations, whose lines keep their numbers. Returns `None` for any other file.
+/// Returns the text of the object's array of operations, whose lines keep their numbers. Returns `None` for
+/// any other file.
 ///
 /// # Errors
 /// The user has not said that the other members make no difference. One of them may be the initial state.

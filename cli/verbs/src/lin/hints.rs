@@ -1,7 +1,8 @@
 //! Suggests mistakes in the parsing or recording of a history that could explain a violation.
 //!
-//! The blamed response is that of `violation.stuck`, the operation that the linearizability search could not place. Each hint checks the
-//! history again under another assumption, such as another initial value. `has_initial` means that the user gave `--initial`.
+//! The blamed response is that of `violation.stuck`, the operation that the linearizability search could not
+//! place. Each hint checks the history again under another assumption, such as another initial value.
+//! `has_initial` means that the user gave `--initial`.
 mod counter;
 
 use synod_linearizability::{
@@ -20,7 +21,8 @@ fn is_common_initial_value(value: &Value) -> bool {
 /// The step limit of the search for a hint, which amounts to a few seconds.
 const STEPS: u64 = 3_000_000;
 
-/// Returns a hint to append to the violation: a flag that may make the history linearizable, or the question whether part of it is missing.
+/// Returns a hint to append to the violation: a flag that may make the history linearizable, or the question
+/// whether part of it is missing.
 pub(super) fn of(
     history: &History,
     violation: &Violation,
@@ -103,14 +105,15 @@ fn other_lock(history: &History, violation: &Violation, options: &Options) -> Op
     let of_type = |data_type| HistoryBuilder::default().data_type(data_type);
     let explains = |data_type| explains_blamed(history, violation, of_type(data_type), options);
     let holds = |data_type| is_linearizable(history.operations(), of_type(data_type), options) == Some(true);
-    // A refused release is the only response that a lock with owners allows and a plain lock does not. So if the search is undecided, any
-    // refused release counts as evidence of owners.
+    // A refused release is the only response that a lock with owners allows and a plain lock does not. So if
+    // the search is undecided, any refused release counts as evidence of owners.
     let is_refused = |operation: Operation| {
         matches!(operation.op, Op::Release { .. })
             && operation.returned.is_some_and(|answer| answer.output == Output::Bool(false))
     };
     let is_fenced = explains(DataType::FencedLock).unwrap_or_else(|| history.operations().any(is_refused));
-    // If a fenced lock explains the blamed response, a reentrant one is suggested only if it alone explains the whole history.
+    // If a fenced lock explains the blamed response, a reentrant one is suggested only if it alone explains
+    // the whole history.
     let is_reentrant = match is_fenced {
         true => !holds(DataType::FencedLock) && holds(DataType::ReentrantLock),
         false => explains(DataType::ReentrantLock) == Some(true),
@@ -143,7 +146,8 @@ pub(super) fn on_overlap(history: &History) -> Option<String> {
     })
 }
 
-/// Checks the history up to the blamed response with the settings of `other`. Later responses count as pending.
+/// Checks the history up to the blamed response with the settings of `other`. Later responses count as
+/// pending.
 fn explains_blamed(
     history: &History,
     violation: &Violation,
@@ -157,7 +161,8 @@ fn explains_blamed(
     is_linearizable(until_then, other, options)
 }
 
-/// Checks operations with the type and initial value of `other`. Returns `None` if they do not fit it, or the check takes too long.
+/// Checks operations with the type and initial value of `other`. Returns `None` if they do not fit it, or the
+/// check takes too long.
 fn is_linearizable(
     mut operations: impl Iterator<Item = Operation>,
     mut other: HistoryBuilder,
@@ -175,7 +180,8 @@ fn is_linearizable(
     }
 }
 
-/// Returns the average balance of the accounts, if it is a whole number and most reads agree on it. Transfers do not change it.
+/// Returns the average balance of the accounts, if it is a whole number and most reads agree on it. Transfers
+/// do not change it.
 fn average_balance(history: &History) -> Option<i64> {
     let total = |operation: Operation| {
         let Output::Array(balances) = operation.returned?.output else { return None };

@@ -1,4 +1,5 @@
-//! Reads a file as text, whether it is gzipped or in UTF-16, with a byte order mark, and with any line endings.
+//! Reads a file as text, whether it is gzipped or in UTF-16, with a byte order mark, and with any line
+//! endings.
 use std::{
     fs,
     io::{self, Read},

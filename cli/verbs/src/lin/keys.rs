@@ -1,10 +1,12 @@
 //! Finds out whether an ignored column would change the verdict if it were a part of the key.
 //!
-//! The history is split by each such column and checked again. Nearly any column changes the verdict of a correct history, because it
-//! separates reads from their writes. So [`Suspicion`] says of each column whether a change is a reason to refuse the file.
+//! The history is split by each such column and checked again. Nearly any column changes the verdict of a
+//! correct history, because it separates reads from their writes. So [`Suspicion`] says of each column
+//! whether a change is a reason to refuse the file.
 //!
-//! A column that looks like a mere label, such as a node's name, causes at most a note. `parts` has one number for each operation, which
-//! is equal where the tested columns are equal. `Exit` serves as the verdict.
+//! A column that looks like a mere label, such as a node's name, causes at most a note. `parts` has one
+//! number for each operation, which is equal where the tested columns are equal. `Exit` serves as the
+//! verdict.
 use synod_linearizability::{Columns, KeyColumns, Options, Suspicion, outcomes};
 
 use super::refusal::Refusal;
@@ -14,7 +16,8 @@ pub(super) fn declared(args: &LinArgs) -> KeyColumns {
     KeyColumns::new(&args.key, &args.not_key)
 }
 
-/// Checks the history as these parts split it, within these bounds. It returns `None` if they split no object.
+/// Checks the history as these parts split it, within these bounds. It returns `None` if they split no
+/// object.
 pub(super) type CheckSplit<'a> = &'a dyn Fn(&[u64], &Options) -> Option<Exit>;
 
 /// Returns the bounds for checking another reading of a file with this many operations.
@@ -34,7 +37,8 @@ pub(super) struct KeySplits<'a> {
 }
 
 impl<'a> KeySplits<'a> {
-    /// Call this before the history itself is checked, because the explanation of a violation may use up the time.
+    /// Call this before the history itself is checked, because the explanation of a violation may use up the
+    /// time.
     pub(super) fn of(columns: &'a Columns, options: &'a Options, check: CheckSplit<'a>) -> Self {
         let mut splits = KeySplits { columns, check, options, verdicts: Vec::new(), labels: Vec::new() };
         for (name, suspicion) in columns.suspects() {
@@ -60,7 +64,8 @@ impl<'a> KeySplits<'a> {
         (self.check)(&parts, &trial(self.options, parts.len()))
     }
 
-    /// Compares the splits with the verdict on the history as it was read. Returns notes on labels that would undo a violation.
+    /// Compares the splits with the verdict on the history as it was read. Returns notes on labels that would
+    /// undo a violation.
     ///
     /// # Errors
     /// A column that may be a key changes the verdict.

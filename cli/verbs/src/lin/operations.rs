@@ -1,8 +1,8 @@
 //! Checks histories of single operations for linearizability and weaker models.
 //!
-//! Before a verdict is given, two ambiguities are ruled out: status words whose meaning is unknown (`refuse_unfamiliar_words`), and
-//! ignored columns that may be part of the key (`KeySplits`). A `Refusal` says why a file was not checked, and `violation.stuck` is the
-//! operation that the search could not place.
+//! Before a verdict is given, two ambiguities are ruled out: status words whose meaning is unknown
+//! (`refuse_unfamiliar_words`), and ignored columns that may be part of the key (`KeySplits`). A `Refusal`
+//! says why a file was not checked, and `violation.stuck` is the operation that the search could not place.
 use std::{fs, path::Path};
 
 use serde_json::{Value, json};
@@ -33,7 +33,8 @@ pub(crate) struct Judgement {
     pub(super) tally: Tally,
     /// The name of the client, if there is only one.
     pub(super) only_client: Option<String>,
-    /// The lines below the verdict: the counterexample and the weaker models, or what to do about an undecided history.
+    /// The lines below the verdict: the counterexample and the weaker models, or what to do about an
+    /// undecided history.
     pub(super) detail_lines: Vec<String>,
     /// The lines of the operations of a violation.
     lines: Vec<usize>,
@@ -46,8 +47,8 @@ pub(crate) struct Judgement {
 enum OperationsVerdict {
     /// There was nothing to check, for this reason.
     Nothing(&'static str),
-    /// The verdict on linearizability. If it does not hold and the user named no model, there are also the verdicts on weaker
-    /// models.
+    /// The verdict on linearizability. If it does not hold and the user named no model, there are also the
+    /// verdicts on weaker models.
     Linearizability(Verdict, Option<Weaker>),
     /// The one model that was asked for.
     Model(Consistency, models::Judgement),
@@ -100,7 +101,8 @@ impl Judgement {
             }
             _ => None,
         };
-        // Hints and weaker models use the bank's model, which allows an overdraft. They are skipped if an overdraft is the violation.
+        // Hints and weaker models use the bank's model, which allows an overdraft. They are skipped if an
+        // overdraft is the violation.
         let wants_hints = overdraft.is_none();
         if let Some(violation) = overdraft {
             finding = OperationsVerdict::Linearizability(Verdict::NotLinearizable(Box::new(violation)), None);
@@ -152,8 +154,9 @@ impl Judgement {
         })
     }
 
-    /// Returns the rest of the verdict's line, if the history is not linearizable: a hint, and which weaker models it keeps, unless the
-    /// user named one model. Both share the time that the verdict left, and the hint comes first because it may undo the verdict.
+    /// Returns the rest of the verdict's line, if the history is not linearizable: a hint, and which weaker
+    /// models it keeps, unless the user named one model. Both share the time that the verdict left, and the
+    /// hint comes first because it may undo the verdict.
     pub(super) fn hints_and_weaker_models(&mut self, args: &LinArgs, options: &Options) -> String {
         let Some(history) = self.history.take() else { return String::new() };
         let OperationsVerdict::Linearizability(Verdict::NotLinearizable(violation), weaker) =
@@ -239,8 +242,8 @@ impl OperationsVerdict {
     }
 }
 
-/// Refuses a history whose verdict may depend on the meaning of a word. The searches are short, because many unknown outcomes make a full
-/// one slow, and the user can tell sooner.
+/// Refuses a history whose verdict may depend on the meaning of a word. The searches are short, because many
+/// unknown outcomes make a full one slow, and the user can tell sooner.
 fn refuse_unfamiliar_words(
     text: &str,
     history: &History,
@@ -265,8 +268,8 @@ fn refuse_unfamiliar_words(
                 && verdict(&other) == Exit::Holds
         })
     };
-    // An unfamiliar word was read as an unknown outcome, the most permissive meaning. So a violation stands whatever it means, but a pass
-    // must hold under every other meaning too.
+    // An unfamiliar word was read as an unknown outcome, the most permissive meaning. So a violation stands
+    // whatever it means, but a pass must hold under every other meaning too.
     if words.is_empty()
         || outcomes::always_passes(&words, history.len(), passes)
         || verdict(history) == Exit::Violated
@@ -276,7 +279,8 @@ fn refuse_unfamiliar_words(
     Err(outcomes::refusal(tally, &args.outcome))
 }
 
-/// Returns the client that got all responses. Unanswered calls do not count, since a reader may give them clients of their own.
+/// Returns the client that got all responses. Unanswered calls do not count, since a reader may give them
+/// clients of their own.
 fn only_client(history: &History) -> Option<String> {
     let answered = history.operations().filter(|operation| operation.returned.is_some());
     let mut names = answered.map(|operation| history.client_name(operation.client));
@@ -314,7 +318,8 @@ fn remarks(
 
 /// An empty history is not checked, so that a broken recorder does not make a store look correct.
 pub(super) const NOTHING_RECORDED: &str = "no operation was recorded";
-/// The reason why an empty file is not checked. `synod run` leaves the history empty for algorithms that promise clients nothing.
+/// The reason why an empty file is not checked. `synod run` leaves the history empty for algorithms that
+/// promise clients nothing.
 const EMPTY: &str = "no operation was recorded (`synod run` records none of crdt, broadcast, snapshot and stream, whose nodes it checks directly)";
 pub(super) const NOTHING_ANSWERED: &str = "no operation was ever answered";
 
@@ -354,7 +359,8 @@ fn find(
 /// The step limit for a requested weaker model without `--timeout`, which amounts to about a minute.
 const MAX_STEPS: u64 = 50_000_000;
 
-/// Writes the page under a temporary name, and renames it when it is finished, so that there is never half a page.
+/// Writes the page under a temporary name, and renames it when it is finished, so that there is never half a
+/// page.
 fn write_page(page: &Path, path: &Path, history: &History, verdict: &Verdict) -> std::io::Result<()> {
     let partial = page.with_extension("html.partial");
     let mut bytes = Vec::new();

@@ -1,10 +1,12 @@
-//! Reports how the operations of a file ended, and finds out whether an unfamiliar word could change the verdict.
+//! Reports how the operations of a file ended, and finds out whether an unfamiliar word could change the
+//! verdict.
 //!
-//! An unknown outcome allows everything that any other meaning of a word allows. So a violation stands whatever the words mean, and a pass
-//! stands only if every combination of their other meanings passes too.
+//! An unknown outcome allows everything that any other meaning of a word allows. So a violation stands
+//! whatever the words mean, and a pass stands only if every combination of their other meanings passes too.
 //!
-//! A word is the status or error text of an operation, such as `ok` or `timeout`. The parser treats an unfamiliar one as an unknown
-//! outcome, unless a `Definition` (`--outcome WORD=MEANING`) covers it. The `Tally` has a `Count` for each word.
+//! A word is the status or error text of an operation, such as `ok` or `timeout`. The parser treats an
+//! unfamiliar one as an unknown outcome, unless a `Definition` (`--outcome WORD=MEANING`) covers it. The
+//! `Tally` has a `Count` for each word.
 use serde_json::{Value, json};
 use synod_lab_core::styles;
 use synod_linearizability::outcomes::{Count, Definition, Ending, Meaning, Tally};
@@ -15,8 +17,8 @@ const ENDINGS: [(Ending, &str); 3] =
     [(Ending::Succeeded, "succeeded"), (Ending::Failed, "failed"), (Ending::Unknown, "unknown")];
 /// A line of text names this many words of one ending. JSON has all.
 const MAX_LISTED_WORDS: usize = 5;
-/// Each combination of meanings needs a pass over the file. Beyond this many words, or this many operations in all passes together, the
-/// user is asked at once.
+/// Each combination of meanings needs a pass over the file. Beyond this many words, or this many operations
+/// in all passes together, the user is asked at once.
 const MAX_WORDS: usize = 4;
 /// Errors are tried together, but the reader looks each of them up in a list.
 const MAX_ERRORS: usize = 200;
@@ -87,7 +89,8 @@ pub(super) fn always_passes(
     passes: impl Fn(Vec<Definition>) -> bool,
 ) -> bool {
     const MEANINGS: [Meaning; 3] = [Meaning::Ok, Meaning::Fail, Meaning::NotFound];
-    // An error cannot mean success, and "not found" is the strictest of its other meanings: it implies that nothing changed.
+    // An error cannot mean success, and "not found" is the strictest of its other meanings: it implies that
+    // nothing changed.
     let (words, errors): (Vec<&Count>, Vec<&Count>) = words.iter().partition(|count| count.may_succeed);
     let strictest = |count: &&Count| Definition { word: count.word.clone(), meaning: Meaning::NotFound };
     // Each base-3 digit of `number` selects the meaning of one word.

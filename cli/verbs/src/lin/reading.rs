@@ -1,4 +1,5 @@
-//! Turns the flags that describe a file into options for its reader, and finds out whether an ignored column holds results or outcomes.
+//! Turns the flags that describe a file into options for its reader, and finds out whether an ignored column
+//! holds results or outcomes.
 use std::collections::HashSet;
 
 use synod_linearizability::{
@@ -31,7 +32,8 @@ pub(super) fn options(args: &LinArgs) -> ReadOptions {
     options
 }
 
-/// Empties the lines that match a pattern, so that the others keep their numbers. Returns how many there were.
+/// Empties the lines that match a pattern, so that the others keep their numbers. Returns how many there
+/// were.
 pub(super) fn skip(text: &mut String, patterns: &[String]) -> usize {
     let is_skipped = |line: &&str| patterns.iter().any(|pattern| matches(pattern, line.trim()));
     let skipped = text.lines().filter(is_skipped).count();
@@ -55,7 +57,8 @@ pub(super) fn refuse_hidden_roles(
     let lacks_results = found(history).next().is_none();
     for (name, hiding) in columns.unexplained().into_iter().take(MAX_COLUMNS) {
         let is_flag = hiding.contains(&"ok");
-        // Nearly any column would spoil a correct history as its results, so a pass is doubted for fewer roles.
+        // Nearly any column would spoil a correct history as its results, so a pass is doubted for fewer
+        // roles.
         let (roles, opposite): (&[&str], _) = match verdict {
             Exit::Violated if is_flag => (&["output", "ok", "timed-out"], Exit::Holds),
             Exit::Violated => (&["output", "status", "error"], Exit::Holds),
@@ -83,7 +86,8 @@ pub(super) fn refuse_hidden_roles(
 /// A column with more different words is not taken for a status.
 const MAX_STATUSES: usize = 8;
 
-/// Refuses a violation that disappears if an ignored column has statuses, of which an unfamiliar one means success.
+/// Refuses a violation that disappears if an ignored column has statuses, of which an unfamiliar one means
+/// success.
 pub(super) fn refuse_hidden_statuses(
     text: &str,
     args: &LinArgs,

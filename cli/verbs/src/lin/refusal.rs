@@ -78,7 +78,8 @@ fn remedy(error: &HistoryError, text: &str, options: &ReadOptions) -> String {
     }
 }
 
-/// Proposes to skip a line. A comment stands for all comments, and any other pattern is the whole line, so that it hides no operation.
+/// Proposes to skip a line. A comment stands for all comments, and any other pattern is the whole line, so
+/// that it hides no operation.
 fn skip_hint(text: &str, line: usize) -> String {
     let content = text.lines().nth(line.saturating_sub(1)).unwrap_or_default().trim();
     if content.is_empty() || content.len() > 200 || text.lines().nth(1).is_none() {

@@ -1,13 +1,13 @@
-//! Looks again at the responses of a history that passed: a pass says nothing if none of them could have been wrong, and a bank may forbid
-//! balances that its model allows.
+//! Looks again at the responses of a history that passed: a pass says nothing if none of them could have been
+//! wrong, and a bank may forbid balances that its model allows.
 use std::collections::HashSet;
 
 use synod_linearizability::{DataType, History, Op, Operation, Output, Value, Violation};
 
 use super::refusal::Refusal;
 
-/// Returns the reason if no response could have been wrong: either none reveals any state, or the initial state was inferred from the
-/// reads (`is_start_inferred`) and no object is read a second time.
+/// Returns the reason if no response could have been wrong: either none reveals any state, or the initial
+/// state was inferred from the reads (`is_start_inferred`) and no object is read a second time.
 pub(super) fn nothing_to_check(history: &History) -> Option<&'static str> {
     let observes = |Operation { op, returned, .. }: &Operation| {
         returned.as_ref().is_some_and(|end| match op {
@@ -29,7 +29,8 @@ pub(super) fn nothing_to_check(history: &History) -> Option<&'static str> {
 /// Returns the first read of a negative balance, if those are forbidden.
 ///
 /// # Errors
-/// There is one, and the user has not said whether they are allowed. That is an option of Jepsen's test, which its history lacks.
+/// There is one, and the user has not said whether they are allowed. That is an option of Jepsen's test,
+/// which its history lacks.
 pub(super) fn negative_balance(
     history: &History,
     are_allowed: Option<bool>,

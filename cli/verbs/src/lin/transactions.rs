@@ -1,7 +1,7 @@
 //! Checks histories of transactions: which isolation levels hold, and which anomalies rule out the others.
 //!
-//! `Verdict::Holds` is a proof. `NoAnomalyFound` is weaker, because the order of some writes is unknown. `KeySplits` checks whether an
-//! ignored field would change the verdict as a part of the key.
+//! `Verdict::Holds` is a proof. `NoAnomalyFound` is weaker, because the order of some writes is unknown.
+//! `KeySplits` checks whether an ignored field would change the verdict as a part of the key.
 use std::fmt::Write as _;
 
 use serde_json::{Map, Value, json};
@@ -34,7 +34,8 @@ pub(crate) struct Judgement {
 }
 
 impl Judgement {
-    /// Checks one model, serializability by default, and also reports which others hold. Registers start with `initial`, if that is given.
+    /// Checks one model, serializability by default, and also reports which others hold. Registers start with
+    /// `initial`, if that is given.
     ///
     /// # Errors
     /// The text is not a history, or its verdict depends on a member that is not read.
@@ -88,7 +89,8 @@ impl Judgement {
         let verdict = self.report.verdict(model);
         let mut parts = match &verdict {
             Verdict::Holds => vec![format!("✓ {model}")],
-            // For registers this means that the search gave up, so it gets no tick. For lists, all that the reads reveal was checked.
+            // For registers this means that the search gave up, so it gets no tick. For lists, all that the
+            // reads reveal was checked.
             Verdict::NoAnomalyFound if self.history.has_registers() => {
                 vec![self.not_found(&[&[model], &unproven[..]].concat())]
             }
@@ -196,8 +198,8 @@ impl Judgement {
     }
 }
 
-/// Returns the exit code. A history in which no anomaly was found counts as keeping the model, unless there was nothing to check or the
-/// search gave up.
+/// Returns the exit code. A history in which no anomaly was found counts as keeping the model, unless there
+/// was nothing to check or the search gave up.
 fn exit(history: &TransactionHistory, report: &Report, model: Model) -> Exit {
     match report.verdict(model) {
         _ if reason_not_checked(history, report).is_some() => Exit::Inconclusive,

@@ -1,4 +1,5 @@
-//! Checks a history under each reading of its doubtful values, so that the user is asked only if the verdicts differ.
+//! Checks a history under each reading of its doubtful values, so that the user is asked only if the verdicts
+//! differ.
 use std::path::Path;
 
 use synod_linearizability::{Options, outcomes::argument};
@@ -47,7 +48,8 @@ pub(super) fn check_each_reading(
     Ok(judgement)
 }
 
-/// Returns the result for a history that mixes 5 and "5", if it does not depend on whether those are the same.
+/// Returns the result for a history that mixes 5 and "5", if it does not depend on whether those are the
+/// same.
 fn verdict_for_any_types(
     path: &Path,
     text: &str,

@@ -1,7 +1,7 @@
 //! `synod admin`: the subcommands, and the status of a real cluster.
 //!
-//! A status has a `view`, the algorithm's own JSON description of the node. `Exit::Holds` is success here, and `Exit::Violated` (code 1)
-//! means that a member is down or the cluster is unavailable.
+//! A status has a `view`, the algorithm's own JSON description of the node. `Exit::Holds` is success here,
+//! and `Exit::Violated` (code 1) means that a member is down or the cluster is unavailable.
 use anstream::{eprintln, println};
 use anyhow::anyhow;
 use clap::{Args, Subcommand};
@@ -42,7 +42,8 @@ pub(crate) struct AdminArgs {
 
 #[derive(Debug, Subcommand)]
 enum Admin {
-    /// Show the status of each node; fail if a member is down, there is no leader, or nodes disagree about their cluster
+    /// Show the status of each node; fail if a member is down, there is no leader, or nodes disagree about
+    /// their cluster
     Status {
         /// Print the status as JSON
         #[arg(long)]
@@ -205,8 +206,8 @@ fn status(config: &Config, as_json: bool) -> Result<Exit, Failure> {
         }
         return Ok(Exit::Violated);
     }
-    // A node that is down is a failure only if it is still a member, which a leader knows best. If an algorithm reports no voters, every
-    // node is one.
+    // A node that is down is a failure only if it is still a member, which a leader knows best. If an
+    // algorithm reports no voters, every node is one.
     let all = || config.nodes.iter().map(|node| node.id.0).collect();
     let members: Vec<u32> = match members.filter(|list| list.leads).and_then(|list| list.present) {
         Some(present) => [present.voters, present.learners].concat(),
@@ -234,7 +235,8 @@ pub(super) fn readiness(status: &StatusResponse) -> Option<Result<(), &str>> {
     }
 }
 
-/// Explains why the running nodes cannot serve requests. An algorithm needs a leader if its view has a field for one.
+/// Explains why the running nodes cannot serve requests. An algorithm needs a leader if its view has a field
+/// for one.
 fn outage(up: &[&StatusResponse]) -> Option<&'static str> {
     let needs_leader = |it: &&StatusResponse| {
         serde_json::from_str::<Json>(&it.view).is_ok_and(|view| view.get("leader").is_some())

@@ -1,7 +1,7 @@
 //! `synod cluster`: real nodes on this machine, and a live table of them.
 //!
-//! `Local` supervises the child processes, and `Links` the optional proxies between them. The settings in `LAYOUT`, and those that the
-//! algorithm declares fixed, cannot change once the folder has data.
+//! `Local` supervises the child processes, and `Links` the optional proxies between them. The settings in
+//! `LAYOUT`, and those that the algorithm declares fixed, cannot change once the folder has data.
 use std::{
     io::{ErrorKind, IsTerminal, Write, stdout},
     net::TcpListener,
@@ -86,8 +86,8 @@ pub(crate) struct ClusterArgs {
     #[arg(long, value_name = "DIR", default_value = FOLDER)]
     dir: PathBuf,
 
-    /// The port of n1. The other nodes take the next ports, and each serves metrics at its port + 100 [default:
-    /// 7001]
+    /// The port of n1. The other nodes take the next ports, and each serves metrics at its port + 100
+    /// [default: 7001]
     #[arg(long, value_name = "PORT", value_parser = args::integer_in::<u16>(1..=65_000))]
     port: Option<u16>,
 
@@ -153,7 +153,8 @@ pub(super) fn cluster(args: &ClusterArgs) -> Result<Exit, Failure> {
     args.telemetry.record.as_deref().map_or(Ok(Exit::Holds), files::merge_folder)
 }
 
-/// A second start would show the status of the first one's nodes, while its own nodes fail and restart forever.
+/// A second start would show the status of the first one's nodes, while its own nodes fail and restart
+/// forever.
 fn refuse_if_running(config: &Config) -> Result<(), Failure> {
     let addresses: Vec<&str> = config.nodes.iter().map(|node| node.listen.as_str()).collect();
     let is_in_use =
@@ -198,7 +199,8 @@ fn prepare(entry: &Entry, ClusterArgs { shape, dir, port, .. }: &ClusterArgs) ->
     config
         .settings
         .extend(old.settings.into_iter().filter(|(name, _)| shape.set.iter().all(|(new, _)| new != name)));
-    // The nodes would refuse such a change too, but only after the config that fits their data had been overwritten.
+    // The nodes would refuse such a change too, but only after the config that fits their data had been
+    // overwritten.
     if let (Some(before), Ok(after)) = (before, settings(entry, &folder::placed(&config, dir), "--set"))
         && let Some(name) = LAYOUT
             .into_iter()
@@ -226,7 +228,8 @@ fn introduce(entry: &Entry, args: &ClusterArgs, config: &Config) {
     let name = entry.name();
     let folder = args.dir.display().to_string();
     let option = if folder == FOLDER { String::new() } else { format!(" --config {}", shell_quote(&folder)) };
-    // Only a key-value store parses `x=1` as a put. For any other algorithm, the example is a request of its workload.
+    // Only a key-value store parses `x=1` as a put. For any other algorithm, the example is a request of its
+    // workload.
     let call = match (entry.real.typed)("x=1").is_ok_and(|json| json.starts_with("{\"put\"")) {
         true => "kv put colour blue".to_owned(),
         false => format!("call {}", shell_quote(&(entry.real.request)(0, synod_protocol::ClientId(1), 1))),
@@ -256,7 +259,8 @@ fn introduce(entry: &Entry, args: &ClusterArgs, config: &Config) {
     println!();
 }
 
-/// The status table of the nodes. A terminal redraws it below the event lines. Elsewhere it is printed once, before the events.
+/// The status table of the nodes. A terminal redraws it below the event lines. Elsewhere it is printed once,
+/// before the events.
 struct StatusTable {
     began: Instant,
     /// The event lines that are not printed yet.
@@ -265,7 +269,8 @@ struct StatusTable {
     drawn: usize,
     /// The id and term of the leader that was announced last.
     leader: Option<(u32, Option<u64>)>,
-    /// For each node: an earlier status with its time, and the calls and messages a second since the one before that.
+    /// For each node: an earlier status with its time, and the calls and messages a second since the one
+    /// before that.
     rates: Vec<Option<(Instant, StatusResponse, [f64; 2])>>,
 }
 
@@ -322,7 +327,8 @@ impl StatusTable {
         let print = |text: &str| drop(anstream::stdout().write_all(text.as_bytes()));
         let control = |codes: &str| drop(write!(stdout(), "{codes}").and_then(|()| stdout().flush()));
         if stdout().is_terminal() {
-            // The cursor goes up over the old table, and all below it is erased. Rows must not wrap, or their number would be wrong.
+            // The cursor goes up over the old table, and all below it is erased. Rows must not wrap, or their
+            // number would be wrong.
             control(&if self.drawn > 0 { format!("\x1b[{}F\x1b[J", self.drawn) } else { String::new() });
             print(&news);
             control("\x1b[?7l");
@@ -334,7 +340,8 @@ impl StatusTable {
         self.drawn = 1 + config.nodes.len();
     }
 
-    /// Returns a node's calls and messages per second, updated at most once a second. A restart resets its counters, and so the rates.
+    /// Returns a node's calls and messages per second, updated at most once a second. A restart resets its
+    /// counters, and so the rates.
     fn rate(&mut self, id: NodeId, now: StatusResponse) -> [f64; 2] {
         let known = &mut self.rates[id.0 as usize - 1];
         let rates = match known.as_ref().filter(|(_, before, _)| before.boots == now.boots) {

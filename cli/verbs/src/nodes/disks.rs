@@ -1,8 +1,9 @@
-//! Lost disks of real nodes: the settings that they call for, which nodes can survive one, and the advice for those that cannot.
+//! Lost disks of real nodes: the settings that they call for, which nodes can survive one, and the advice for
+//! those that cannot.
 //!
-//! `--replaced-disk N` lets a node rejoin with its Nth replacement disk. Whether that is safe follows from what the algorithm declares to
-//! the simulator: it must tolerate `Fault::Wipe` (an erased disk), and its `tolerance` lists the nodes that must never fail (`spared`) or
-//! lose data (`keep_disks`).
+//! `--replaced-disk N` lets a node rejoin with its Nth replacement disk. Whether that is safe follows from
+//! what the algorithm declares to the simulator: it must tolerate `Fault::Wipe` (an erased disk), and its
+//! `tolerance` lists the nodes that must never fail (`spared`) or lose data (`keep_disks`).
 use anyhow::anyhow;
 use serde_json::Value as Json;
 use synod_lab_core::Entry;
@@ -86,8 +87,8 @@ pub(super) fn obstacle(entry: &Entry, node_config: &Json, nodes: u32, id: NodeId
             "{id} is a master of this {algorithm} cluster, and cannot rejoin after the loss of its disk: no server knows what it decided"
         ));
     }
-    // A node rejoins with the help of the others, and the one survivor of two nodes is no majority. That suffices only if the cluster has
-    // spares, or keeps each key on both nodes.
+    // A node rejoins with the help of the others, and the one survivor of two nodes is no majority. That
+    // suffices only if the cluster has spares, or keeps each key on both nodes.
     let has_spares = setting("spares").as_array().is_some_and(|spares| !spares.is_empty());
     if nodes <= 2 && !has_spares && setting("replicas").as_u64() < Some(2) {
         let or_join = match join::is_possible(entry) {
@@ -104,8 +105,8 @@ pub(super) fn obstacle(entry: &Entry, node_config: &Json, nodes: u32, id: NodeId
     ))
 }
 
-/// The errors about lost data advise `--replaced-disk`. This replaces that advice with the obstacle, and adds how to recover a cluster that
-/// has lost too many folders.
+/// The errors about lost data advise `--replaced-disk`. This replaces that advice with the obstacle, and adds
+/// how to recover a cluster that has lost too many folders.
 pub(super) fn advise(error: Error, entry: &Entry, obstacle: Option<String>) -> Failure {
     let text = error.to_string();
     let before = |advice| text.split_once(advice).map(|(facts, _)| facts);

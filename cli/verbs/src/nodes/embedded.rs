@@ -12,8 +12,8 @@ use super::{
 };
 use crate::{exit::Exit, failure::error_chain};
 
-/// Starts a node of the algorithm `A` inside an async program. The node has threads of its own, handles no signals, and logs to the
-/// program's `tracing` subscriber.
+/// Starts a node of the algorithm `A` inside an async program. The node has threads of its own, handles no
+/// signals, and logs to the program's `tracing` subscriber.
 #[derive(Debug)]
 #[must_use = "call `start` to run it"]
 #[non_exhaustive]
@@ -65,8 +65,8 @@ impl<A: Simulated> EmbeddedNode<A> {
         self.spawn(None).await
     }
 
-    /// Works like [`start`](Self::start), and also returns a handle that reads the replica and follows its leadership. The handle keeps a
-    /// second copy of the state.
+    /// Works like [`start`](Self::start), and also returns a handle that reads the replica and follows its
+    /// leadership. The handle keeps a second copy of the state.
     ///
     /// # Errors
     /// The node cannot start.

@@ -43,8 +43,8 @@ impl ClusterShape {
         self.nodes.unwrap_or((entry.usual)().nodes)
     }
 
-    /// Returns a config whose nodes listen on loopback from this port on. Its name is new, so that two clusters never take each other's
-    /// messages.
+    /// Returns a config whose nodes listen on loopback from this port on. Its name is new, so that two
+    /// clusters never take each other's messages.
     pub(super) fn config(&self, entry: &Entry, nodes: u32, port: u16) -> Config {
         let member = |id: u32| {
             let address = format!("127.0.0.1:{}", u32::from(port) + id - 1);
@@ -85,7 +85,8 @@ pub(super) fn write(entry: &Entry, config: &Config, folder: &Path) -> Result<Con
     // `Config` lacks the store limit, so it is carried over from the file that is being replaced.
     let limit = ConfigFile::read(&path).ok().and_then(|old| old.store_limit);
     let limit = limit.map(|bytes| format!("store_limit = \"{bytes} B\"\n")).unwrap_or_default();
-    // With `begin_with_all`, a new node waits for all others before it takes part. That costs nothing here, because all start together.
+    // With `begin_with_all`, a new node waits for all others before it takes part. That costs nothing here,
+    // because all start together.
     let text = format!("begin_with_all = true\n{limit}{}", config.to_toml());
     let written = fs::create_dir_all(folder).and_then(|()| fs::write(&path, text));
     written.map_err(|error| Failure::environment(anyhow!("{}: {error}", path.display())))?;
@@ -99,7 +100,8 @@ pub(super) fn write(entry: &Entry, config: &Config, folder: &Path) -> Result<Con
     Ok(config)
 }
 
-/// Returns how to start this program as a node. The nodes' warnings go to their logs, so a missing collector is reported here.
+/// Returns how to start this program as a node. The nodes' warnings go to their logs, so a missing collector
+/// is reported here.
 pub(super) fn launch(entry: &Entry, folder: &Path, telemetry: &TelemetryArgs) -> Result<Launch, Failure> {
     if let Some(endpoint) = &telemetry.otlp {
         let target = Target::from_environment(endpoint.as_deref(), |name| env::var(name).ok())

@@ -1,7 +1,8 @@
 //! The settings of a Raft node whose cluster exists already.
 //!
-//! Raft goes by its *first members* until its log names others, so all nodes must agree on them for ever. Only a new cluster takes them
-//! from the nodes of the config file. Later they come from the data folder or from a peer, so that nodes can enter and leave the file.
+//! Raft goes by its *first members* until its log names others, so all nodes must agree on them for ever.
+//! Only a new cluster takes them from the nodes of the config file. Later they come from the data folder or
+//! from a peer, so that nodes can enter and leave the file.
 use std::{thread, time::Duration};
 
 use anyhow::anyhow;
@@ -30,8 +31,8 @@ pub(super) struct Known {
     pub(super) reuses_id: bool,
 }
 
-/// Reads the first members from the node's folder, or else asks its peers once. A node that `joins` or has lost its disk
-/// asks until one answers, because its config may list other nodes than the cluster began with.
+/// Reads the first members from the node's folder, or else asks its peers once. A node that `joins` or has
+/// lost its disk asks until one answers, because its config may list other nodes than the cluster began with.
 pub(super) fn find_cluster(
     entry: &Entry,
     (config, id): (&Config, NodeId),
@@ -94,8 +95,9 @@ pub(super) fn find_cluster(
             return Ok(Known::default());
         }
         if !joins {
-            // No answer is needed if a peer's folder is on this machine. None will come from an earlier release, or from a new cluster.
-            // A program that embeds the node may start the peers only after it. A config of two nodes is refused later, with its remedy.
+            // No answer is needed if a peer's folder is on this machine. None will come from an earlier
+            // release, or from a new cluster. A program that embeds the node may start the peers only after
+            // it. A config of two nodes is refused later, with its remedy.
             let may_wait = !is_embedded && config.nodes.len() > 2;
             let mut peers = config.nodes.iter().filter(|peer| !is_unused(&peer.data));
             let first_members = peers.find_map(|peer| stored_first_members(config, peer.id));

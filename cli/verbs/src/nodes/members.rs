@@ -136,7 +136,8 @@ fn addition(words: &[String], as_learners: bool) -> Result<EditMembersRequest, F
     Ok(edit)
 }
 
-/// Applies an edit to the leader's members here, for nodes that take only whole lists. A concurrent change can get lost this way.
+/// Applies an edit to the leader's members here, for nodes that take only whole lists. A concurrent change
+/// can get lost this way.
 fn as_whole_list(
     client: &Client,
     edit: &EditMembersRequest,

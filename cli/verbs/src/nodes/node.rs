@@ -51,12 +51,13 @@ pub(crate) struct NodeArgs {
     #[command(flatten)]
     pub(super) telemetry: TelemetryArgs,
 
-    /// With an empty data folder, wait for the running Raft cluster of the config's other nodes, and never begin a new one
+    /// With an empty data folder, wait for the running Raft cluster of the config's other nodes, and never
+    /// begin a new one
     #[arg(long)]
     pub(super) join: bool,
 
-    /// Declare that this node, or NODE, has lost its data: move the rest aside, and rejoin. Intact data is kept. N
-    /// numbers the new disk [default: ask the peers]
+    /// Declare that this node, or NODE, has lost its data: move the rest aside, and rejoin. Intact data is
+    /// kept. N numbers the new disk [default: ask the peers]
     #[arg(long, value_name = "NODE|N|NODE:N", value_parser = disks::replaced, num_args = 0..=1, default_missing_value = disks::NEXT)]
     pub(super) replaced_disk: Option<disks::Replaced>,
 
@@ -75,8 +76,8 @@ pub(super) fn node(mut args: NodeArgs) -> Result<Exit, Failure> {
     synod_runtime::log_to_stderr();
     let ended = serve(args, None).map(|()| Exit::Holds);
     if !synod_runtime::flush_log() {
-        // The log could not be flushed, so stderr is blocked. Printing the error would block too, and a node that never exits is never
-        // restarted.
+        // The log could not be flushed, so stderr is blocked. Printing the error would block too, and a node
+        // that never exits is never restarted.
         std::process::exit(ended.unwrap_or_else(|failure| failure.exit) as i32);
     }
     ended
@@ -105,8 +106,8 @@ pub(super) fn serve(args: NodeArgs, embedding: Option<EmbeddedChannels>) -> Resu
     let node_config =
         settings_from(default, entry, &config, first_members, &args.config.path().display().to_string())?;
     let nodes = config.nodes.len().max(size).max(node_config["members"].as_array().map_or(0, Vec::len));
-    // This is the reason why the node could not rejoin after losing its disk, if there is one. The cluster of a node that joins may
-    // be larger than its config.
+    // This is the reason why the node could not rejoin after losing its disk, if there is one. The cluster of
+    // a node that joins may be larger than its config.
     let obstacle = disks::obstacle(entry, &node_config, nodes as u32, id).filter(|_| !args.join);
     // The option may be left over from a replacement that is long done.
     let is_new =
@@ -181,8 +182,9 @@ pub(super) fn serve(args: NodeArgs, embedding: Option<EmbeddedChannels>) -> Resu
     served.map_err(|error| disks::advise(error, entry, obstacle))
 }
 
-/// Reads `SYNOD_REPLACED_DISK`, the equivalent of `--replaced-disk`. It exists because Kubernetes restarts all pods when their arguments
-/// change, but none when a variable's source does. All pods get the variable, so it has to name its node.
+/// Reads `SYNOD_REPLACED_DISK`, the equivalent of `--replaced-disk`. It exists because Kubernetes restarts
+/// all pods when their arguments change, but none when a variable's source does. All pods get the variable,
+/// so it has to name its node.
 fn replaced_disk_of_environment() -> Result<Option<disks::Replaced>, Failure> {
     let text = env::var_os("SYNOD_REPLACED_DISK").unwrap_or_default();
     let text = text.to_string_lossy();

@@ -1,7 +1,8 @@
 //! `synod admin backup` and `synod admin restore`.
 //!
-//! A `Source` is a backup file or a stopped node's data folder. `Restorable` has an algorithm's hooks for both commands: `read` makes the
-//! read request that a backup uses, and `salvage` rebuilds the key-value store from the source's records.
+//! A `Source` is a backup file or a stopped node's data folder. `Restorable` has an algorithm's hooks for
+//! both commands: `read` makes the read request that a backup uses, and `salvage` rebuilds the key-value
+//! store from the source's records.
 use std::{
     path::{Path, PathBuf},
     time::Duration,
@@ -44,7 +45,8 @@ pub(super) enum Task {
     /// Create the data folders of a new cluster from a backup, or from surviving data folders
     #[command(after_help = RESTORE_EXAMPLES)]
     Restore {
-        /// The backup, or the data folder of a stopped node; it is only read. Of several, the newest is restored
+        /// The backup, or the data folder of a stopped node; it is only read. Of several, the newest is
+        /// restored
         #[arg(required = true)]
         source: Vec<PathBuf>,
         /// Restore only these nodes [default: all nodes of the config]
@@ -158,7 +160,8 @@ fn salvage(
     Ok((salvaged, recency))
 }
 
-/// Picks the source that has the latest writes. The choice does not depend on the order of the paths, so it is the same on each machine.
+/// Picks the source that has the latest writes. The choice does not depend on the order of the paths, so it
+/// is the same on each machine.
 fn newest(paths: &[PathBuf]) -> Result<&Path, Failure> {
     if let [only] = paths {
         return Ok(only);

@@ -1,8 +1,8 @@
 //! `synod torture`: injects faults into real processes, and checks the clients' history.
 //!
-//! The promise is the algorithm's guarantee to clients, such as linearizability; `Judged::Kept` means that a check passed. The report's
-//! `witness` is the result of writing unique keys and reading them back. A twin is a second process with the identity of a node, which
-//! makes that node Byzantine.
+//! The promise is the algorithm's guarantee to clients, such as linearizability; `Judged::Kept` means that a
+//! check passed. The report's `witness` is the result of writing unique keys and reading them back. A twin is
+//! a second process with the identity of a node, which makes that node Byzantine.
 use std::{
     collections::BTreeSet,
     fs::{self, File},
@@ -87,14 +87,16 @@ pub(crate) struct TortureArgs {
     #[command(flatten)]
     shape: ClusterShape,
 
-    /// Faults to inject, separated by commas: crash, pause, partition, one-way, delay, loss, lost-folder, old-copy,
-    /// replaced-disk, lost-disk, added-nodes, other-cluster, old-disk, hung-disk, full-disk, full-stderr, few-files, wrong-clock, members,
-    /// settings. Or all (the first six), mistakes (the next seven), machine (the next five), changes (the last two), or none [default:
-    /// those of `all` that the algorithm tolerates, and for raft the changes]
+    /// Faults to inject, separated by commas: crash, pause, partition, one-way, delay, loss, lost-folder,
+    /// old-copy, replaced-disk, lost-disk, added-nodes, other-cluster, old-disk, hung-disk, full-disk,
+    /// full-stderr, few-files, wrong-clock, members, settings. Or all (the first six), mistakes (the next
+    /// seven), machine (the next five), changes (the last two), or none [default: those of `all` that the
+    /// algorithm tolerates, and for raft the changes]
     #[arg(long, value_name = "LIST", value_parser = faults)]
     faults: Option<Faults>,
 
-    /// Byzantine faults: with 1, run a second process with the identity and the keys of a node (docs/scenarios.md)
+    /// Byzantine faults: with 1, run a second process with the identity and the keys of a node
+    /// (docs/scenarios.md)
     #[arg(long, value_name = "N", value_parser = args::integer_in::<u32>(0..=1), conflicts_with_all = ["config", "record"])]
     twins: Option<u32>,
 
@@ -110,7 +112,8 @@ pub(crate) struct TortureArgs {
     #[arg(long, value_name = "N", default_value_t = 1)]
     seed: u64,
 
-    /// Directory for the nodes' data and logs, and for the history [default: synod-out/ALGORITHM-torture-SEED]
+    /// Directory for the nodes' data and logs, and for the history [default:
+    /// synod-out/ALGORITHM-torture-SEED]
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
 
@@ -340,7 +343,8 @@ fn prepare(args: &TortureArgs, out: &Path, ports: &mut Option<Range<u16>>) -> Re
 type Verdict = (&'static str, Judged);
 
 fn verdicts(report: &Report, nodes: usize, promise: Verdict) -> Vec<Verdict> {
-    // `missing` has a message for each node that exited unexpectedly, did not recover, or kept running after an operator's mistake.
+    // `missing` has a message for each node that exited unexpectedly, did not recover, or kept running after
+    // an operator's mistake.
     let back = match report.missing.is_empty() {
         true => Judged::Kept(format!("all {nodes} are back, and none exited unexpectedly")),
         false => Judged::Broken(report.missing.join("; ")),

@@ -1,6 +1,7 @@
 //! `synod torture --twins 1`: a second process with the identity and the keys of a node.
 //!
-//! Nodes refuse a peer that changes its data folder, so each node talks to only one of the two copies, for the whole run.
+//! Nodes refuse a peer that changes its data folder, so each node talks to only one of the two copies, for
+//! the whole run.
 use std::{fs, net::TcpListener, path::Path, thread};
 
 use anyhow::anyhow;
@@ -22,8 +23,8 @@ pub(super) struct Twin {
 }
 
 impl Twin {
-    /// Gives the first node that may lie a twin on this port (the next one is used too), and routes a third of the other candidates to it. Clients call the
-    /// original, so that copy keeps a quorum.
+    /// Gives the first node that may lie a twin on this port (the next one is used too), and routes a third
+    /// of the other candidates to it. Clients call the original, so that copy keeps a quorum.
     pub(super) fn plan(
         entry: &Entry,
         config: &mut Config,

@@ -1,7 +1,8 @@
 //! Labels the steps of a counterexample, and quotes definitions.
 //!
-//! The engine lists all definitions that a step passes through. In Synod's own models, the label is the first that is an action of the
-//! algorithm. That excludes a choice among actions, a wrapper with bounds such as `MCRestart`, and a model's counter such as `Spend`.
+//! The engine lists all definitions that a step passes through. In Synod's own models, the label is the first
+//! that is an action of the algorithm. That excludes a choice among actions, a wrapper with bounds such as
+//! `MCRestart`, and a model's counter such as `Spend`.
 use std::{collections::BTreeMap, fmt, ops::Range};
 
 use synod_tla::{ActionCall, Model, Report, SpecDir, TraceState, Verdict};
@@ -32,8 +33,8 @@ impl fmt::Display for Label {
     }
 }
 
-/// Returns a label for each state of the counterexample, with the name that TLC gives the step to it. The step that closes a
-/// loop comes last.
+/// Returns a label for each state of the counterexample, with the name that TLC gives the step to it. The
+/// step that closes a loop comes last.
 pub(super) fn as_reported(report: &Report) -> Vec<Label> {
     let Verdict::Violated(violation) = &report.outcome.verdict else { return Vec::new() };
     let mut labels = of_path(&violation.story, &report.arguments);
@@ -167,7 +168,8 @@ mod tests {
 
     use super::*;
 
-    /// Covers each folder and each style of model: a choice in the model or in the algorithm, an instance, and a liveness property.
+    /// Covers each folder and each style of model: a choice in the model or in the algorithm, an instance,
+    /// and a liveness property.
     #[test]
     #[ignore = "slow"]
     fn each_step_of_a_story_has_its_action() {

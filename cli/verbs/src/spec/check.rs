@@ -1,8 +1,8 @@
 //! Checks the models in parallel, one per core, and compares the results with the expected ones.
 //!
-//! A `Model` is a TLA+ module with a cfg and an expected result, in which `breaks` names the property that it must violate. Its `when`
-//! classifies how slow it is. A violation's `story` is its counterexample, a list of `TraceState`s: each has an action's name and the
-//! variables after it.
+//! A `Model` is a TLA+ module with a cfg and an expected result, in which `breaks` names the property that it
+//! must violate. Its `when` classifies how slow it is. A violation's `story` is its counterexample, a list of
+//! `TraceState`s: each has an action's name and the variables after it.
 use std::{
     ops::ControlFlow,
     path::Path,
@@ -50,7 +50,8 @@ pub(super) fn check(args: &SpecArgs) -> Result<Exit, Failure> {
     let mut worst = Exit::Holds;
     let mut documents = Vec::new();
     let width = models.iter().map(|model| model.cfg.len()).max().unwrap_or_default();
-    // The models share the threads of `--jobs`. Without it, a large model uses the cores that the small ones leave.
+    // The models share the threads of `--jobs`. Without it, a large model uses the cores that the small ones
+    // leave.
     let options = options(args).threads(args.jobs.map_or(0, |it| (usize::from(it) / models.len()).max(1)));
     let run = |index: u64| {
         let model = models[index as usize];
@@ -228,15 +229,18 @@ fn choose<'a>(specs: &'a SpecDir, args: &SpecArgs, engine: Engine) -> Result<Vec
     Ok(selected)
 }
 
-/// Returns whether a model extends or instantiates an algorithm's spec. One that cannot be read counts, so that its error is reported.
+/// Returns whether a model extends or instantiates an algorithm's spec. One that cannot be read counts, so
+/// that its error is reported.
 fn uses(specs: &SpecDir, model: &Model, spec: &str) -> bool {
-    // The textbook's two-phase commit is a second spec of `2pc`, which the one with crashes does not refer to.
+    // The textbook's two-phase commit is a second spec of `2pc`, which the one with crashes does not refer
+    // to.
     let is_of_algorithm =
         |module: &String| module == spec || (spec, &**module) == ("PresumedAbort", "TwoPhase");
     specs.modules(model).map_or(true, |modules| modules.keys().any(is_of_algorithm))
 }
 
-/// Returns the folder and the module of an algorithm's spec, such as `paxos` and `MultiPaxos` for `multipaxos`.
+/// Returns the folder and the module of an algorithm's spec, such as `paxos` and `MultiPaxos` for
+/// `multipaxos`.
 fn module_of(algorithm: &str) -> Option<(&'static str, &'static str)> {
     algorithms::find(algorithm)?.spec?.name.split_once('/')
 }

@@ -1,10 +1,12 @@
 //! `--html` and `--svg`: the timeline of a model's counterexample.
 //!
-//! A variable that is a function of nodes, such as `role` of `Server`, is split among their lanes. The acting node is inferred: it is an
-//! argument of the action whose variables changed, or that a new message names as its sender.
+//! A variable that is a function of nodes, such as `role` of `Server`, is split among their lanes. The acting
+//! node is inferred: it is an argument of the action whose variables changed, or that a new message names as
+//! its sender.
 //!
-//! A violation's `story` is its counterexample, a list of `TraceState`s: each has an action's name and the variables after it. Each becomes
-//! an `Act`, one step of the timeline (`Film`). `held_to` lists the properties that were checked.
+//! A violation's `story` is its counterexample, a list of `TraceState`s: each has an action's name and the
+//! variables after it. Each becomes an `Act`, one step of the timeline (`Film`). `held_to` lists the
+//! properties that were checked.
 use std::fs;
 
 use anstream::eprintln;
@@ -117,7 +119,8 @@ fn behaviour(specs: &SpecDir, model: &Model, report: &Report, violation: &Violat
         name if name.starts_with("wit_") => format!("{formula} need not hold, and this is a witness"),
         _ => format!("{formula} does not hold after the last action"),
     };
-    // Invariants are checked in the order of the cfg, so only those before the violated one are known to hold.
+    // Invariants are checked in the order of the cfg, so only those before the violated one are known to
+    // hold.
     let held = invariants.into_iter().take_while(|name| name != property).filter(|_| is_invariant);
     let held: Vec<String> = held.chain([property.to_owned()]).collect();
     let broken = Broken { property: property.to_owned().into(), story: states };
@@ -204,7 +207,8 @@ fn lane_of(nodes: &[String], value: &Value) -> Option<usize> {
     nodes.iter().position(|node| node == name)
 }
 
-/// Returns the names of the nodes: the values of the model for which a variable, such as `role`, has an entry each.
+/// Returns the names of the nodes: the values of the model for which a variable, such as `role`, has an entry
+/// each.
 fn nodes(trace_states: &[State]) -> Vec<String> {
     let mut nodes: Vec<String> = Vec::new();
     let functions = trace_states.first().into_iter().flat_map(|first| &first.variables);
@@ -219,8 +223,8 @@ fn nodes(trace_states: &[State]) -> Vec<String> {
     nodes
 }
 
-/// Guesses which node took a step: the first one among the action's arguments, or else the only one that changed. `new` has the messages
-/// that the step sent.
+/// Guesses which node took a step: the first one among the action's arguments, or else the only one that
+/// changed. `new` has the messages that the step sent.
 fn acting_node(
     trace_state: &State,
     nodes: &[String],
@@ -234,8 +238,8 @@ fn acting_node(
             senders.any(|(_, value)| lane_of(nodes, value) == Some(*node))
         })
     };
-    // The first node that an action names may only be the one to which something is done. The node that acts has changed or sent
-    // something.
+    // The first node that an action names may only be the one to which something is done. The node that acts
+    // has changed or sent something.
     let first = trace_state.arguments.iter().find_map(|argument| lane_of(nodes, argument));
     first.filter(|node| changed(*node) || is_sender(node)).or_else(|| {
         let mut all = (0..nodes.len()).filter(|node| changed(*node));

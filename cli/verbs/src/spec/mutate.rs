@@ -1,8 +1,8 @@
 //! `synod spec --mutate`: checks the mutants, one on each thread, and reports them in the order of the text.
 //!
-//! A mutant is a TLA+ spec with one small wrong edit. It is caught if a property breaks, or if a witness model (`wit_*`) no longer
-//! reaches its state. A survivor is harmless if `*.harmless.toml` gives a reason for it, and an entry there is stale if its mutant is
-//! caught or gone.
+//! A mutant is a TLA+ spec with one small wrong edit. It is caught if a property breaks, or if a witness
+//! model (`wit_*`) no longer reaches its state. A survivor is harmless if `*.harmless.toml` gives a reason
+//! for it, and an entry there is stale if its mutant is caught or gone.
 use std::{
     collections::BTreeMap,
     ops::ControlFlow,
@@ -40,7 +40,8 @@ pub(super) fn of_spec_dir(args: &SpecArgs, specs: &SpecDir, models: &[&Model]) -
     run(args, &folders, false).unwrap_or_else(|error| without_verdict(args, &error, &Partial::default()))
 }
 
-/// Mutates the specs of each group of models, and prints the results. `deadlocks` says whether deadlocks are checked by default.
+/// Mutates the specs of each group of models, and prints the results. `deadlocks` says whether deadlocks are
+/// checked by default.
 fn run(args: &SpecArgs, folders: &[Vec<Module>], deadlocks: bool) -> Result<Exit, TlaError> {
     let mut table = BTreeMap::<_, BTreeMap<_, usize>>::new();
     let mut documents = vec![];

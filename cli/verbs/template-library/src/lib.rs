@@ -1,7 +1,7 @@
 //! The adapter between a library and Synod. Replace `GrowOnlySet` by the library that you want to test.
 //!
-//! This one is a replicated data type. For a replicated log, implement `Log` in place of `DataType`, and for a failure detector
-//! `Membership`. Synod's docs/your-library.md explains all three.
+//! This one is a replicated data type. For a replicated log, implement `Log` in place of `DataType`, and for
+//! a failure detector `Membership`. Synod's docs/your-library.md explains all three.
 use std::collections::{BTreeMap, BTreeSet};
 
 use synod::library::{Boot, Cluster, DataType, Disk, Io, Library};
@@ -60,7 +60,8 @@ impl DataType for Node {
         format!("{:?}", self.set.0)
     }
 
-    /// Tells Synod which edits this replica includes, so that it finds lost ones. Most libraries have a version vector for this.
+    /// Tells Synod which edits this replica includes, so that it finds lost ones. Most libraries have a
+    /// version vector for this.
     fn version(&self) -> BTreeMap<u64, u64> {
         self.set.0.iter().map(|element| (u64::from(*element), 1)).collect()
     }

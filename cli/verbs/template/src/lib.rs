@@ -18,7 +18,8 @@ pub enum Ask {
 pub struct Contents {
     version: u64,
     value: Option<i64>,
-    /// The number of each client's latest put. A client without an answer asks again, and its put must not happen twice.
+    /// The number of each client's latest put. A client without an answer asks again, and its put must not
+    /// happen twice.
     puts: BTreeMap<ClientId, u64>,
 }
 

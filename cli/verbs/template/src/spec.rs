@@ -11,8 +11,8 @@ impl Conforms for Register {
     /// `spec/RegisterTrace.tla` follows the runs, with `spec/RegisterTrace.follow.cfg`.
     const SPEC: &'static str = "spec/Register";
 
-    /// Returns the spec actions of one step, each with the index of the effect that it stands for. A write to disk is `Put` at the
-    /// primary and `Store` at a backup, and a successful reply is `Answer`.
+    /// Returns the spec actions of one step, each with the index of the effect that it stands for. A write to
+    /// disk is `Put` at the primary and `Store` at a backup, and a successful reply is `Answer`.
     fn actions(done: &Done<'_, Server>) -> Vec<(usize, Json)> {
         let action = |effect: &Effect<Server>| match effect {
             Effect::Persist(new) if done.node == PRIMARY => {
@@ -27,7 +27,8 @@ impl Conforms for Register {
         done.effects.iter().enumerate().filter_map(|(index, effect)| Some((index, action(effect)?))).collect()
     }
 
-    /// Returns the node's state after a step, which the trace spec compares with its own. An empty register has the value 0.
+    /// Returns the node's state after a step, which the trace spec compares with its own. An empty register
+    /// has the value 0.
     fn post((version, value): &(u64, Option<i64>)) -> Json {
         json!({ "version": version, "value": value.unwrap_or(0) })
     }

@@ -2,8 +2,9 @@
 use register::{Ask, Register};
 use synod::prelude::*;
 
-/// Simulates a thousand small clusters. Each seed decides which messages are lost, which nodes crash, and which links are cut.
-/// `RUST_LOG=debug SYNOD_SEED=7 cargo test survives_faults` prints each step of one seed.
+/// Simulates a thousand small clusters. Each seed decides which messages are lost, which nodes crash, and
+/// which links are cut. `RUST_LOG=debug SYNOD_SEED=7 cargo test survives_faults` prints each step of one
+/// seed.
 #[test]
 fn survives_faults() {
     Sweep::new::<Register>().check(0..1000);

@@ -1,7 +1,7 @@
 //! Events, signals and processes, as summaries, diagrams and timelines show them.
 //!
-//! Each node of a supervision tree runs one process at a time, and `life` is that process's incarnation number. An orphan has outlived
-//! its supervisor.
+//! Each node of a supervision tree runs one process at a time, and `life` is that process's incarnation
+//! number. An orphan has outlived its supervisor.
 use synod_concurrency::{ChildState, Packet, Phase, Process, ProcessEvent, Reason, Signal, Strategy, View};
 use synod_protocol::{Message, Node, NodeId, Note, note};
 
@@ -59,7 +59,8 @@ pub(super) fn role(_: NodeId, view: &View) -> Role {
     role.of(format!("life {}", view.life))
 }
 
-/// Returns the table that shows the node's state: its pid and, for a supervisor, its children and recent restarts.
+/// Returns the table that shows the node's state: its pid and, for a supervisor, its children and recent
+/// restarts.
 pub(super) fn rows(process: &Process) -> Vec<Row> {
     let list = |name, cells: Vec<String>| Row::list(name, cells);
     let mut rows = vec![list("pid", process.whereis().iter().map(ToString::to_string).collect())];

@@ -9,8 +9,9 @@
 //! | `scopes.rs` | the trees that the model checker explores |
 //! | `conform.rs` | steps as actions of the spec `tla/concurrency/Supervisor.tla` |
 //!
-//! Each node is one *place* (position) of an Erlang/OTP supervision tree, and runs at most one process at a time. A sweep simulates many
-//! seeds; `drawn_load` and `drawn_config` give each seed its workload and its random tree.
+//! Each node is one *place* (position) of an Erlang/OTP supervision tree, and runs at most one process at a
+//! time. A sweep simulates many seeds; `drawn_load` and `drawn_config` give each seed its workload and its
+//! random tree.
 use synod_concurrency::{Config, Pid, Process, ProcessEvent, Request, Strategy, Watch, at_rest};
 use synod_protocol::{
     Algorithm, ClientId, Effect,
@@ -139,7 +140,8 @@ impl Simulated for Supervisor {
     /// The scenario of the demonstration run.
     const LECTURE: &'static str = include_str!("lecture.toml");
 
-    /// The default size of a run. Crashes are rare enough that the default restart limit absorbs most of them.
+    /// The default size of a run. Crashes are rare enough that the default restart limit absorbs most of
+    /// them.
     fn usual() -> RunDefaults {
         RunDefaults { nodes: workload::PLACES, clients: 2, operations: 24, ..RunDefaults::default() }
     }

@@ -1,7 +1,8 @@
-//! The trees that the model checker explores. Clients may crash any process, and any timer may fire at any moment.
+//! The trees that the model checker explores. Clients may crash any process, and any timer may fire at any
+//! moment.
 //!
-//! A scope is one bounded configuration to explore. `Config::with_parents` takes the parents of n2, n3 and so on, and `place(n)` returns
-//! the settings of node `n`.
+//! A scope is one bounded configuration to explore. `Config::with_parents` takes the parents of n2, n3 and so
+//! on, and `place(n)` returns the settings of node `n`.
 use std::time::Duration;
 
 use synod_concurrency::{Command, Config, Phase, Process, Request, Restart, Strategy, at_rest};
@@ -58,8 +59,8 @@ impl Explored for Supervisor {
     }
 }
 
-/// Builds a scope that begins once the whole tree has started. Each command has a client of its own, and goes to any node. At most
-/// `timers` timers fire.
+/// Builds a scope that begins once the whole tree has started. Each command has a client of its own, and goes
+/// to any node. At most `timers` timers fire.
 fn scope(
     name: &'static str,
     about: &'static str,

@@ -1,7 +1,8 @@
 //! Supervision trees under the simulator and the model checker.
 //!
-//! A sweep simulates many seeds and checks the invariants; its goals are situations that some seed must reach. A scope is a bounded
-//! configuration for the model checker, whose state counts `scopes/supervisor.toml` pins.
+//! A sweep simulates many seeds and checks the invariants; its goals are situations that some seed must
+//! reach. A scope is a bounded configuration for the model checker, whose state counts
+//! `scopes/supervisor.toml` pins.
 use synod_concurrency_lab::supervisor::Supervisor;
 use synod_lab_checks as checks;
 use synod_lab_core::Simulated;

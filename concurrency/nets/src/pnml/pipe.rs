@@ -1,7 +1,8 @@
 //! The dialect of PIPE, versions 2 to 5, whose nets are generalised stochastic ones.
 //!
-//! A timed transition has an exponential delay, so it may fire at any moment unless an immediate one is enabled. Rates, weights and
-//! the number of servers thus change only how likely a marking is, as long as they are positive.
+//! A timed transition has an exponential delay, so it may fire at any moment unless an immediate one is
+//! enabled. Rates, weights and the number of servers thus change only how likely a marking is, as long as
+//! they are positive.
 use roxmltree::Node;
 
 use super::xml::{child, error, tag, text_of};
@@ -42,7 +43,8 @@ impl<'a> Pipe<'a> {
         Ok(Pipe { net, class: None })
     }
 
-    /// Returns the count in a marking or an inscription such as `Default,1,Red,0`. Any other text is returned as it is.
+    /// Returns the count in a marking or an inscription such as `Default,1,Red,0`. Any other text is returned
+    /// as it is.
     pub(super) fn count(&mut self, label: Node<'a, 'a>, text: &'a str) -> Result<&'a str, ReadError> {
         let parts: Vec<&str> = text.split(',').map(str::trim).collect();
         let (pairs, []) = parts.as_chunks::<2>() else { return Ok(text) };

@@ -1,7 +1,7 @@
 //! Inhibitor arcs, capacities and priorities, PIPE's files, and the names of places.
 //!
-//! PIPE is a Petri net editor with its own dialect of PNML, in which `Default,2` means two tokens of the class `Default`. A pump is a
-//! repeatable firing sequence that adds tokens, which proves a net unbounded.
+//! PIPE is a Petri net editor with its own dialect of PNML, in which `Default,2` means two tokens of the
+//! class `Default`. A pump is a repeatable firing sequence that adds tokens, which proves a net unbounded.
 use std::collections::BTreeMap;
 
 use insta::assert_snapshot;
@@ -9,7 +9,8 @@ use synod_concurrency_nets::{Bound, End, ExtendedNet, Net, Reachability};
 
 const PLACES: usize = 3;
 
-/// A net as matrices, with a firing rule that shares nothing with the crate. A zero is no arc, or no capacity.
+/// A net as matrices, with a firing rule that shares nothing with the crate. A zero is no arc, or no
+/// capacity.
 #[derive(Debug)]
 struct Naive {
     tokens: [u64; PLACES],

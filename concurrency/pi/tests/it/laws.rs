@@ -1,7 +1,8 @@
 //! Pairs from the textbooks (Milner 1999; Sangiorgi and Walker 2001).
 //!
-//! In the syntax, `a(x)` is an input, `'a<x>` an output, `t` a silent move, `(^x)` a restriction and `[x=y]` a match. In printed labels,
-//! `_1` is a new name, and `^_1` a private name that leaves its scope. `bisimilar` returns `[strongly, weakly]`.
+//! In the syntax, `a(x)` is an input, `'a<x>` an output, `t` a silent move, `(^x)` a restriction and `[x=y]`
+//! a match. In printed labels, `_1` is a new name, and `^_1` a private name that leaves its scope.
+//! `bisimilar` returns `[strongly, weakly]`.
 use synod_concurrency_pi::{Equivalence, Side};
 
 use crate::{bisimilar, compared};
@@ -31,7 +32,8 @@ fn these_are_strongly_bisimilar() {
         ("(^x,y)'a<x,y>.x", "(^y,x)'a<x,y>.x"),
         ("(^x)x.a", "0"),
         ("(^c)('c<a,b> | c(x))", "0"),
-        // These two pairs are early bisimilar. The first is not open bisimilar, and the second is not late bisimilar.
+        // These two pairs are early bisimilar. The first is not open bisimilar, and the second is not late
+        // bisimilar.
         ("[x=y]t", "0"),
         ("a(x).'b + a(x)", "a(x).'b + a(x) + a(x).[x=c]'b"),
         ("a(x).([x=b]'c + [x!=b]'c)", "a(x).'c"),

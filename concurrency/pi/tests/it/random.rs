@@ -1,7 +1,8 @@
-//! Random finite processes, against a plain reading of the definitions that substitutes names and has no normal form.
+//! Random finite processes, against a plain reading of the definitions that substitutes names and has no
+//! normal form.
 //!
-//! A label is `(kind, channel, name)`, with the kind `t` for a silent move, `?` for an input and `!` for an output. `bisimilar` runs the
-//! real checker, and returns `[strongly, weakly]`.
+//! A label is `(kind, channel, name)`, with the kind `t` for a silent move, `?` for an input and `!` for an
+//! output. `bisimilar` runs the real checker, and returns `[strongly, weakly]`.
 use crate::bisimilar;
 
 /// Names 0 and 1 are free. Every binder has a number of its own, so no substitution captures a name.
@@ -20,7 +21,8 @@ enum Term {
 }
 use Term::{Input, Match, New, Nil, Output, Parallel, Silent, Sum};
 
-/// Two generators with one seed make similar terms, because only the draw with the number `perturbed_draw` differs.
+/// Two generators with one seed make similar terms, because only the draw with the number `perturbed_draw`
+/// differs.
 struct Generator {
     seed: u64,
     draws: u64,
@@ -85,7 +87,8 @@ impl Term {
         })
     }
 
-    /// Each has a kind, a channel, a name or variable, and the term that follows. A restricted name is a constant from `BOUND` on.
+    /// Each has a kind, a channel, a name or variable, and the term that follows. A restricted name is a
+    /// constant from `BOUND` on.
     fn commitments(&self) -> Vec<(char, u32, u32, Box<Term>)> {
         match self {
             Silent(p) => vec![('t', 0, 0, p.clone())],

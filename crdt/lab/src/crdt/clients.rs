@@ -1,14 +1,15 @@
 //! The workload: any operations on the board, or only those on one data type (`--set load.type=tags`).
 //!
-//! The board is the example document: a vote counter, topics with sets of tags, a title, a text and a tree of folders.
+//! The board is the example document: a vote counter, topics with sets of tags, a title, a text and a tree of
+//! folders.
 use synod_crdt::{board::Change, replica::Request};
 use synod_simulator::{Draws, KnobError};
 
 use super::CrdtNode;
 use crate::load::{Load, WorkloadParams};
 
-/// Each data type with its operations, as the numbers that `request` matches on. 0 is a read; an operation with two numbers is twice as
-/// likely.
+/// Each data type with its operations, as the numbers that `request` matches on. 0 is a read; an operation
+/// with two numbers is twice as likely.
 const TYPES: [(&str, &[u8]); 5] = [
     ("votes", &[0, 1]),
     ("tags", &[0, 2, 3, 4, 5]),

@@ -1,10 +1,11 @@
 //! Turns a replica's steps into actions for trace validation against `tla/crdt/DeltaSetTrace.tla`.
 //!
-//! The replicated document is a `Board`. The spec models only its pairs of topic and tag, as an add-wins set. Actions carry whole deltas,
-//! with the dot (replica and counter) of each addition, so the spec can match them in only one way.
+//! The replicated document is a `Board`. The spec models only its pairs of topic and tag, as an add-wins set.
+//! Actions carry whole deltas, with the dot (replica and counter) of each addition, so the spec can match
+//! them in only one way.
 //!
-//! A `Known` is a state or a delta with its version vector. `Interval` sends one, `Joined` acknowledges it, and an empty interval is a
-//! probe.
+//! A `Known` is a state or a delta with its version vector. `Interval` sends one, `Joined` acknowledges it,
+//! and an empty interval is a probe.
 use serde_json::{Map, Value as Json, json};
 use synod_crdt::{
     Document, Dot, VersionVector,
@@ -126,7 +127,8 @@ impl Judge<CrdtNode> for WholeBoard {
     }
 }
 
-/// A replica records only what is new in a part. This checks the record by its effect, because the code that computes it is under test.
+/// A replica records only what is new in a part. This checks the record by its effect, because the code that
+/// computes it is under test.
 fn has_effect_of(record: &Known<Board>, part: &Known<Board>, board: &Board) -> bool {
     record.updates == part.updates && board.joins_alike(&record.document, &part.document)
 }

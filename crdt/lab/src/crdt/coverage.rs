@@ -1,4 +1,5 @@
-//! The coverage goals of replicated data types. A sweep counts the seeds that reach each goal, and reports unreached goals as untested.
+//! The coverage goals of replicated data types. A sweep counts the seeds that reach each goal, and reports
+//! unreached goals as untested.
 use std::collections::BTreeMap;
 
 use synod_crdt::{VersionVector, replica::CrdtMessage};

@@ -1,5 +1,5 @@
-//! A shared board, replicated without a leader: every server applies changes at once, and propagates them later. The servers and the board
-//! are the crate `synod-crdt`. This module connects them to the harnesses.
+//! A shared board, replicated without a leader: every server applies changes at once, and propagates them
+//! later. The servers and the board are the crate `synod-crdt`. This module connects them to the harnesses.
 //!
 //! | file | contents |
 //! |---|---|
@@ -11,7 +11,8 @@
 //! | `scopes.rs` | the model checker's scopes and invariant |
 //! | `conform.rs` | steps as actions of the spec `tla/crdt/DeltaSet.tla` |
 //!
-//! The board is the example document: a vote counter, topics with sets of tags, a title, a text and a tree of folders.
+//! The board is the example document: a vote counter, topics with sets of tags, a title, a text and a tree of
+//! folders.
 use std::time::Duration;
 
 use synod_crdt::{
@@ -67,8 +68,8 @@ impl Algorithm for Crdt {
 }
 
 impl Simulated for Crdt {
-    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a node's rows in the timeline,
-    // `narrator` Jaeger traces, and `typed` the parser of requests.
+    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a
+    // node's rows in the timeline, `narrator` Jaeger traces, and `typed` the parser of requests.
     crate::forward! {
         load: clients::load,
         typed: state_view::typed,
@@ -100,7 +101,8 @@ impl Simulated for Crdt {
         Some(|nodes| differing(nodes, |node| node.known()))
     }
 
-    /// One server is enough to serve. But updates that only its disk has would be lost with it, so no disk fails permanently.
+    /// One server is enough to serve. But updates that only its disk has would be lost with it, so no disk
+    /// fails permanently.
     fn tolerance(nodes: u32) -> Tolerance {
         Tolerance { needed: Some(nodes), ..Tolerance::default() }
     }
@@ -162,7 +164,8 @@ impl Simulated for Crdt {
     /// The demonstration scenario of `--lecture`. `opens_lecture` picks the step at which its timeline opens.
     const LECTURE: &'static str = include_str!("lecture.toml");
 
-    /// The default size of `synod run`. The board grows with each change, and whole states are sent: a minute of them fills a disk.
+    /// The default size of `synod run`. The board grows with each change, and whole states are sent: a minute
+    /// of them fills a disk.
     fn usual() -> RunDefaults {
         RunDefaults { operations: 400, sim_time: Duration::from_secs(10), ..RunDefaults::default() }
     }

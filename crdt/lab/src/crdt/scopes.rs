@@ -1,9 +1,10 @@
 //! The model checker's scopes for replicated data types, and the invariant that it checks at each step.
 //!
-//! A scope is a small cluster whose executions are all explored, within a `Budget` of faults, timers and requests. Its `opening` is a
-//! fixed sequence of steps before the search. `scripts` lists each client's requests, and `Opening::Call(i, node)` sends the next one of
-//! script `i`. `ALWAYS` names the invariants, and `SOMETIMES` the coverage goals, which `seen.see` marks as reached. The tags of a topic
-//! are an add-wins set.
+//! A scope is a small cluster whose executions are all explored, within a `Budget` of faults, timers and
+//! requests. Its `opening` is a fixed sequence of steps before the search. `scripts` lists each client's
+//! requests, and `Opening::Call(i, node)` sends the next one of script `i`. `ALWAYS` names the invariants,
+//! and `SOMETIMES` the coverage goals, which `seen.see` marks as reached. The tags of a topic are an add-wins
+//! set.
 use synod_crdt::{
     board::Change,
     replica::{Config, CrdtEvent, Replication, Request, Timer, converge},
@@ -41,7 +42,8 @@ fn three_replicas() -> Scope<CrdtNode> {
     }
 }
 
-/// A topic has a tag, and two replicas know it. One removes the tag while the other adds it again, and a second one.
+/// A topic has a tag, and two replicas know it. One removes the tag while the other adds it again, and a
+/// second one.
 fn concurrent_add_and_remove(name: &'static str, replication: Replication) -> Scope<CrdtNode> {
     let tag = |tag| Request::Change(Change::Tag { topic: 0, tag });
     let untag = Request::Change(Change::Untag { topic: 0, tag: 0 });

@@ -1,4 +1,5 @@
-//! The span names of calls. A server contacts no other server before it responds, so clients wait only for its fsync.
+//! The span names of calls. A server contacts no other server before it responds, so clients wait only for
+//! its fsync.
 use synod_crdt::{
     board::{Board, Change},
     replica::{CrdtMessage, Request, Timer, View},

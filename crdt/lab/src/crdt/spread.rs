@@ -1,6 +1,7 @@
 //! The trace of each update on its way to all replicas.
 //!
-//! One message carries many updates, so no trace of messages shows that way. The replicas' version vectors do.
+//! One message carries many updates, so no trace of messages shows that way. The replicas' version vectors
+//! do.
 use std::collections::{BTreeMap, BTreeSet};
 
 use synod_crdt::{
@@ -32,7 +33,8 @@ struct Update {
 }
 
 impl Updates {
-    /// Follows a step. An update gets a trace only if the step that makes it has a span, so that a shortened file stays short.
+    /// Follows a step. An update gets a trace only if the step that makes it has a span, so that a shortened
+    /// file stays short.
     pub(super) fn record(&mut self, step: &Step<'_, CrdtNode>, has_span: bool) {
         let Place::Node(node) = step.place else { return };
         match &step.what {

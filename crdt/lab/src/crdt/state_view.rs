@@ -1,6 +1,7 @@
 //! The rows that show the board in the timeline and the debugger, and the short syntax for changes.
 //!
-//! The board is the example document: a vote counter, topics with sets of tags, a title, a text and a tree of folders.
+//! The board is the example document: a vote counter, topics with sets of tags, a title, a text and a tree of
+//! folders.
 use synod_crdt::{Document, board::Change, replica::Request};
 
 use super::CrdtNode;
@@ -24,7 +25,8 @@ pub(super) fn elements(node: &CrdtNode) -> Vec<Row> {
     shown.map(|(name, items)| Row::list(name, items)).collect()
 }
 
-/// Parses a request that the user has typed. The error lists examples, which the debugger also shows as a placeholder.
+/// Parses a request that the user has typed. The error lists examples, which the debugger also shows as a
+/// placeholder.
 pub(super) fn typed(text: &str) -> Result<Request<Change>, String> {
     request(text).ok_or_else(|| "tag 1#2, untag 1#2, vote 1, title 7, type a, read".to_owned())
 }

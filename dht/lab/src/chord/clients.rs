@@ -1,4 +1,5 @@
-//! Clients get, put and find keys, and occasionally tell a node to leave or to join. Gets and puts are linearizable.
+//! Clients get, put and find keys, and occasionally tell a node to leave or to join. Gets and puts are
+//! linearizable.
 use std::ops::RangeInclusive;
 
 use synod_dht::{Request, Response};
@@ -43,7 +44,8 @@ impl Mix {
         Ok(mix)
     }
 
-    /// Generates a client's `nth` request. A put's value is the Cantor pairing of the two numbers, so a history shows which put a get saw.
+    /// Generates a client's `nth` request. A put's value is the Cantor pairing of the two numbers, so a
+    /// history shows which put a get saw.
     pub(super) fn request(self, client: ClientId, nth: u64, draws: &mut Draws) -> Request {
         if draws.below(100) < self.churn {
             let node = NodeId(3 + draws.below(5) as u32);
@@ -67,7 +69,8 @@ pub(super) fn drawn(draws: &mut Draws) -> WorkloadParams {
     words.into_iter().map(pick).collect()
 }
 
-/// Returns the consistency check: gets and puts must form a linearizable key–value history. Other calls are ignored.
+/// Returns the consistency check: gets and puts must form a linearizable key–value history. Other calls are
+/// ignored.
 pub(super) fn promise() -> Promise<ChordNode> {
     Promise::objects(DataType::KeyValue, |call| {
         let command = match call.request {

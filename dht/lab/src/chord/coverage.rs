@@ -1,6 +1,7 @@
 //! The coverage goals of a sweep, and the hops that `synod measure` counts.
 //!
-//! A parcel is a key range that one node hands over to another. A node counts as dead if it is down or outside the ring.
+//! A parcel is a key range that one node hands over to another. A node counts as dead if it is down or
+//! outside the ring.
 use synod_dht::{ChordEvent, ChordMessage};
 use synod_protocol::{Effect, Input, Nodes, Observer, Place, Step, StepKind, Time, Violation};
 use synod_simulator::{Sometimes, Tally};
@@ -60,8 +61,8 @@ impl Sometimes<ChordNode> for CoverageGoals {
     }
 }
 
-/// Counts the hops of clients' lookups up to the last member before the key, as Stoica et al. do. Only the last third of a run counts,
-/// because nodes join and learn their fingers first.
+/// Counts the hops of clients' lookups up to the last member before the key, as Stoica et al. do. Only the
+/// last third of a run counts, because nodes join and learn their fingers first.
 #[derive(Debug, Default)]
 pub(super) struct Hops {
     lookups: Vec<(Time, u32)>,

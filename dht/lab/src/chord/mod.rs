@@ -8,8 +8,8 @@
 //! | `scopes.rs` | the model checker's scopes |
 //! | `conform.rs` | steps as actions of the spec `tla/dht/Chord.tla` |
 //!
-//! The base is the set of nodes that form the initial ring and never leave. The ring is ideal when all successor lists and predecessors
-//! are correct. A parcel is a key range on its way to another node.
+//! The base is the set of nodes that form the initial ring and never leave. The ring is ideal when all
+//! successor lists and predecessors are correct. A parcel is a key range on its way to another node.
 use std::time::Duration;
 
 use synod_dht::{ChordEvent, Config, Request, Response, Watch, watch};
@@ -48,8 +48,8 @@ impl Algorithm for Chord {
     const IS_BUILT_IN: bool = true;
     const LEAST_NODES: u32 = 3;
 
-    /// Small clusters have shorter lists, so that some of their nodes are outside the base. `synod torture` uses these settings too, so
-    /// the timeout is far longer than a simulated round trip.
+    /// Small clusters have shorter lists, so that some of their nodes are outside the base. `synod torture`
+    /// uses these settings too, so the timeout is far longer than a simulated round trip.
     fn config(nodes: u32) -> Config {
         Config::new(nodes, if nodes < 5 { 1 } else { 2 })
     }
@@ -64,8 +64,8 @@ impl Algorithm for Chord {
 }
 
 impl Simulated for Chord {
-    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a node's rows in the timeline,
-    // `narrator` Jaeger traces, and `promise` the check of the clients' history.
+    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a
+    // node's rows in the timeline, `narrator` Jaeger traces, and `promise` the check of the clients' history.
     crate::forward! {
         drawn_load: clients::drawn,
         promise: clients::promise(),
@@ -111,8 +111,8 @@ impl Simulated for Chord {
         matches!(response, Response::Done | Response::Value(_))
     }
 
-    /// The ring treats a silent node as dead. So nodes may crash and come back, but a message between two nodes that are up arrives in
-    /// time.
+    /// The ring treats a silent node as dead. So nodes may crash and come back, but a message between two
+    /// nodes that are up arrives in time.
     const FAULTS: &'static [Fault] = &[Fault::Duplication, Fault::Crash, Fault::Torn, Fault::CrashLoop];
     const TRUSTS_TIMERS: bool = true;
 

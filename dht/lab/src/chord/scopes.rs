@@ -1,11 +1,13 @@
 //! The model checker's scopes for Chord, and the invariants that it checks at each step.
 //!
-//! A scope is a small cluster whose executions are all explored, within a `Budget` of faults, timers and requests. Its `opening` is a
-//! fixed sequence of steps before the search. `scripts` lists each client's requests, and `Opening::Call(i, node)` sends the next one of
-//! script `i`. `fires` selects the timers that may fire, and with `due` they fire only when no message is in flight. `ALWAYS` names the
-//! invariants, and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
+//! A scope is a small cluster whose executions are all explored, within a `Budget` of faults, timers and
+//! requests. Its `opening` is a fixed sequence of steps before the search. `scripts` lists each client's
+//! requests, and `Opening::Call(i, node)` sends the next one of script `i`. `fires` selects the timers that
+//! may fire, and with `due` they fire only when no message is in flight. `ALWAYS` names the invariants, and
+//! `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
 //!
-//! The base is the set of nodes that form the initial ring. The ring's invariants assume that these never fail.
+//! The base is the set of nodes that form the initial ring. The ring's invariants assume that these never
+//! fail.
 use synod_dht::{
     ChordEvent, Config, Request, Timer, point_of,
     watch::{self, ONE_RING, ORDERED_LISTS, PRINCIPALS, SINGLE_HOLDER},
@@ -49,7 +51,8 @@ impl Explored for Chord {
             ..scope("joins", about, 5, Budget { timers: 2, ..no_budget })
         };
         let put = |value| Request::Put { key: X, value };
-        // n1 stores the first put. Then n3 joins between n2 and n1, and notifies n1, which begins to hand x over.
+        // n1 stores the first put. Then n3 joins between n2 and n1, and notifies n1, which begins to hand x
+        // over.
         let mut opening = vec![Opening::Call(0, NodeId(2)), Opening::Deliver("Yours", NodeId(1))];
         opening.extend([
             Opening::Fire(NodeId(3), Timer::Round),
@@ -114,7 +117,8 @@ impl Watch<ChordNode> for Memory {
             return Ok(());
         }
         watch::one_ring(&up)?;
-        // Every member has pointers, but `rings` lists only those on a cycle. Any other member points into the ring from outside.
+        // Every member has pointers, but `rings` lists only those on a cycle. Any other member points into
+        // the ring from outside.
         if watch::rings(&up).concat().len() < up.iter().filter(|node| node.pointers().is_some()).count() {
             seen.see(APPENDAGE);
         }

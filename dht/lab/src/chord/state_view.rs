@@ -1,5 +1,5 @@
-//! A node's rows in timelines, and its spans in Jaeger. A call is one trace with a span for each hop; a node's rounds and fingers are in
-//! traces of their own.
+//! A node's rows in timelines, and its spans in Jaeger. A call is one trace with a span for each hop; a
+//! node's rounds and fingers are in traces of their own.
 use synod_dht::{ChordMessage, Request, Timer, View};
 use synod_protocol::{Effect, Input, NodeId, Step, StepKind};
 use synod_telemetry::{Narrator, TraceKey};
@@ -33,7 +33,8 @@ pub(super) fn rows(node: &ChordNode) -> Vec<Row> {
     ]
 }
 
-/// Returns the number of hops of the lookup that ends in this step. The last one, to the key's successor, counts too.
+/// Returns the number of hops of the lookup that ends in this step. The last one, to the key's successor,
+/// counts too.
 pub(super) fn hops(step: &Step<'_, ChordNode>) -> Option<u32> {
     let StepKind::Handled { input, .. } = &step.what else { return None };
     let Input::Message(_, ChordMessage::Yours(lookup)) = &**input else { return None };

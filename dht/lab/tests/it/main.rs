@@ -1,11 +1,12 @@
 //! Chord under the simulator and the model checker.
 //!
-//! A sweep simulates many seeds with random faults. Its goals are rare situations that some seed must reach. A scope is a small cluster
-//! that the model checker explores exhaustively; `scopes/` records (pins) the expected state counts.
+//! A sweep simulates many seeds with random faults. Its goals are rare situations that some seed must reach.
+//! A scope is a small cluster that the model checker explores exhaustively; `scopes/` records (pins) the
+//! expected state counts.
 //!
-//! `config` takes a seed, a `run_size(nodes, calls, seconds)` and the faults to inject. `failure_of` returns what is wrong with a run, if
-//! anything. The base is the set of nodes that form the initial ring, which faults normally spare. `SILENCE` is the assumption that only
-//! dead nodes time out.
+//! `config` takes a seed, a `run_size(nodes, calls, seconds)` and the faults to inject. `failure_of` returns
+//! what is wrong with a run, if anything. The base is the set of nodes that form the initial ring, which
+//! faults normally spare. `SILENCE` is the assumption that only dead nodes time out.
 use insta::assert_snapshot;
 use synod_dht::watch;
 use synod_dht_lab::chord::Chord;

@@ -1,4 +1,5 @@
-//! Nodes inside a tokio program carry each of serde's representations through the wire, the log, a snapshot and a restart.
+//! Nodes inside a tokio program carry each of serde's representations through the wire, the log, a snapshot
+//! and a restart.
 use synod::{
     machine::{Chain, Client, CommandError, Config, EmbeddedNode, MultiPaxos, Raft, Replica, Replication},
     prelude::*,

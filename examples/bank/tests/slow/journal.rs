@@ -1,4 +1,5 @@
-//! A state machine with awkward types and commands. The tests of embedded nodes share it, because each machine takes long to compile.
+//! A state machine with awkward types and commands. The tests of embedded nodes share it, because each
+//! machine takes long to compile.
 use std::hash::{BuildHasher, Hash, Hasher, RandomState};
 
 use synod::{machine::Workload, prelude::*};

@@ -1,4 +1,5 @@
-//! The lock service of docs/service.md. Its locks expire by a time that the leader proposes, and it survives `kill -9` of each node.
+//! The lock service of docs/service.md. Its locks expire by a time that the leader proposes, and it survives
+//! `kill -9` of each node.
 use std::{env, error::Error, time::UNIX_EPOCH};
 
 use synod::{

@@ -163,7 +163,8 @@ fn a_model_check_tests_the_invariants_of_the_application() {
     assert!(report.contains("Within the limit violated"), "{report}");
 }
 
-/// These algorithms are set up by hand, with the library's settings, under which a short run would take no snapshot.
+/// These algorithms are set up by hand, with the library's settings, under which a short run would take no
+/// snapshot.
 struct OnRaft;
 
 impl Algorithm for OnRaft {

@@ -1,5 +1,5 @@
-//! `tests/ledger` is a data folder of the release 7f5fd1e, whose log identifies fields and variants by position. It opens, and after that
-//! the types may change.
+//! `tests/ledger` is a data folder of the release 7f5fd1e, whose log identifies fields and variants by
+//! position. It opens, and after that the types may change.
 use std::{fs, path::Path};
 
 use synod::{

@@ -1,4 +1,5 @@
-//! Real nodes contain a bad call, keep few outputs, notice divergence, and take snapshots of ordinary types off their event loops.
+//! Real nodes contain a bad call, keep few outputs, notice divergence, and take snapshots of ordinary types
+//! off their event loops.
 use std::{
     io::{Read, Write},
     net::TcpStream,
@@ -130,7 +131,8 @@ async fn a_client_leaves_one_output_and_that_expires() {
     assert_eq!(client.call(Entry::Clear).await, Ok(Journal::default()));
 }
 
-/// The commands' `Hash` hides their size, and the state panics if an event loop encodes it. The first life ends without a checkpoint.
+/// The commands' `Hash` hides their size, and the state panics if an event loop encodes it. The first life
+/// ends without a checkpoint.
 async fn compacts_by_bytes_off_the_event_loop<A: Replication<Node: Replica<Machine = Journal>>>(
     settings: &str,
     snapshot_field: &str,

@@ -1,7 +1,8 @@
 //! Runs data types of the crate crdts in Synod's simulator, by their operations.
 //!
-//! crdts asks only that the operations of each actor are applied in their order. A replica sends a peer all that it lacks, sorted by
-//! actor. With the setting `causal`, it keeps the order in which it applied them itself, so that each follows all that its actor had seen.
+//! crdts asks only that the operations of each actor are applied in their order. A replica sends a peer all
+//! that it lacks, sorted by actor. With the setting `causal`, it keeps the order in which it applied them
+//! itself, so that each follows all that its actor had seen.
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt::Debug,

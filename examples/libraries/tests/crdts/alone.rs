@@ -1,7 +1,8 @@
 //! Shows the bug of `docs/bugs-found.md` with crdts alone. The test passes while the bug is there.
 //!
-//! A write to a register carries the clock of the whole map, whereas the removal of its key carries only the dots of that key. The
-//! removal therefore leaves the value with a rest of its clock, and the value survives if a concurrent write keeps the key.
+//! A write to a register carries the clock of the whole map, whereas the removal of its key carries only the
+//! dots of that key. The removal therefore leaves the value with a rest of its clock, and the value survives
+//! if a concurrent write keeps the key.
 use crdts::{CmRDT, MVReg, Map};
 
 type Registers = Map<&'static str, MVReg<&'static str, char>, char>;

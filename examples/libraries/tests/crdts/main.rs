@@ -1,4 +1,5 @@
-//! The crate crdts under fault injection. `docs/bugs-found.md` describes the bug, and `alone` confirms it without Synod.
+//! The crate crdts under fault injection. `docs/bugs-found.md` describes the bug, and `alone` confirms it
+//! without Synod.
 //!
 //! `sweep` expects all of its seeds to pass, and `finds` expects a failure whose report contains the text.
 use std::time::Duration;

@@ -4,7 +4,8 @@ use std::{fs, ops::Range, path::Path, thread, time::Duration};
 
 use synod::library::Cluster;
 
-/// Expects a report with these words, and prints it. The failures of earlier runs are removed, so that the sweep finds the bug again.
+/// Expects a report with these words, and prints it. The failures of earlier runs are removed, so that the
+/// sweep finds the bug again.
 #[track_caller]
 pub fn finds(cluster: Cluster, seeds: Range<u64>, words: &str) -> String {
     finds_and_shrinks_for(Duration::from_secs(15), cluster, seeds, words)

@@ -7,7 +7,8 @@ use foca::{AccumulatingRuntime, Config, Foca, Identity, NoCustomBroadcast, Postc
 use rand::{SeedableRng, rngs::SmallRng};
 use synod::library::{Boot, Io, Library, Membership};
 
-/// The node's number, its incarnation (`Boot::life`, which changes at each restart), and how often this incarnation was declared down.
+/// The node's number, its incarnation (`Boot::life`, which changes at each restart), and how often this
+/// incarnation was declared down.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, serde::Serialize, serde::Deserialize)]
 struct Id(u64, u64, u64);
 

@@ -1,6 +1,8 @@
-//! Runs the Raft library noraft in Synod's simulator. noraft keeps no commands and encodes no messages, so the adapter does both.
+//! Runs the Raft library noraft in Synod's simulator. noraft keeps no commands and encodes no messages, so
+//! the adapter does both.
 //!
-//! The simulator calls `flush` after inputs to collect their effects, and `chore` now and then for an operator's action.
+//! The simulator calls `flush` after inputs to collect their effects, and `chore` now and then for an
+//! operator's action.
 use std::collections::{BTreeMap, BTreeSet};
 
 use noraft::{
@@ -145,7 +147,8 @@ impl Library for Node {
         while let Some(action) = self.raft.actions_mut().next() {
             match action {
                 Action::SetElectionTimeout => {
-                    // A leader's timeout is its heartbeat interval. The other nodes get a randomised election timeout.
+                    // A leader's timeout is its heartbeat interval. The other nodes get a randomised election
+                    // timeout.
                     self.ticks_left = if self.leads() { 1 } else { 3 + io.random() % 4 }
                 }
                 Action::SaveCurrentTerm => (self.stored.term, is_dirty) = (self.raft.current_term(), true),

@@ -1,8 +1,10 @@
-//! noraft under fault injection. `docs/bugs-found.md` describes the bug, and `alone` confirms it without Synod.
+//! noraft under fault injection. `docs/bugs-found.md` describes the bug, and `alone` confirms it without
+//! Synod.
 //!
-//! With `batch_inputs = 1`, a node may handle several inputs before it writes and sends. The bug needs that: an append then overwrites
-//! the entry on which a pending write builds, its anchor. `sweep` expects all seeds to pass, and `finds` expects a failure whose report
-//! contains the given text. A chore is an operator's action that the simulator triggers now and then.
+//! With `batch_inputs = 1`, a node may handle several inputs before it writes and sends. The bug needs that:
+//! an append then overwrites the entry on which a pending write builds, its anchor. `sweep` expects all seeds
+//! to pass, and `finds` expects a failure whose report contains the given text. A chore is an operator's
+//! action that the simulator triggers now and then.
 use synod::library::Cluster;
 
 mod adapter;

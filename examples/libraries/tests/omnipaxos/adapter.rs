@@ -1,4 +1,5 @@
-//! The adapter of OmniPaxos. Its storage is the library's own `MemoryStorage`, of which the disk keeps clones.
+//! The adapter of OmniPaxos. Its storage is the library's own `MemoryStorage`, of which the disk keeps
+//! clones.
 use std::sync::Arc;
 
 use omnipaxos::{

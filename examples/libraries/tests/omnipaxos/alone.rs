@@ -1,4 +1,5 @@
-//! The bug of OmniPaxos 0.2.4 without Synod, on its own `MemoryStorage` and on ordered links. The test passes while the bug is there.
+//! The bug of OmniPaxos 0.2.4 without Synod, on its own `MemoryStorage` and on ordered links. The test passes
+//! while the bug is there.
 use std::collections::BTreeSet;
 
 use omnipaxos::{
@@ -67,7 +68,8 @@ fn decided(server: &Server) -> String {
     server.read_decided_suffix(0).unwrap_or_default().into_iter().flat_map(letters).collect()
 }
 
-/// `sync_log` raises the decided index before it makes a snapshot of its own decided entries. No crash is needed.
+/// `sync_log` raises the decided index before it makes a snapshot of its own decided entries. No crash is
+/// needed.
 #[test]
 fn a_follower_that_reconnects_loses_decided_entries() {
     let mut servers = cluster(3);

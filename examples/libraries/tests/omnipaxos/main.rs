@@ -1,7 +1,8 @@
-//! OmniPaxos under fault injection. `docs/bugs-found.md` describes the bug, and `alone` confirms it without Synod.
+//! OmniPaxos under fault injection. `docs/bugs-found.md` describes the bug, and `alone` confirms it without
+//! Synod.
 //!
-//! The type parameter turns snapshots on. `sweep` expects all of its seeds to pass, and `finds` expects a failure whose report contains
-//! the given text.
+//! The type parameter turns snapshots on. `sweep` expects all of its seeds to pass, and `finds` expects a
+//! failure whose report contains the given text.
 use omnipaxos::messages::Message;
 use synod::library::Cluster;
 

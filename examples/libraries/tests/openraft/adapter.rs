@@ -33,7 +33,8 @@ enum Message {
 struct Outbox {
     /// Each message has its receiver and the id of its call.
     messages: Vec<(u64, u64, Message)>,
-    /// The confirmed reads: the simulator's ticket that identifies each, and the index that must be applied before it is answered.
+    /// The confirmed reads: the simulator's ticket that identifies each, and the index that must be applied
+    /// before it is answered.
     reads: Vec<(Vec<u8>, u64)>,
     last_call: u64,
     /// The tasks that wait for an answer, by the id of their call.
@@ -145,7 +146,8 @@ impl Log for Node {
 struct Peer(u64, Arc<Mutex<Outbox>>);
 
 impl Peer {
-    /// Waits for ever if the request or its answer is lost. openraft has its own timeouts for all calls but snapshots.
+    /// Waits for ever if the request or its answer is lost. openraft has its own timeouts for all calls but
+    /// snapshots.
     async fn call<A: DeserializeOwned>(&self, request: Message) -> A {
         let (answered, answer) = oneshot::channel();
         {
@@ -168,7 +170,8 @@ impl RaftNetworkFactory<Types> for Peer {
 
 type Answer<T> = Result<T, RPCError<u64, EmptyNode, RaftError<u64>>>;
 
-/// No call reports `Unreachable`: openraft's backoff then uses a `tokio::select!` that draws from a generator which cannot be seeded.
+/// No call reports `Unreachable`: openraft's backoff then uses a `tokio::select!` that draws from a generator
+/// which cannot be seeded.
 impl RaftNetwork<Types> for Peer {
     async fn append_entries(
         &mut self,

@@ -1,4 +1,5 @@
-//! A small executor for one node. Time stands still while tasks run, and a seed chooses which ready task is polled next.
+//! A small executor for one node. Time stands still while tasks run, and a seed chooses which ready task is
+//! polled next.
 use std::{
     cell::RefCell,
     collections::{BTreeMap, BTreeSet},
@@ -28,7 +29,8 @@ pub struct Executor {
     sleepers: Vec<(Duration, Waker)>,
 }
 
-// openraft's runtime trait has no `self`, so the executor of the node that takes a step stands here meanwhile.
+// openraft's runtime trait has no `self`, so the executor of the node that takes a step stands here
+// meanwhile.
 thread_local!(static CURRENT: RefCell<Executor> = RefCell::default());
 
 /// The waker of a task. It holds the task's id and the executor's set of ready tasks.

@@ -1,4 +1,5 @@
-//! openraft under fault injection. It is async, so `executor` gives each node a runtime with virtual time and a seeded order of tasks.
+//! openraft under fault injection. It is async, so `executor` gives each node a runtime with virtual time and
+//! a seeded order of tasks.
 use std::time::Duration;
 
 use synod::library::Cluster;

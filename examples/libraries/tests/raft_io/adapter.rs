@@ -1,4 +1,5 @@
-//! Runs the Raft library raft-io in Synod's simulator. Each event returns its actions at once, so nothing waits for `flush`.
+//! Runs the Raft library raft-io in Synod's simulator. Each event returns its actions at once, so nothing
+//! waits for `flush`.
 //!
 //! The simulator calls `chore` now and then for an operator's action.
 use std::collections::BTreeMap;
@@ -83,8 +84,9 @@ impl Library for Node {
         }
     }
 
-    /// Hands the leadership to a random node or to the next one, or adds or removes a random voter. At least three voters remain.
-    /// With `commit_first`, a leader changes the voters only after it has committed an entry of its own term.
+    /// Hands the leadership to a random node or to the next one, or adds or removes a random voter. At least
+    /// three voters remain. With `commit_first`, a leader changes the voters only after it has committed an
+    /// entry of its own term.
     fn chore(&mut self, name: &str, io: &mut Io) {
         let (node, voters) = (1 + io.random() % self.boot.nodes, self.raft.members());
         let has_committed_in_term =

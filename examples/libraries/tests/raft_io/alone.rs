@@ -3,8 +3,8 @@ use std::collections::VecDeque;
 
 use raft_io::{Action, Error, Event, MemoryLog, Message, RaftConfig, RaftLog, RaftNode};
 
-/// A new leader whose log is all committed appends no entry of its own, and may change the voters at once. Its change then competes
-/// with one that the old leader has not committed.
+/// A new leader whose log is all committed appends no entry of its own, and may change the voters at once.
+/// Its change then competes with one that the old leader has not committed.
 #[test]
 fn two_leaders_commit_different_entries_after_removing_a_voter_each() {
     let mut net = Net::new(4, 64);
@@ -28,8 +28,8 @@ fn two_leaders_commit_different_entries_after_removing_a_voter_each() {
     assert_eq!([1, 2].map(|id| net.node(id).log().term_at(3)), [Some(3), Some(2)]);
 }
 
-/// A follower answers a probe of an old term with its current term and the old round number. A restart resets the leader's round
-/// number, so the answer confirms a round that has not begun.
+/// A follower answers a probe of an old term with its current term and the old round number. A restart resets
+/// the leader's round number, so the answer confirms a round that has not begun.
 #[test]
 fn a_probe_from_before_a_restart_lets_a_deposed_leader_read() {
     let mut net = Net::new(3, 64);
@@ -77,7 +77,8 @@ fn a_repeated_append_lowers_the_commit_index() {
     assert_eq!(net.node(3).commit_index(), 1);
 }
 
-/// A leader refuses proposals during a transfer, which has no timeout. Its heartbeats keep the others from electing a new leader.
+/// A leader refuses proposals during a transfer, which has no timeout. Its heartbeats keep the others from
+/// electing a new leader.
 #[test]
 fn a_transfer_to_a_dead_node_blocks_all_writes() {
     let mut net = Net::new(3, 64);

@@ -1,7 +1,9 @@
-//! raft-io under fault injection. `docs/bugs-found.md` describes the bugs, and `alone` confirms each without Synod.
+//! raft-io under fault injection. `docs/bugs-found.md` describes the bugs, and `alone` confirms each without
+//! Synod.
 //!
-//! Each seed picks one of the listed values of a `setting`. A chore is an operator's action that the simulator triggers now and then.
-//! `sweep` expects all of its seeds to pass, and `finds` expects a failure whose report contains the text.
+//! Each seed picks one of the listed values of a `setting`. A chore is an operator's action that the
+//! simulator triggers now and then. `sweep` expects all of its seeds to pass, and `finds` expects a failure
+//! whose report contains the text.
 use raft_io::{Message, framing};
 use synod::library::{Cluster, Fault};
 
@@ -64,8 +66,8 @@ fn reads_hold_without_restarts() {
     raft_io().setting("read_index", [1]).faults(faults).sweep(0..SEEDS);
 }
 
-/// Two changes of one voter each have disjoint majorities only if they start from an even number of voters. Less than one seed in 1,000
-/// finds this.
+/// Two changes of one voter each have disjoint majorities only if they start from an even number of voters.
+/// Less than one seed in 1,000 finds this.
 #[test]
 fn two_changes_of_the_voters_split_the_cluster() {
     let cluster = changing_voters().setting("commit_first", [0]).nodes([4]).setting("batch_inputs", [0]);

@@ -1,6 +1,7 @@
 //! The adapter of raft-rs, with asynchronous writes, ReadIndex and snapshots.
 //!
-//! Synod's simulator calls `flush` after inputs, `synced` when a background fsync ends, and `chore` for an operator's action.
+//! Synod's simulator calls `flush` after inputs, `synced` when a background fsync ends, and `chore` for an
+//! operator's action.
 use protobuf::{Message as _, ProtobufEnum};
 use raft::{GetEntriesContext as Context, Result, SnapshotStatus, StateRole, StorageError::*, prelude::*};
 use synod::library::{Boot, Disk, Io, Library, Log};
@@ -35,7 +36,8 @@ impl Library for Node {
     fn tick(&mut self, io: &mut Io) {
         // This replaces the timeout that the library has drawn from `thread_rng`.
         self.raw.raft.set_randomized_election_timeout(3 + io.random() as usize % 3);
-        // raft-rs panics on an election timeout while a snapshot is being written. `always_tick` exposes that bug.
+        // raft-rs panics on an election timeout while a snapshot is being written. `always_tick` exposes that
+        // bug.
         if self.raw.raft.raft_log.applied >= self.raw.store().base() || self.boot.is_on("always_tick") {
             self.raw.tick();
         }
@@ -68,7 +70,8 @@ impl Library for Node {
             self.raw.advance_apply_to(io.applied());
         }
         for (_, it) in self.held.extract_if(.., |(number, _)| *number <= self.durable) {
-            // `send_early` waits for no fsync, because `held` has done that. The label omits the prefix `Msg`.
+            // `send_early` waits for no fsync, because `held` has done that. The label omits the prefix
+            // `Msg`.
             io.send_early(it.to, &it.msg_type.descriptor().name()[3..], it.write_to_bytes().unwrap());
             if it.has_snapshot() {
                 self.raw.report_snapshot(it.to, SnapshotStatus::Finish);

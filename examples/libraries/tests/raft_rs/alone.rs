@@ -57,7 +57,8 @@ impl Cluster {
     }
 }
 
-/// `is_continuous_ents` lets any entries join a `MsgAppend` that has none, whatever its index. One message overtakes another.
+/// `is_continuous_ents` lets any entries join a `MsgAppend` that has none, whatever its index. One message
+/// overtakes another.
 #[test]
 fn batch_append_loses_a_committed_entry() {
     let mut cluster = Cluster::new(|id| Config { batch_append: true, ..Config::new(id) });
@@ -89,7 +90,8 @@ fn batch_append_loses_a_committed_entry() {
     );
 }
 
-/// While a snapshot is asked for, `restore` takes any that is not below the commit index, also one below the index that was asked for.
+/// While a snapshot is asked for, `restore` takes any that is not below the commit index, also one below the
+/// index that was asked for.
 #[test]
 fn a_repeated_snapshot_takes_back_an_acknowledged_entry() {
     let mut cluster = Cluster::new(Config::new);
@@ -115,7 +117,8 @@ fn a_repeated_snapshot_takes_back_an_acknowledged_entry() {
     );
 }
 
-/// The storage must show a snapshot before `advance_append_async`, and it cannot be called applied before it is durable.
+/// The storage must show a snapshot before `advance_append_async`, and it cannot be called applied before it
+/// is durable.
 #[test]
 #[should_panic(expected = "unexpected error getting unapplied entries")]
 fn an_election_timeout_panics_while_a_snapshot_is_written() {

@@ -1,8 +1,9 @@
-//! raft-rs under fault injection. `docs/bugs-found.md` describes the bugs, and `alone` confirms each without Synod.
+//! raft-rs under fault injection. `docs/bugs-found.md` describes the bugs, and `alone` confirms each without
+//! Synod.
 //!
-//! Each seed picks one of the listed values of a `setting`; for a switch, 0 is off and 1 is on. A chore is an operator's action that the
-//! simulator triggers now and then. `sweep` expects all of its seeds to pass, and `finds` expects a failure whose report contains the
-//! text.
+//! Each seed picks one of the listed values of a `setting`; for a switch, 0 is off and 1 is on. A chore is an
+//! operator's action that the simulator triggers now and then. `sweep` expects all of its seeds to pass, and
+//! `finds` expects a failure whose report contains the text.
 use std::time::Duration;
 
 use protobuf::Message as _;

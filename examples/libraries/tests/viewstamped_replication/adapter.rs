@@ -1,6 +1,7 @@
 //! Runs the crate viewstamped-replication in Synod's simulator.
 //!
-//! The library numbers its replicas from 0. It stores nothing, and the sweeps crash no node, so its recovery is not tested.
+//! The library numbers its replicas from 0. It stores nothing, and the sweeps crash no node, so its recovery
+//! is not tested.
 use serde::{Serialize, de::DeserializeOwned};
 use synod::library::{Boot, Io, Library, Log};
 use viewstamped_replication::{Configuration, Replica, Request};
@@ -10,7 +11,8 @@ use crate::replica::{History, Mailbox, Message, handle};
 /// A backup is idle after this many ticks without a message of its primary. A primary is idle in each tick.
 const VIEW_TIMEOUT_TICKS: u64 = 4;
 
-/// The library hands back messages that it wants to see again. The adapter keeps this many, and loses the rest as a network may.
+/// The library hands back messages that it wants to see again. The adapter keeps this many, and loses the
+/// rest as a network may.
 const MAX_REQUEUED: usize = 2;
 
 pub struct Node {
@@ -18,7 +20,8 @@ pub struct Node {
     mailbox: Mailbox,
     peers: Vec<u64>,
     silent_ticks: u64,
-    /// The latest view that this replica has started as its primary. The library does not show whether a view change is complete.
+    /// The latest view that this replica has started as its primary. The library does not show whether a view
+    /// change is complete.
     started_view: u64,
     /// Whether the adapter withholds requests during a view change.
     waits_for_view: bool,
@@ -87,8 +90,9 @@ impl Library for Node {
 }
 
 impl Log for Node {
-    /// Synod's store recognises repeated calls, so each proposal is the first request of a new client. A retry keeps its client only
-    /// while the replica has made no progress, so that the log of a stuck replica does not grow.
+    /// Synod's store recognises repeated calls, so each proposal is the first request of a new client. A
+    /// retry keeps its client only while the replica has made no progress, so that the log of a stuck replica
+    /// does not grow.
     fn propose(&mut self, entry: Vec<u8>, io: &mut Io) {
         if self.replica.is_backup() || (self.waits_for_view && self.term() != Some(self.started_view)) {
             return io.redirect(io.call(), None);
@@ -114,7 +118,8 @@ fn convert<T: DeserializeOwned>(value: impl Serialize) -> T {
     postcard::from_bytes(&postcard::to_allocvec(&value).unwrap()).unwrap()
 }
 
-/// Each kind of message is serialisable, but their enum is not. A message travels as the name of its kind and its fields.
+/// Each kind of message is serialisable, but their enum is not. A message travels as the name of its kind and
+/// its fields.
 macro_rules! codec {
     ($($kind:ident),*) => {
         fn encode(message: &Message) -> (&'static str, Vec<u8>) {

@@ -1,4 +1,5 @@
-//! Shows the bugs of `docs/bugs-found.md` with viewstamped-replication alone. Each test passes while its bug is there.
+//! Shows the bugs of `docs/bugs-found.md` with viewstamped-replication alone. Each test passes while its bug
+//! is there.
 //!
 //! Replica 0 is the primary of view 0, and replica 1 of view 1.
 use std::collections::VecDeque;
@@ -85,8 +86,8 @@ impl Net {
         self.send(index);
     }
 
-    /// Delivers all messages within a group, and loses the others. As the library requires, those that a replica has handed back follow
-    /// each new one.
+    /// Delivers all messages within a group, and loses the others. As the library requires, those that a
+    /// replica has handed back follow each new one.
     fn deliver_within(&mut self, group: &[usize]) {
         while let Some((from, to, message)) = self.in_flight.pop_front() {
             if group.contains(&from) && group.contains(&to) {

@@ -1,6 +1,8 @@
-//! viewstamped-replication under fault injection. `docs/bugs-found.md` describes the bugs, and `alone` confirms each without Synod.
+//! viewstamped-replication under fault injection. `docs/bugs-found.md` describes the bugs, and `alone`
+//! confirms each without Synod.
 //!
-//! No node crashes. A recovering replica needs a majority of the others, and the liveness phase may leave it fewer.
+//! No node crashes. A recovering replica needs a majority of the others, and the liveness phase may leave it
+//! fewer.
 use synod::library::{Cluster, Fault};
 
 mod adapter;

@@ -1,4 +1,5 @@
-//! The service that the replicas run, and the dispatch of their messages. The adapter and `alone` share both, and neither uses Synod.
+//! The service that the replicas run, and the dispatch of their messages. The adapter and `alone` share both,
+//! and neither uses Synod.
 use std::sync::Arc;
 
 use viewstamped_replication::{
@@ -9,7 +10,8 @@ use viewstamped_replication::{
 pub type Message = ProtocolPayload<History>;
 pub type Mailbox = BufferedMailbox<History>;
 
-/// A service that lists the requests that it has executed. Its checkpoints share the list, so they cost nothing.
+/// A service that lists the requests that it has executed. Its checkpoints share the list, so they cost
+/// nothing.
 #[derive(Default)]
 pub struct History(Arc<Vec<String>>);
 

@@ -60,7 +60,8 @@ impl Library for Replica {
 }
 
 impl DataType for Replica {
-    /// Makes an edit from the random number `draw`: one in three deletes a character, and the others insert a letter.
+    /// Makes an edit from the random number `draw`: one in three deletes a character, and the others insert a
+    /// letter.
     fn edit(&mut self, draw: u64, io: &mut Io) {
         let mut txn = self.doc.transact_mut();
         let (length, draw) = (self.text.len(&txn), draw as u32);

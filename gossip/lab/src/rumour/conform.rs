@@ -1,7 +1,7 @@
 //! Turns the steps of a site into actions of its spec, as `tla/gossip/RumourTrace.tla` reads them.
 //!
-//! A site is a replica, and a rumour is an update, which is hot while the site still spreads it. The spec's `Seat` maps each site to its
-//! number, which breaks ties between versions.
+//! A site is a replica, and a rumour is an update, which is hot while the site still spreads it. The spec's
+//! `Seat` maps each site to its number, which breaks ties between versions.
 use serde_json::{Map, Value as Json, json};
 use synod_gossip::rumour::{Config, Database, Request, RumourEvent, Update, View};
 use synod_protocol::{Answer, Effect, Input};

@@ -1,8 +1,8 @@
-//! The measures of Demers et al. (§1.4), for the first update of a run. A later write to its key cuts the epidemic short, so
-//! `scenarios/one-rumour.toml` has only one.
+//! The measures of Demers et al. (§1.4), for the first update of a run. A later write to its key cuts the
+//! epidemic short, so `scenarios/one-rumour.toml` has only one.
 //!
-//! The residue is the share of sites that never get the update, and the traffic is the number of times that it is sent per site. `t_ave`
-//! and `t_last` are the mean and the last arrival time, in gossip cycles.
+//! The residue is the share of sites that never get the update, and the traffic is the number of times that
+//! it is sent per site. `t_ave` and `t_last` are the mean and the last arrival time, in gossip cycles.
 use std::time::Duration;
 
 use synod_gossip::rumour::{Config, RumourEvent, RumourMessage, Update};

@@ -1,5 +1,5 @@
-//! Epidemic replication: clients write, delete and read a few keys at any site. The algorithm is the module `rumour` of the crate
-//! `synod-gossip`. This module connects it to the harnesses.
+//! Epidemic replication: clients write, delete and read a few keys at any site. The algorithm is the module
+//! `rumour` of the crate `synod-gossip`. This module connects it to the harnesses.
 //!
 //! | file | contents |
 //! |---|---|
@@ -68,8 +68,8 @@ impl Algorithm for Rumour {
 }
 
 impl Simulated for Rumour {
-    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a node's rows in the timeline, and
-    // `narrator` Jaeger traces.
+    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a
+    // node's rows in the timeline, and `narrator` Jaeger traces.
     crate::forward! {
         properties: invariants::ALL,
         sometimes: coverage::RumourCoverage,
@@ -179,7 +179,8 @@ impl Simulated for Rumour {
     /// The demonstration scenario of `--lecture`. `opens_lecture` picks the step at which its timeline opens.
     const LECTURE: &'static str = include_str!("lecture.toml");
 
-    /// The default size of `synod run`. There are few updates, so that most of them reach all sites before the next one replaces them.
+    /// The default size of `synod run`. There are few updates, so that most of them reach all sites before
+    /// the next one replaces them.
     fn usual() -> RunDefaults {
         RunDefaults {
             clients: 3,

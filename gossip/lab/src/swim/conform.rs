@@ -51,8 +51,8 @@ impl Conforms for Swim {
     }
 }
 
-/// Checks events and responses against the packets and the view. The spec has no packets: there, an update is available once any member
-/// holds it.
+/// Checks events and responses against the packets and the view. The spec has no packets: there, an update is
+/// available once any member holds it.
 struct Packets;
 
 impl Judge<SwimNode> for Packets {

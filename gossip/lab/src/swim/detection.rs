@@ -1,7 +1,9 @@
-//! The guarantees of the failure detector, as invariants of a run. They count each member's own periods, so no fault can break them.
+//! The guarantees of the failure detector, as invariants of a run. They count each member's own periods, so
+//! no fault can break them.
 //!
-//! Sections refer to the SWIM paper (Das et al. 2002). A member probes one target in each period, and a round is one pass over its list,
-//! which has the members that it believes alive or suspect. The founders are the initial members, which know each other from the start.
+//! Sections refer to the SWIM paper (Das et al. 2002). A member probes one target in each period, and a round
+//! is one pass over its list, which has the members that it believes alive or suspect. The founders are the
+//! initial members, which know each other from the start.
 use std::collections::{BTreeMap, BTreeSet};
 
 use synod_gossip::swim::{Body, State, SwimEvent, Timer, Update};
@@ -9,13 +11,16 @@ use synod_protocol::{Answer, Effect, Input, NodeId, Nodes, Observer, Place, Step
 
 use super::SwimNode;
 
-/// Among n addresses, a member suspects another within 2(n − 1) periods of the last ack or news from it (§4.3).
+/// Among n addresses, a member suspects another within 2(n − 1) periods of the last ack or news from it
+/// (§4.3).
 pub(super) const BOUNDED_DETECTION: &str = "Bounded Detection";
-/// A member probes no target twice before it has probed its whole list, including members that have joined meanwhile.
+/// A member probes no target twice before it has probed its whole list, including members that have joined
+/// meanwhile.
 pub(super) const ROUND_ROBIN: &str = "Round Robin";
 /// The ack of a member's first ping tells it of each founder that the sender has removed.
 pub(super) const RESTARTS_CATCH_UP: &str = "Restarts Catch Up";
-/// A client receives exactly the members that the node holds as alive or suspect, or none if the node has left.
+/// A client receives exactly the members that the node holds as alive or suspect, or none if the node has
+/// left.
 pub(super) const ANSWERS_ARE_THE_LIST: &str = "Answers Are The List";
 
 #[derive(Clone, Debug, Default)]
@@ -32,8 +37,8 @@ struct Prober {
     probed: BTreeSet<NodeId>,
     /// The period of the last ack or news from each other member.
     heard: BTreeMap<NodeId, u64>,
-    /// The period in which this member last left the group. Leaving drops the running probe, so the detection bound counts from then at
-    /// the earliest.
+    /// The period in which this member last left the group. Leaving drops the running probe, so the detection
+    /// bound counts from then at the earliest.
     left: u64,
 }
 
@@ -90,7 +95,8 @@ impl Observer<SwimNode> for Detection {
 }
 
 impl Prober {
-    /// A target that is first in one round and last in the next is probed after 2(n − 1) − 1 periods, and suspected after one more.
+    /// A target that is first in one round and last in the next is probed after 2(n − 1) − 1 periods, and
+    /// suspected after one more.
     fn on_probe(&mut self, id: NodeId, node: &SwimNode, target: NodeId) -> Result<(), Violation> {
         let addresses = node.config().addresses;
         let others = || (1..=addresses).map(NodeId).filter(|other| *other != id);

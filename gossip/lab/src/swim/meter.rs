@@ -1,4 +1,5 @@
-//! The measures of a failure detector: how soon it detects the first crash of a run, how often it errs, and what it sends.
+//! The measures of a failure detector: how soon it detects the first crash of a run, how often it errs, and
+//! what it sends.
 use std::{collections::BTreeSet, time::Duration};
 
 use synod_gossip::swim::{Config, State, SwimEvent};

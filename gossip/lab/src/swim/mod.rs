@@ -1,5 +1,5 @@
-//! SWIM: clients ask for the member list, and occasionally tell a node to leave or to join again. The algorithm is the module `swim` of the
-//! crate `synod-gossip`. This module connects it to the harnesses.
+//! SWIM: clients ask for the member list, and occasionally tell a node to leave or to join again. The
+//! algorithm is the module `swim` of the crate `synod-gossip`. This module connects it to the harnesses.
 //!
 //! | file | contents |
 //! |---|---|
@@ -68,7 +68,8 @@ impl Algorithm for Swim {
     }
 }
 
-/// Draws a request. Of 100 calls, `leaves` ask a node to leave and five times as many to join, so most nodes are members.
+/// Draws a request. Of 100 calls, `leaves` ask a node to leave and five times as many to join, so most nodes
+/// are members.
 fn request(leaves: u64, draws: &mut Draws) -> Request {
     match draws.below(100) {
         drawn if drawn < leaves => Request::Leave,
@@ -80,8 +81,8 @@ fn request(leaves: u64, draws: &mut Draws) -> Request {
 const DEFAULT_LEAVE_PERCENT: u64 = 3;
 
 impl Simulated for Swim {
-    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a node's rows in the timeline, and
-    // `narrator` Jaeger traces.
+    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a
+    // node's rows in the timeline, and `narrator` Jaeger traces.
     crate::forward! {
         invariants: (Watch::default(), detection::Detection::default()),
         sometimes: coverage::SwimCoverage,
@@ -134,8 +135,9 @@ impl Simulated for Swim {
         Tolerance { needed: Some(1), ..Tolerance::default() }
     }
 
-    /// Picks random settings for one seed. Short suspicions (`alpha`) and few retransmissions (`lambda`) make lists differ more often.
-    /// `k` is the number of indirect pings, and the founders are the initial members.
+    /// Picks random settings for one seed. Short suspicions (`alpha`) and few retransmissions (`lambda`) make
+    /// lists differ more often. `k` is the number of indirect pings, and the founders are the initial
+    /// members.
     fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
         Config {
             founders: if draws.chance(0.5) { nodes } else { 1 + draws.below(nodes.into()) as u32 },

@@ -1,4 +1,5 @@
-//! The run summary, which reports the first suspicion and the first verdict about each incarnation, and the rows of the timeline.
+//! The run summary, which reports the first suspicion and the first verdict about each incarnation, and the
+//! rows of the timeline.
 use std::collections::BTreeSet;
 
 use serde_json::{Map, Value, json};

@@ -1,4 +1,5 @@
-//! The statistical claims of the papers, in small groups. The seeds are fixed, so the averages are the same in every run.
+//! The statistical claims of the papers, in small groups. The seeds are fixed, so the averages are the same
+//! in every run.
 use synod_gossip_lab::{rumour::Rumour, swim::Swim};
 use synod_lab_core::testing::measure;
 

@@ -1,16 +1,19 @@
 //! Stores a counterexample's `Liars`, the plan that says which nodes are Byzantine and how they misbehave.
 //!
-//! Neither the released `Counterexample` nor a replay file has a field for the plan. So the JSON of the nodes' settings, in
-//! `Counterexample::node`, is wrapped as `{"$liars": plan, "$node": settings}`. Without Byzantine nodes, the settings stay bare.
+//! Neither the released `Counterexample` nor a replay file has a field for the plan. So the JSON of the
+//! nodes' settings, in `Counterexample::node`, is wrapped as `{"$liars": plan, "$node": settings}`. Without
+//! Byzantine nodes, the settings stay bare.
 use serde_json::{Value as Json, json};
 use synod_protocol::liars::Liars;
 use synod_simulator::from_json;
 
-/// The keys under which the settings of a counterexample hold a plan, and the settings of the nodes themselves.
+/// The keys under which the settings of a counterexample hold a plan, and the settings of the nodes
+/// themselves.
 const PLAN: &str = "$liars";
 const SETTINGS: &str = "$node";
 
-/// Adds a plan to the settings of the nodes. A list of actions has no configuration of the simulator that could hold the plan.
+/// Adds a plan to the settings of the nodes. A list of actions has no configuration of the simulator that
+/// could hold the plan.
 pub(crate) fn with_plan(node_config: Json, plan: &Liars) -> Json {
     if plan.is_empty() { node_config } else { json!({ PLAN: plan, SETTINGS: node_config }) }
 }

@@ -1,8 +1,9 @@
 //! Mutates a message in its JSON form, so that no algorithm needs code for it.
 //!
-//! The sender is a liar, that is, a Byzantine node. A `Mutation` is its rule: the kind of change, and a seed that picks the part to
-//! change. `Change::Earlier` substitutes a value from one of the `earlier` messages. An algorithm may also supply a function,
-//! `A::COMPOSE`, that builds a new message from the signed parts of earlier ones.
+//! The sender is a liar, that is, a Byzantine node. A `Mutation` is its rule: the kind of change, and a seed
+//! that picks the part to change. `Change::Earlier` substitutes a value from one of the `earlier` messages.
+//! An algorithm may also supply a function, `A::COMPOSE`, that builds a new message from the signed parts of
+//! earlier ones.
 use std::{
     any::Any,
     hash::{Hash, Hasher},
@@ -17,14 +18,16 @@ use synod_simulator::{Draws, Site, from_json};
 
 use crate::simulated::{Parts, Simulated, to_json};
 
-/// The number of parts to try, because a change may not fit the message's type, as -1 does not fit an unsigned number.
+/// The number of parts to try, because a change may not fit the message's type, as -1 does not fit an
+/// unsigned number.
 const TRIES: u64 = 4;
 
 /// `Change::Earlier` takes its values from at most this many of the latest messages.
 const MAX_EARLIER: usize = 512;
 
-/// Returns the mutated message, or `None` if the rule cannot change it. This is an algorithm's [`Mutate`](synod_protocol::liars::Mutate)
-/// function: `message` has its message type, and `earlier` is a `Vec` of that type.
+/// Returns the mutated message, or `None` if the rule cannot change it. This is an algorithm's
+/// [`Mutate`](synod_protocol::liars::Mutate) function: `message` has its message type, and `earlier` is a
+/// `Vec` of that type.
 pub(super) fn mutated<A: Simulated>(
     rule: &Mutation,
     message: &dyn Any,
@@ -35,12 +38,14 @@ pub(super) fn mutated<A: Simulated>(
     let mut liar = Effects::<A::Node>::default();
     liar.set_place(rule.liar);
     let sign = &|statement: &[u8]| liar.sign(statement);
-    // `Change::COMPOSE` is the `Change::Earlier` that keeps every message. Without `A::COMPOSE`, it acts like any other `Earlier`.
+    // `Change::COMPOSE` is the `Change::Earlier` that keeps every message. Without `A::COMPOSE`, it acts like
+    // any other `Earlier`.
     let asks_for_new_message = rule.change == Change::COMPOSE;
     if let Some(compose) = A::COMPOSE.filter(|_| asks_for_new_message) {
         let mut content = Digest::new(0);
         message.hash(&mut content);
-        // The `strategy` stream is the same for all messages under this rule, whereas `draws` also depends on the message.
+        // The `strategy` stream is the same for all messages under this rule, whereas `draws` also depends on
+        // the message.
         let [strategy, draws] = [0, content.finish()].map(|key| random_stream(rule, key));
         let seen = earlier.downcast_ref::<Vec<_>>()?;
         return Some(Box::new(compose(Parts {
@@ -96,8 +101,8 @@ fn collect_fields<'a>(value: &'a Json, fields: &mut Vec<(&'a str, &'a Json)>) {
     value.as_array().into_iter().flatten().for_each(|element| collect_fields(element, fields));
 }
 
-/// Walks down the tree at random, and changes the first part that can take the change. A choice among all leaves would nearly always
-/// hit a byte of a hash, and hardly ever a view number.
+/// Walks down the tree at random, and changes the first part that can take the change. A choice among all
+/// leaves would nearly always hit a byte of a hash, and hardly ever a view number.
 fn change_within(
     name: &str,
     value: &mut Json,
@@ -119,8 +124,8 @@ fn change_within(
         || (!tries_whole_first && change_here(name, value, change, earlier, draws))
 }
 
-/// Applies the change to this value itself, and returns whether that was possible. `earlier` has the named fields of earlier messages.
-/// Strings are only ever replaced as a whole, so no mutation forges a signature.
+/// Applies the change to this value itself, and returns whether that was possible. `earlier` has the named
+/// fields of earlier messages. Strings are only ever replaced as a whole, so no mutation forges a signature.
 fn change_here(
     name: &str,
     value: &mut Json,
@@ -140,7 +145,8 @@ fn change_here(
         (Change::Drop, Json::Array(elements)) if !elements.is_empty() => {
             elements.remove(draws.below(elements.len() as u64) as usize);
         }
-        // An object whose keys are numbers is a map, such as one from signers to signatures. Other objects are structs.
+        // An object whose keys are numbers is a map, such as one from signers to signatures. Other objects
+        // are structs.
         (Change::Drop, Json::Object(entries)) if entries.keys().any(|key| key.parse::<i64>().is_ok()) => {
             let key = entries.keys().nth(draws.below(entries.len() as u64) as usize).cloned();
             entries.remove(&key.unwrap_or_default());

@@ -1,7 +1,7 @@
 //! The measurements under one workload, and the statistics derived from them.
 //!
-//! A read is dirty if its server had to learn what another server has committed before it could answer, as in CRAQ. Other reads are
-//! clean.
+//! A read is dirty if its server had to learn what another server has committed before it could answer, as in
+//! CRAQ. Other reads are clean.
 use std::{collections::BTreeMap, ops::Range, time::Duration};
 
 use synod_protocol::{NodeId, Time};
@@ -32,11 +32,12 @@ pub struct Measured {
 }
 
 impl Measured {
-    /// Returns the throughput of clients that never pause, and so always have a call under way: the number of clients, divided by the
-    /// average time of a call (Little 1961).
+    /// Returns the throughput of clients that never pause, and so always have a call under way: the number of
+    /// clients, divided by the average time of a call (Little 1961).
     ///
-    /// The number of calls that returned would depend more on where the window begins and ends. A server answers all reads that
-    /// wait for the same confirmation at once, and under load that is most of the clients.
+    /// The number of calls that returned would depend more on where the window begins and ends. A server
+    /// answers all reads that wait for the same confirmation at once, and under load that is most of the
+    /// clients.
     pub fn calls_per_second(&self) -> f64 {
         let reads = f64::from(self.reads_percent) / 100.0;
         let took =
@@ -127,7 +128,8 @@ mod tests {
             ..Measured::default()
         };
         assert_eq!(measured(100, vec![MS(5), MS(15)], vec![]).calls_per_second().round(), 300.0);
-        // A quarter of the calls take 10 ms and the others 30 ms, regardless of how many of each kind returned.
+        // A quarter of the calls take 10 ms and the others 30 ms, regardless of how many of each kind
+        // returned.
         let mixed = measured(25, vec![MS(10); 9], vec![MS(30)]);
         assert_eq!([mixed.reads_per_second(), mixed.writes_per_second()].map(f64::round), [30.0, 90.0]);
         assert_eq!(Measured::default().calls_per_second(), 0.0);

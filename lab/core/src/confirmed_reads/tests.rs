@@ -1,7 +1,9 @@
-//! Tests `ReadQuorumCheck`, which requires that a quorum confirms each read after the read began. The toy server asks the others before it
-//! answers; its careless variant also counts a confirmation of an earlier read.
+//! Tests `ReadQuorumCheck`, which requires that a quorum confirms each read after the read began. The toy
+//! server asks the others before it answers; its careless variant also counts a confirmation of an earlier
+//! read.
 //!
-//! An `Address` selects a message in flight: `older: 0` is the newest of its kind, and `again` leaves a duplicate in flight.
+//! An `Address` selects a message in flight: `older: 0` is the newest of its kind, and `again` leaves a
+//! duplicate in flight.
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
@@ -12,7 +14,8 @@ use super::*;
 
 const NODES: u32 = 3;
 
-/// Answers a call when a majority said yes. A question has the number of its call; only a careful server compares it.
+/// Answers a call when a majority said yes. A question has the number of its call; only a careful server
+/// compares it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Server {
     id: NodeId,
@@ -64,7 +67,8 @@ impl Node for Server {
 
     fn on_request(&mut self, from: Caller, _: &bool, out: &mut Effects<Self>) {
         (self.pending_call, self.confirmed_by) = (Some(from), BTreeSet::from([self.id]));
-        // An early send waits for no fsync, so the second question leaves first. The check must not forget the other question then.
+        // An early send waits for no fsync, so the second question leaves first. The check must not forget
+        // the other question then.
         out.send(NodeId(2), Confirmation::Ask(from.number));
         out.send_early(NodeId(3), Confirmation::Ask(from.number));
     }

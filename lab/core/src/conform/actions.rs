@@ -1,8 +1,8 @@
 //! Translates the steps of a run into a list of JSON actions, which the algorithm's TLA+ spec then validates.
 //!
-//! The algorithm maps each step to its actions, through the trait `Conforms`. This module adds `Restart` and `Wipe`, and also `Sync` and
-//! `Crash` if the spec has them (`TELLS_SYNCS`, `TELLS_CRASHES`). A spec without `Sync` takes each write to be durable at once, so the
-//! actions whose disk records a crash lost are removed:
+//! The algorithm maps each step to its actions, through the trait `Conforms`. This module adds `Restart` and
+//! `Wipe`, and also `Sync` and `Crash` if the spec has them (`TELLS_SYNCS`, `TELLS_CRASHES`). A spec without
+//! `Sync` takes each write to be durable at once, so the actions whose disk records a crash lost are removed:
 //!
 //! ```text
 //! the run:      A writes record 1, fsync, B writes record 2, a crash keeps one record, boot
@@ -27,13 +27,14 @@ use super::{
 
 /// The actions of a run, each with the number of its step.
 ///
-/// Actions that a crash undid are removed. A node acts in memory before its disk has written the record, and no other node
-/// has seen what it did after the last record that survived. Early sends, which do not wait for the disk, can reveal more. A spec may
-/// therefore model the unsynced records, and undo them itself ([`Conforms::TELLS_SYNCS`]).
+/// Actions that a crash undid are removed. A node acts in memory before its disk has written the record, and
+/// no other node has seen what it did after the last record that survived. Early sends, which do not wait for
+/// the disk, can reveal more. A spec may therefore model the unsynced records, and undo them itself
+/// ([`Conforms::TELLS_SYNCS`]).
 ///
-/// The audit checks the parts of a step that the spec does not see. At the first step whose messages, records or replies are wrong, the run
-/// ends with an action `Breach`, which no spec allows, and which has the reason in `breach`. After a fault that the algorithm does not
-/// tolerate, each action names that fault in `beyond`.
+/// The audit checks the parts of a step that the spec does not see. At the first step whose messages, records
+/// or replies are wrong, the run ends with an action `Breach`, which no spec allows, and which has the reason
+/// in `breach`. After a fault that the algorithm does not tolerate, each action names that fault in `beyond`.
 #[derive(Debug)]
 pub struct Actions<A: Conforms> {
     /// The actions with their step numbers. `None` marks one that a crash undid.
@@ -82,8 +83,8 @@ struct UndoableAction {
     index: usize,
     /// How many records the node had written when the action was done.
     records: u64,
-    /// The effect at which the action begins, or `None` if the action may write a record. An action that only sends a message can
-    /// outlive the loss of earlier records, if that message has left.
+    /// The effect at which the action begins, or `None` if the action may write a record. An action that only
+    /// sends a message can outlive the loss of earlier records, if that message has left.
     position_if_no_write: Option<EffectPosition>,
 }
 
@@ -122,7 +123,8 @@ impl<A: Conforms> Observer<A::Node> for Actions<A> {
 }
 
 impl<A: Conforms> Actions<A> {
-    /// Creates an empty list for a cluster with this configuration, which bounds message delays ([`Conforms::synchrony`]).
+    /// Creates an empty list for a cluster with this configuration, which bounds message delays
+    /// ([`Conforms::synchrony`]).
     pub fn of(config: &ConfigOf<A>) -> Self {
         Actions { synchrony: A::synchrony(config).map(Synchrony::new), ..Self::default() }
     }
@@ -141,7 +143,8 @@ impl<A: Conforms> Actions<A> {
             return;
         }
         self.translate(step);
-        // A fault that the algorithm does not tolerate can excuse a broken guarantee, but not a breach of the rules for all nodes.
+        // A fault that the algorithm does not tolerate can excuse a broken guarantee, but not a breach of the
+        // rules for all nodes.
         let (why, is_excusable) = match self.audit.add(step) {
             Ok(()) => return,
             Err(Breach::Contract(why)) => (why, false),
@@ -230,7 +233,8 @@ impl<A: Conforms> Actions<A> {
         actions
     }
 
-    /// Handles a crash in step `step_number`, after which the node has only the first `surviving_records` of its records.
+    /// Handles a crash in step `step_number`, after which the node has only the first `surviving_records` of
+    /// its records.
     fn on_crash(&mut self, step_number: u64, id: NodeId, surviving_records: u64) {
         let restart_index =
             self.nodes.get(&id).and_then(|it| it.actions.first()).map(|undoable| undoable.index);
@@ -246,8 +250,9 @@ impl<A: Conforms> Actions<A> {
         }
     }
 
-    /// Appends the actions of a step, and counts its records. An action owns at most one record, which it writes in its own step and
-    /// before its outputs (rule 8 of [`Node`]). Any other record is of state that the spec does not cover.
+    /// Appends the actions of a step, and counts its records. An action owns at most one record, which it
+    /// writes in its own step and before its outputs (rule 8 of [`Node`]). Any other record is of state that
+    /// the spec does not cover.
     fn push_step_actions(
         &mut self,
         step_number: u64,
@@ -263,7 +268,8 @@ impl<A: Conforms> Actions<A> {
         let mut has_written = false;
         for (at, effect) in effects.iter().enumerate() {
             while let Some((_, action)) = actions.next_if(|(begins_at, _)| *begins_at <= at) {
-                // An event may report the record before it, but an action that begins with an output writes nothing.
+                // An event may report the record before it, but an action that begins with an output writes
+                // nothing.
                 let writes_nothing = !has_written || effect.is_output();
                 self.push(step_number, id, action).position_if_no_write =
                     writes_nothing.then_some((step_number, at));
@@ -305,8 +311,9 @@ impl<A: Conforms> Actions<A> {
         }
     }
 
-    /// Adds the state after a step to the last action of the step. A step without actions must not have changed the state: if
-    /// it did, an extra action `Look` shows the new state to the spec, which then notices the change.
+    /// Adds the state after a step to the last action of the step. A step without actions must not have
+    /// changed the state: if it did, an extra action `Look` shows the new state to the spec, which then
+    /// notices the change.
     fn attach_post_state(&mut self, step_number: u64, id: NodeId, view: &<A::Node as Node>::View) {
         // `post` converts the view to the fields that the spec compares, or to null if there are none.
         let post_state = A::post(view);
@@ -325,7 +332,8 @@ impl<A: Conforms> Actions<A> {
         }
     }
 
-    /// Reports to the spec that the node's first records are durable. A record that survives a crash without a sync is durable too.
+    /// Reports to the spec that the node's first records are durable. A record that survives a crash without
+    /// a sync is durable too.
     fn push_sync(&mut self, step_number: u64, id: NodeId, durable: u64) {
         let incarnation = self.nodes.entry(id).or_default();
         if durable > incarnation.synced {
@@ -335,11 +343,13 @@ impl<A: Conforms> Actions<A> {
         }
     }
 
-    /// Removes the actions that own or follow a lost record. They were never visible, because outputs wait for the records before them.
-    /// An early send does not wait, so the actions that led to one stay, up to the first that may have written a lost record.
+    /// Removes the actions that own or follow a lost record. They were never visible, because outputs wait
+    /// for the records before them. An early send does not wait, so the actions that led to one stay, up to
+    /// the first that may have written a lost record.
     ///
-    /// From there on, only the early sends themselves stay, marked with `after_lost_record`. The spec judges them in the state without
-    /// the lost actions, which allows a heartbeat but no acknowledgement of a lost record.
+    /// From there on, only the early sends themselves stay, marked with `after_lost_record`. The spec judges
+    /// them in the state without the lost actions, which allows a heartbeat but no acknowledgement of a lost
+    /// record.
     fn undo_lost_actions(&mut self, id: NodeId, surviving_records: u64) {
         let Some(Incarnation { actions, sent, .. }) = self.nodes.get_mut(&id).map(std::mem::take) else {
             return;

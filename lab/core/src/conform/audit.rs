@@ -1,7 +1,7 @@
 //! Checks the parts of a recorded run that trace validation against a TLA+ spec cannot see.
 //!
-//! The spec sees only events, received messages, and each node's view (the part of its state that traces record). The audit also checks
-//! that:
+//! The spec sees only events, received messages, and each node's view (the part of its state that traces
+//! record). The audit also checks that:
 //!
 //! - every received message or response was really sent;
 //! - the records that a node wrote to its disk add up to the state in its view;
@@ -23,7 +23,8 @@ use super::Conforms;
 /// Checks the contents of an algorithm's records and replies. It receives each effect of a run, in order.
 pub trait Judge<N: Node> {
     /// # Errors
-    /// Describes the wrong effect in a phrase that follows the node's name: `answers c1#4 before it is committed`.
+    /// Describes the wrong effect in a phrase that follows the node's name:
+    /// `answers c1#4 before it is committed`.
     fn effect(&mut self, at: &Context<'_, N>, effect: &Effect<N>) -> Result<(), String>;
 
     /// Handles the end of a step. `at` holds the disk after the step.
@@ -31,7 +32,8 @@ pub trait Judge<N: Node> {
         let _ = at;
     }
 
-    /// Handles a crash that kept only the node's first `survived` records. Responses that followed a lost record were never sent.
+    /// Handles a crash that kept only the node's first `survived` records. Responses that followed a lost
+    /// record were never sent.
     fn crashed(&mut self, node: NodeId, survived: u64) {
         let _ = (node, survived);
     }
@@ -68,8 +70,8 @@ impl<'a, N: Node> Context<'a, N> {
 
 /// Why a step is wrong.
 pub(super) enum Breach {
-    /// The step breaks a rule for all nodes and harnesses, such as that only sent messages arrive, or that an action writes before it
-    /// sends. No fault excuses this.
+    /// The step breaks a rule for all nodes and harnesses, such as that only sent messages arrive, or that an
+    /// action writes before it sends. No fault excuses this.
     Contract(String),
     /// The step violates a guarantee of the algorithm.
     Guarantee(String),
@@ -191,7 +193,8 @@ impl<A: Conforms> Audit<A> {
         Ok(())
     }
 
-    /// Checks that a message was really sent to node `id`, and remembers a request for the check of its answer.
+    /// Checks that a message was really sent to node `id`, and remembers a request for the check of its
+    /// answer.
     fn check_input(&mut self, id: NodeId, input: &Input<A::Node>) -> Result<(), Breach> {
         match input {
             Input::Message(from, _) if self.liars.is_liar(*from) => {}
@@ -228,7 +231,8 @@ impl<A: Conforms> Audit<A> {
         let disk = self.disks.entry(node).or_default();
         let requests = &self.requests;
         let mut action = None;
-        // An output waits only for the records before it, so an action must not write after it has sent or replied.
+        // An output waits only for the records before it, so an action must not write after it has sent or
+        // replied.
         let mut has_output = false;
         for effect in effects {
             match effect {
@@ -324,7 +328,8 @@ pub fn check_response<T: Serialize + PartialEq>(
     ))
 }
 
-/// Works like [`check_response`], but accepts any of several responses: one for each request that was made under the call's number.
+/// Works like [`check_response`], but accepts any of several responses: one for each request that was made
+/// under the call's number.
 pub fn is_among<T: Serialize + PartialEq>(
     caller: Caller,
     reported: &T,

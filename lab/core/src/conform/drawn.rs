@@ -1,5 +1,5 @@
-//! Simulates the random cluster and faults of one seed of a sweep, and translates the run into actions for validation against a TLA+
-//! spec.
+//! Simulates the random cluster and faults of one seed of a sweep, and translates the run into actions for
+//! validation against a TLA+ spec.
 use synod_simulator::ConfigError;
 
 use super::{
@@ -13,7 +13,8 @@ use crate::{
     simulate,
 };
 
-/// Runs the cluster and the faults of this seed. The nodes have their default settings, which the trace spec models.
+/// Runs the cluster and the faults of this seed. The nodes have their default settings, which the trace spec
+/// models.
 ///
 /// # Errors
 /// Fails if the algorithm's description is invalid for this cluster.
@@ -22,7 +23,8 @@ pub fn actions_of_seed<A: Conforms>(seed: u64) -> Result<Recorded, ConfigError> 
     let config = draw(erased_algorithm, seed, A::FAULTS, &Overrides::default());
     let nodes = config.nodes;
     let node_settings = A::config(config.nodes);
-    // The steps of Byzantine nodes yield no actions. The spec gets those nodes in the constant that `A::LIARS` names.
+    // The steps of Byzantine nodes yield no actions. The spec gets those nodes in the constant that
+    // `A::LIARS` names.
     let byzantine_nodes = &config.liars.plan;
     let mut translator = Actions::<A>::of(&node_settings).with_liars(byzantine_nodes);
     simulate::<A>(&config, node_settings.clone(), &mut translator)?;

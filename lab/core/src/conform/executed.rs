@@ -1,11 +1,13 @@
-//! Checks the responses to the clients of a replicated key–value store, given the entries that its servers have committed.
+//! Checks the responses to the clients of a replicated key–value store, given the entries that its servers
+//! have committed.
 //!
-//! Trace validation of Raft, Multi-Paxos and chain replication uses this beside the TLA+ spec, which says only *when* a server may commit
-//! or answer a read. The caller reports what happens (`commit`, `stepped`, `crashed`), and `Executed` applies the committed entries to a
-//! reference store. The caller then has each response checked against that store (`answers_write`, `answers_read`,
-//! `check_session_expired`).
+//! Trace validation of Raft, Multi-Paxos and chain replication uses this beside the TLA+ spec, which says
+//! only *when* a server may commit or answer a read. The caller reports what happens (`commit`, `stepped`,
+//! `crashed`), and `Executed` applies the committed entries to a reference store. The caller then has each
+//! response checked against that store (`answers_write`, `answers_read`, `check_session_expired`).
 //!
-//! All servers must commit the same entries. Log indexes count from 1. Each error is a phrase that follows the server's name.
+//! All servers must commit the same entries. Log indexes count from 1. Each error is a phrase that follows
+//! the server's name.
 use std::collections::BTreeMap;
 
 use synod_kv::{Command, Key, Output, Store};
@@ -18,7 +20,8 @@ use super::audit::{Context, check_response, format_call, short_json};
 pub enum Entry {
     /// An entry that clients cannot observe, such as a no-op.
     Nothing,
-    /// A client's call, with its number. One without a command does not touch the store, but still uses up its number.
+    /// A client's call, with its number. One without a command does not touch the store, but still uses up
+    /// its number.
     Call(ClientId, u64, Option<Command>),
     /// The sessions without a call since the last such entry expire.
     Expiry,
@@ -52,8 +55,8 @@ pub struct Executed {
 struct Committed {
     entry: Entry,
     committer: Committer,
-    /// Whether the committer has lost, in a crash, a disk record that it wrote before this commit. If it is a quorum by itself, no other
-    /// node has seen the entry, and another entry may take its place.
+    /// Whether the committer has lost, in a crash, a disk record that it wrote before this commit. If it is a
+    /// quorum by itself, no other node has seen the entry, and another entry may take its place.
     may_be_undone: bool,
 }
 
@@ -81,7 +84,8 @@ struct State {
 }
 
 impl Executed {
-    /// Records that the server commits up to this index. `entry` reads its records, and returns `None` where a snapshot replaced them.
+    /// Records that the server commits up to this index. `entry` reads its records, and returns `None` where
+    /// a snapshot replaced them.
     pub fn commit<N: Node>(
         &mut self,
         context: &Context<'_, N>,
@@ -142,7 +146,8 @@ impl Executed {
         }
     }
 
-    /// Checks the response to a call that goes through the log. `reported` is `None` for a call that is not about the store.
+    /// Checks the response to a call that goes through the log. `reported` is `None` for a call that is not
+    /// about the store.
     pub fn answers_write(
         &self,
         node: NodeId,
@@ -157,8 +162,9 @@ impl Executed {
         }
     }
 
-    /// Checks the response to a read. The value must be one that its key had between the first try of the read and the server's commit
-    /// index. `sent_commands` has the commands that the client sent in this call.
+    /// Checks the response to a read. The value must be one that its key had between the first try of the
+    /// read and the server's commit index. `sent_commands` has the commands that the client sent in this
+    /// call.
     pub fn answers_read<'c>(
         &self,
         node: NodeId,
@@ -183,7 +189,8 @@ impl Executed {
         verdict
     }
 
-    /// Returns the result of a dirty read: the key's value at the server's commit index, after the `uncommitted` updates are applied too.
+    /// Returns the result of a dirty read: the key's value at the server's commit index, after the
+    /// `uncommitted` updates are applied too.
     pub fn read_ahead<'c>(
         &self,
         node: NodeId,
@@ -248,8 +255,8 @@ impl State {
         }
     }
 
-    /// A call takes effect once, and not after a later one of its client. A client without a session is refused if its id is at most that
-    /// of an expired client, because its own session may have expired.
+    /// A call takes effect once, and not after a later one of its client. A client without a session is
+    /// refused if its id is at most that of an expired client, because its own session may have expired.
     fn takes_effect(&self, client: ClientId, number: u64) -> bool {
         match self.sessions.get(&client) {
             Some(latest) => *latest < number,
@@ -269,13 +276,14 @@ impl State {
     }
 }
 
-/// Returns why a run with this command cannot be validated, if it lists keys. The specs and this module model only single-key reads, and
-/// would reject a correct response to a listing.
+/// Returns why a run with this command cannot be validated, if it lists keys. The specs and this module model
+/// only single-key reads, and would reject a correct response to a listing.
 pub fn unknown_command(command: &Command) -> Option<&'static str> {
     matches!(command, Command::List { .. }).then_some("a client lists keys")
 }
 
-/// Fails unless `client_sent_it`: a server must write to its log only a request (`stored`) that the client sent in the call `number`.
+/// Fails unless `client_sent_it`: a server must write to its log only a request (`stored`) that the client
+/// sent in the call `number`.
 pub fn was_asked<R: serde::Serialize>(
     client: ClientId,
     number: u64,

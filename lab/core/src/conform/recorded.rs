@@ -1,7 +1,8 @@
-//! Converts the trace file of a run into actions of the algorithm's TLA+ spec, so that `synod conform` can validate the run.
+//! Converts the trace file of a run into actions of the algorithm's TLA+ spec, so that `synod conform` can
+//! validate the run.
 //!
-//! The actions are the input of the trace spec, a TLA+ module that checks them against the algorithm's spec. A run is refused if it uses a
-//! configuration or a request that the trace spec does not model.
+//! The actions are the input of the trace spec, a TLA+ module that checks them against the algorithm's spec.
+//! A run is refused if it uses a configuration or a request that the trace spec does not model.
 use std::io::BufRead;
 
 use serde_json::Value as Json;

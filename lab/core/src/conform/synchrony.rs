@@ -1,4 +1,5 @@
-//! Finds the step at which a run stops being synchronous: a message between two nodes that are up is lost or late, or a clock is off.
+//! Finds the step at which a run stops being synchronous: a message between two nodes that are up is lost or
+//! late, or a clock is off.
 use std::{collections::BTreeMap, time::Duration};
 
 use synod_protocol::{Effect, Loss, Message, Node, NodeId, PacketId, Place, Step, StepKind, Time};
@@ -47,8 +48,8 @@ impl Synchrony {
         match (&step.what, step.place) {
             (StepKind::Sent { packet, cause, to, .. }, _) => {
                 self.has_packets = true;
-                // `cause` is the step that queued the message. The packet is matched with that step's first unsent message to this
-                // receiver.
+                // `cause` is the step that queued the message. The packet is matched with that step's first
+                // unsent message to this receiver.
                 let of_step = (*cause, 0)..=(*cause, u32::MAX);
                 let envelope =
                     self.unsent.extract_if(of_step, |_, envelope| Place::Node(envelope.to) == *to).next();
@@ -83,7 +84,8 @@ impl Synchrony {
         }
     }
 
-    /// Returns the first step that was not synchronous, and why. A message that is overdue at the end of the run counts as late.
+    /// Returns the first step that was not synchronous, and why. A message that is overdue at the end of the
+    /// run counts as late.
     pub(super) fn finish(mut self) -> Option<(u64, String)> {
         if self.has_packets {
             let open: Vec<_> = self.unsent.values().chain(self.in_flight.values()).copied().collect();
@@ -108,7 +110,8 @@ impl Synchrony {
         self.keep_earliest(step, format!("the {kind} that {from} sent {to} in step {step} {what}"));
     }
 
-    /// Notes a failure if, since the node's previous step, its clock has gained or lost more than `bound` against the harness's time.
+    /// Notes a failure if, since the node's previous step, its clock has gained or lost more than `bound`
+    /// against the harness's time.
     fn check_drift(&mut self, step: u64, id: NodeId, clock: Time) {
         let Some((previous_now, previous_clock)) = self.clocks.insert(id, (self.now, clock)) else { return };
         let passed = |from: Time, to: Time| i128::from(to.0) - i128::from(from.0);

@@ -1,4 +1,5 @@
-//! Converts between an algorithm's typed `Action`s and `Line`s. A `Line` has an action as JSON for a replay file, and as readable text.
+//! Converts between an algorithm's typed `Action`s and `Line`s. A `Line` has an action as JSON for a replay
+//! file, and as readable text.
 //!
 //! An action is one move of an untimed run, such as a delivery, a timeout or a crash.
 //!
@@ -39,7 +40,8 @@ impl<N: Node> Scheduled<N> {
     }
 }
 
-/// Returns the source of the nodes' random choices, with the values that these actions record for the first boots.
+/// Returns the source of the nodes' random choices, with the values that these actions record for the first
+/// boots.
 pub(crate) fn random_choices<N: Node>(list: &[Scheduled<N>]) -> RandomChoices {
     RandomChoices::of(list.iter().map(|it| &it.action))
 }
@@ -58,7 +60,8 @@ pub fn time_of(action: &Json) -> serde_json::Result<Option<u64>> {
 }
 
 impl Line {
-    /// Adds a time to a line that has none. It goes among the action's fields, where readers that do not know it skip it.
+    /// Adds a time to a line that has none. It goes among the action's fields, where readers that do not know
+    /// it skip it.
     fn with_time(self, at_us: Option<u64>) -> Line {
         match (at_us, self.json.strip_suffix("}}")) {
             (Some(at_us), Some(unclosed_json)) => {
@@ -75,7 +78,8 @@ pub(crate) fn to_lines<N: Node>(actions: &[Action<N>]) -> Vec<Line> {
 }
 
 fn line<N: Node>(action: &Action<N>) -> Line {
-    // JSON cannot express a map whose keys are tuples, so such an action is stored in the binary encoding, as text.
+    // JSON cannot express a map whose keys are tuples, so such an action is stored in the binary encoding, as
+    // text.
     Line {
         json: serde_json::to_string(action).unwrap_or_else(|_| codec::to_binary_text(action)),
         text: action.to_string(),
@@ -106,7 +110,8 @@ pub(crate) fn from_lines<N: Node>(lines: &[Line]) -> Vec<Scheduled<N>> {
         .unwrap_or_else(|(index, error)| panic!("action {}: {error}", index + 1))
 }
 
-/// Validates the lines of a replay file, and gives each its readable text. An error has the index of the line.
+/// Validates the lines of a replay file, and gives each its readable text. An error has the index of the
+/// line.
 pub(crate) fn read_lines<N: Node>(lines: &[&str]) -> Result<Vec<Line>, (usize, serde_json::Error)> {
     Ok(parse_lines::<N>(lines.iter().copied())?.iter().map(Scheduled::line).collect())
 }

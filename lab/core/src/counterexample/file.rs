@@ -10,14 +10,16 @@
 //!
 //! The debugger adds a time to each action, under the optional key `at_us`.
 //!
-//! A violation that needs timing has no actions: its header carries the whole configuration of the simulator under `timed`, and the run is
-//! simulated again. Each line is one deviation of that run (`{"draw":{"site":"delay","a":1,"b":2,"k":2,"value":412000000}}`); if there is
-//! no such list (`"deviations":null` in the header's `timed`), the seed draws it all.
+//! A violation that needs timing has no actions: its header carries the whole configuration of the simulator
+//! under `timed`, and the run is simulated again. Each line is one deviation of that run
+//! (`{"draw":{"site":"delay","a":1,"b":2,"k":2,"value":412000000}}`); if there is no such list
+//! (`"deviations":null` in the header's `timed`), the seed draws it all.
 //!
 //! Version 1 had no deviations, and can still be read.
 //!
-//! A deviation fixes one random decision of the simulator: a call, a fault (`Strike`), or a `Draw` such as a delay. A draw's `site` is
-//! its kind, `a` and `b` are the nodes concerned, and `k` tells the draws with the same site and nodes apart.
+//! A deviation fixes one random decision of the simulator: a call, a fault (`Strike`), or a `Draw` such as a
+//! delay. A draw's `site` is its kind, `a` and `b` are the nodes concerned, and `k` tells the draws with the
+//! same site and nodes apart.
 use std::{
     hash::Hasher,
     io::{self, BufRead, Write},
@@ -52,8 +54,9 @@ struct Header {
     violation: Violation,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     timed: Option<Box<Config>>,
-    /// Whether the timed run uses the liveness check that its algorithm and its settings ask for. Older files lack this key. They are
-    /// replayed with the check that they were recorded with, which requires progress by a deadline while the load goes on.
+    /// Whether the timed run uses the liveness check that its algorithm and its settings ask for. Older files
+    /// lack this key. They are replayed with the check that they were recorded with, which requires progress
+    /// by a deadline while the load goes on.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     declared_liveness: bool,
 }
@@ -190,8 +193,8 @@ pub fn algorithm_of(line: &str) -> Result<String, ReplayFileError> {
     }
 }
 
-/// Parses bytes and not a string, as it is done for traces and disks, so that the parser for the messages of an algorithm is
-/// compiled only once.
+/// Parses bytes and not a string, as it is done for traces and disks, so that the parser for the messages of
+/// an algorithm is compiled only once.
 fn parse_json<T: DeserializeOwned>(line: &str) -> serde_json::Result<T> {
     serde_json::from_slice(line.as_bytes())
 }
@@ -201,7 +204,8 @@ fn parse_header(line: &str) -> Result<Header, ReplayFileError> {
     struct Schema {
         schema: String,
     }
-    // A header is one line that begins with its schema. Other JSON may be spread over several lines, and is not truncated.
+    // A header is one line that begins with its schema. Other JSON may be spread over several lines, and is
+    // not truncated.
     let start = r#"{"schema":"synod."#;
     let may_be_header = line.len() > 1 && (line.starts_with(start) || start.starts_with(line));
     let no_header = |why: serde_json::Error| match why.is_eof() && !line.trim().is_empty() {
@@ -229,8 +233,8 @@ fn parse_header(line: &str) -> Result<Header, ReplayFileError> {
 const MAX_NODES: u32 = 1_000;
 
 impl Header {
-    /// Validates the cluster size and settings, because the file may have been edited. `subject` is the type-erased algorithm, and its
-    /// `table` has that algorithm's functions.
+    /// Validates the cluster size and settings, because the file may have been edited. `subject` is the
+    /// type-erased algorithm, and its `table` has that algorithm's functions.
     fn check(&self, subject: &Subject) -> Result<(), ReplayFileError> {
         let invalid = |why: String| Err(ReplayFileError::Senseless { why });
         if !(1..=MAX_NODES).contains(&self.nodes) {
@@ -328,10 +332,12 @@ impl Counterexample {
         let found = body_lines.len() as u64;
         let schedule = match &mut header.timed {
             Some(config) => {
-                // A file cannot store the function with which Byzantine nodes corrupt messages, so the algorithm supplies it again.
+                // A file cannot store the function with which Byzantine nodes corrupt messages, so the
+                // algorithm supplies it again.
                 config.liars.plan.mutator = subject.table().byzantine.mutator;
                 if !header.declared_liveness {
-                    // In an older file, an overload violates liveness. That setting is stored among those of the workload.
+                    // In an older file, an overload violates liveness. That setting is stored among those of
+                    // the workload.
                     require_progress_under_load(&mut config.load);
                 }
                 if let Some(deviations) = &mut config.deviations {
@@ -360,7 +366,8 @@ impl Counterexample {
     }
 }
 
-/// Refuses deviations about nodes that the cluster does not have: they would be listed, and have no effect. (Faults skip such nodes.)
+/// Refuses deviations about nodes that the cluster does not have: they would be listed, and have no effect.
+/// (Faults skip such nodes.)
 pub(super) fn check_nodes_exist(config: &Config) -> Result<(), ReplayFileError> {
     // The count includes the second copies of Byzantine nodes, which have ids of their own.
     let nodes = config.nodes_and_twins();
@@ -383,7 +390,8 @@ pub(super) fn check_nodes_exist(config: &Config) -> Result<(), ReplayFileError> 
     Ok(())
 }
 
-/// Returns the FNV-1a hash of these lines. It shows that a file was edited, but does not protect against forgery.
+/// Returns the FNV-1a hash of these lines. It shows that a file was edited, but does not protect against
+/// forgery.
 fn digest(lines: &[impl AsRef<str>]) -> String {
     let mut hasher = FnvHasher::default();
     for line in lines {

@@ -1,10 +1,11 @@
 //! Reads and shrinks the Byzantine behaviour in a counterexample.
 //!
-//! The plan (`Liars`) lets a Byzantine node misbehave in two ways. The node may run two copies with one identity (twins), which different
-//! peers hear in different periods. Or rules may mutate its messages to some receivers.
+//! The plan (`Liars`) lets a Byzantine node misbehave in two ways. The node may run two copies with one
+//! identity (twins), which different peers hear in different periods. Or rules may mutate its messages to
+//! some receivers.
 //!
-//! A counterexample's schedule (`course`) is either a simulator configuration, which includes the plan, or a list of actions. With a list,
-//! the plan is stored in the JSON of the node settings (`node`).
+//! A counterexample's schedule (`course`) is either a simulator configuration, which includes the plan, or a
+//! list of actions. With a list, the plan is stored in the JSON of the node settings (`node`).
 use synod_protocol::liars::Liars;
 use synod_simulator::untimed::is_same;
 
@@ -21,7 +22,8 @@ impl Counterexample {
         }
     }
 
-    /// Returns the number of simulated processes: the nodes, their twins, and a replaced disk that has booted again.
+    /// Returns the number of simulated processes: the nodes, their twins, and a replaced disk that has booted
+    /// again.
     pub fn places(&self) -> u32 {
         self.liars().nodes_and_twins(self.nodes) + u32::from(self.old_disk_of().is_some())
     }
@@ -47,7 +49,8 @@ impl Counterexample {
     }
 }
 
-/// Removes the twins, periods, rules and receivers that the violation does not need, and then shrinks the actions once more.
+/// Removes the twins, periods, rules and receivers that the violation does not need, and then shrinks the
+/// actions once more.
 pub(crate) fn shrink_byzantine_plan(algorithm: &Subject, mut found: Found) -> Found {
     let mut has_shrunk = false;
     loop {

@@ -1,4 +1,5 @@
-//! Limits shrinking in real time, and reports its progress. The clock decides only how short a counterexample gets.
+//! Limits shrinking in real time, and reports its progress. The clock decides only how short a counterexample
+//! gets.
 use std::{
     cell::Cell,
     rc::Rc,
@@ -21,7 +22,8 @@ pub struct Limit {
 }
 
 impl Limit {
-    /// Sets the limit. The clock starts when the violation has been reproduced, which may take a whole guided search. `report` gets a line of progress every few seconds.
+    /// Sets the limit. The clock starts when the violation has been reproduced, which may take a whole guided
+    /// search. `report` gets a line of progress every few seconds.
     pub fn start(time_limit: Duration, report: fn(&str)) -> Limit {
         let is_reached = Rc::new(Cell::new(false));
         let mut began = None;
@@ -44,7 +46,8 @@ impl Limit {
         Limit { time_limit, is_reached, _monitoring: monitoring }
     }
 
-    /// Returns a line for the report if shrinking reached the limit. `setting` names the option that raises it.
+    /// Returns a line for the report if shrinking reached the limit. `setting` names the option that raises
+    /// it.
     pub fn note(&self, setting: &str) -> Option<String> {
         let max = self.time_limit;
         self.is_reached.get().then(|| {

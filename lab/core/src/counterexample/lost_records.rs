@@ -1,6 +1,8 @@
-//! Adds a hint to the report of a counterexample in which a crash loses a disk record before its fsync. There are two cases:
+//! Adds a hint to the report of a counterexample in which a crash loses a disk record before its fsync. There
+//! are two cases:
 //!
-//! - A message left before the record was durable, and arrived. This `PrematureOutput` may be the algorithm's bug.
+//! - A message left before the record was durable, and arrived. This `PrematureOutput` may be the algorithm's
+//!   bug.
 //! - No such message arrived. The loss is then normal, and the user's own invariant may have overlooked it.
 //!
 //! The facts come from `Rows`, the diagram that a replay of the counterexample produces.
@@ -14,20 +16,23 @@ use crate::{
 };
 
 impl Counterexample {
-    /// Returns the notes on lost records. Only the rows of a replay show a loss, since a crash may find no record to lose.
+    /// Returns the notes on lost records. Only the rows of a replay show a loss, since a crash may find no
+    /// record to lose.
     pub(super) fn lost_record_notes(&self, rows: Option<&Rows>) -> Vec<String> {
         let Some(rows) = rows.filter(|_| self.is_violated()) else { return Vec::new() };
         let premature_outputs = rows.unsynced.examples();
         if !premature_outputs.is_empty() {
             return premature_outputs.into_iter().flat_map(premature_output_note).collect();
         }
-        // The second hint is only for the user's invariants, and not for Synod's own safety and liveness properties.
+        // The second hint is only for the user's invariants, and not for Synod's own safety and liveness
+        // properties.
         let built_in_properties =
             ["Linearizability", "Serializability", "Clients", CONFIRMED_READS, ASSERTION];
         if built_in_properties.contains(&&*self.violation.property) || is_about_time(&self.violation) {
             return Vec::new();
         }
-        // A timed run may have many crashes that play no part in the violation, so only a list of actions gets the hint.
+        // A timed run may have many crashes that play no part in the violation, so only a list of actions
+        // gets the hint.
         let schedule = &self.course;
         let (Schedule::Actions(_), Some(node)) = (schedule, rows.first_to_lose_records) else {
             return Vec::new();
@@ -40,7 +45,8 @@ impl Counterexample {
     }
 }
 
-/// Describes the message and the crash. `is_early` says that the message was sent with `send_early`, which waits for no fsync.
+/// Describes the message and the crash. `is_early` says that the message was sent with `send_early`, which
+/// waits for no fsync.
 fn premature_output_note(
     PrematureOutput { output, is_early, crash_row, arrival_row }: PrematureOutput<'_>,
 ) -> [String; 3] {

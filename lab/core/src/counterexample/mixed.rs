@@ -1,7 +1,9 @@
-//! Describes and shrinks the settings of a mixed run, in which each node boots with the old or the new values of some settings.
+//! Describes and shrinks the settings of a mixed run, in which each node boots with the old or the new values
+//! of some settings.
 //!
-//! A mixed run imitates a rolling change of the configuration. `Config::mixed_boots` says for each boot of a node whether it has the new
-//! values. The last item also applies to all later boots, and an empty list means that the node always has the old values.
+//! A mixed run imitates a rolling change of the configuration. `Config::mixed_boots` says for each boot of a
+//! node whether it has the new values. The last item also applies to all later boots, and an empty list means
+//! that the node always has the old values.
 use synod_protocol::NodeId;
 use synod_simulator::Config;
 
@@ -12,7 +14,8 @@ use crate::{
 };
 
 impl Counterexample {
-    /// Returns the simulator's configuration, if the counterexample's schedule is a timed run with mixed settings.
+    /// Returns the simulator's configuration, if the counterexample's schedule is a timed run with mixed
+    /// settings.
     fn mixed_config(&self) -> Option<&Config> {
         let schedule = &self.course;
         let Schedule::Timed(config) = schedule else { return None };
@@ -22,7 +25,8 @@ impl Counterexample {
     /// Returns the lines of a report that say which settings change, and when each node gets the new values.
     pub(super) fn mixed_settings(&self) -> Vec<String> {
         let Some(config) = self.mixed_config() else { return Vec::new() };
-        // `self.node` has the nodes' settings before the change, as JSON, in which `field` looks up a dotted name.
+        // `self.node` has the nodes' settings before the change, as JSON, in which `field` looks up a dotted
+        // name.
         let mut old_settings = self.node.clone();
         let mut lines = Vec::new();
         for (setting, new) in config.new_values() {

@@ -1,7 +1,8 @@
-//! Adds lines to the report of a counterexample in which a node's disk is replaced, and the old disk later boots as a second process.
+//! Adds lines to the report of a counterexample in which a node's disk is replaced, and the old disk later
+//! boots as a second process.
 //!
-//! The actions give that process the id after the last node's. In a cluster of three, a `Wipe` of n2 and then a `Boot` of n4 mean that
-//! the old disk of n2 has booted.
+//! The actions give that process the id after the last node's. In a cluster of three, a `Wipe` of n2 and then
+//! a `Boot` of n4 mean that the old disk of n2 has booted.
 use serde::Deserialize;
 use synod_protocol::NodeId;
 

@@ -1,10 +1,11 @@
-//! Records in a replay file which code made the run, and what each step did. A program can then refuse the run of other code, and name the
-//! first step at which its own replay differs.
+//! Records in a replay file which code made the run, and what each step did. A program can then refuse the
+//! run of other code, and name the first step at which its own replay differs.
 //!
 //! Both stand in the file's last line, under `recording`. Earlier versions ignore that key.
 //!
-//! The algorithm under test (`subject`) replays the run, and writes its trace with one line for each step. The recording keeps one byte of
-//! the running hash after each line: `"a1f03c"` against a replay's `"a1f0d7"` shows that the third step differs.
+//! The algorithm under test (`subject`) replays the run, and writes its trace with one line for each step.
+//! The recording keeps one byte of the running hash after each line: `"a1f03c"` against a replay's `"a1f0d7"`
+//! shows that the third step differs.
 use std::{
     fmt::{self, Write as _},
     hash::Hasher,
@@ -19,7 +20,8 @@ use synod_telemetry::trace_file::without_fault_event;
 use super::{Counterexample, Schedule};
 use crate::subject::Subject;
 
-/// A recording has at most this many steps of a timed run, because each takes two bytes and the time to write it as JSON.
+/// A recording has at most this many steps of a timed run, because each takes two bytes and the time to write
+/// it as JSON.
 const MAX_STEPS: usize = 20_000;
 
 /// The name for the code of this repository's algorithms.
@@ -62,11 +64,12 @@ impl fmt::Display for Difference {
 
 impl Recording {
     fn of(subject: &Subject, run: &Counterexample) -> Recording {
-        // A run is either a timed simulation or a list of actions. A list is recorded in full, because no trace hash could stand for
-        // its end.
+        // A run is either a timed simulation or a list of actions. A list is recorded in full, because no
+        // trace hash could stand for its end.
         let limit = if run.needs_timing() { MAX_STEPS } else { usize::MAX };
         let TraceHasher { steps, hash, steps_left, .. } = TraceHasher::of(subject, run, limit);
-        // If no steps are left, the limit may have cut the trace short, so a second run supplies the hash of all steps.
+        // If no steps are left, the limit may have cut the trace short, so a second run supplies the hash of
+        // all steps.
         let Counterexample { course: schedule, node: node_settings, .. } = run;
         let whole = match (schedule, steps_left) {
             (Schedule::Timed(config), 0) => {
@@ -83,7 +86,8 @@ impl Recording {
         serde_json::from_value(end.get_mut("end")?.get_mut("recording")?.take()).ok()
     }
 
-    /// Checks that the recorded algorithm comes from the same crates as this one, and does not only share its name.
+    /// Checks that the recorded algorithm comes from the same crates as this one, and does not only share its
+    /// name.
     ///
     /// # Errors
     /// Fails if the crates differ. The error names both.
@@ -121,7 +125,8 @@ impl Recording {
     }
 }
 
-/// Names the crates in the path of a type. Synod's own crates share one name, so that types can move between them.
+/// Names the crates in the path of a type. Synod's own crates share one name, so that types can move between
+/// them.
 fn defining_crates(path: &str) -> String {
     let paths = path.split(|c: char| !c.is_alphanumeric() && c != '_' && c != ':');
     let mut crates: Vec<&str> = paths.filter_map(|path| Some(path.split_once("::")?.0)).collect();
@@ -132,7 +137,8 @@ fn defining_crates(path: &str) -> String {
 }
 
 impl Counterexample {
-    /// Returns the [text](Counterexample::text) of the replay file with a [`Recording`], for which it plays the run once.
+    /// Returns the [text](Counterexample::text) of the replay file with a [`Recording`], for which it plays
+    /// the run once.
     pub fn recording(&self, subject: &Subject) -> String {
         let text = self.text(subject);
         let recording = serde_json::to_string(&Recording::of(subject, self)).unwrap_or_default();
@@ -176,7 +182,8 @@ impl Write for TraceHasher {
                 continue;
             }
             let mut hasher = FnvHasher::with_key(self.hash);
-            // Stored recordings were hashed without the structured fault event of a line, so that part is left out.
+            // Stored recordings were hashed without the structured fault event of a line, so that part is
+            // left out.
             hasher.write(without_fault_event(part).as_ref().map_or(part, String::as_bytes));
             self.hash = hasher.finish();
             if ends_line {

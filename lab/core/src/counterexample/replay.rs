@@ -1,7 +1,7 @@
 //! Replays a counterexample, completely or up to a given step.
 //!
-//! A list of actions is replayed in an untimed cluster, and a timed run is simulated again. Both draw a sequence diagram and
-//! check the invariants.
+//! A list of actions is replayed in an untimed cluster, and a timed run is simulated again. Both draw a
+//! sequence diagram and check the invariants.
 use std::{
     cell::{Ref, RefCell},
     io::BufRead,
@@ -29,7 +29,8 @@ use crate::{
     },
 };
 
-/// Replays until the diagram has `until.row` rows, or to the end. If `until.state` names a node, the result has its state at that point.
+/// Replays until the diagram has `until.row` rows, or to the end. If `until.state` names a node, the result
+/// has its state at that point.
 pub(crate) fn replay<A: Simulated>(
     counterexample: &Counterexample,
     until: Until,
@@ -41,8 +42,8 @@ pub(crate) fn replay<A: Simulated>(
     }
 }
 
-/// Boots an untimed cluster, and executes the actions in it. The final checks of history and liveness give a violation only if the replay
-/// was not stopped early.
+/// Boots an untimed cluster, and executes the actions in it. The final checks of history and liveness give a
+/// violation only if the replay was not stopped early.
 fn replay_actions<A: Simulated>(
     counterexample: &Counterexample,
     lines: &[actions::Line],
@@ -95,15 +96,17 @@ fn replay_actions<A: Simulated>(
         let drawn = &mut observers.borrow_mut().0.rows;
         if drawn.len() == rows_before {
             drawn.add_extra(extra_row, is_failure);
-            // A message that makes its receiver panic has arrived, although no step reports that. `unsynced` needs the arrival, to point
-            // out a message that outlived a record which its sender lost in a crash.
+            // A message that makes its receiver panic has arrived, although no step reports that. `unsynced`
+            // needs the arrival, to point out a message that outlived a record which its sender lost in a
+            // crash.
             if is_failure && let Some(packet) = packet {
                 drawn.unsynced.arrived(packet, rows_before);
             }
         }
     }
     let state = until.state.map(|id| node_state(cluster.nodes(), id));
-    // `Judge::end` makes the final checks, and may continue the run to check liveness. The rows are copied first, to omit those steps.
+    // `Judge::end` makes the final checks, and may continue the run to check liveness. The rows are copied
+    // first, to omit those steps.
     let mut rows = diagram().clone();
     let violation =
         if stopped { cluster.violation().cloned() } else { untimed::Judge::end(&checker, &mut cluster) };
@@ -115,7 +118,8 @@ fn replay_actions<A: Simulated>(
             .chain(waiting)
             .for_each(|row| rows.add_extra(row, is_failing_step));
     }
-    // Each property first gets its verdict as if the run had ended normally. The violation, if any, is entered afterwards.
+    // Each property first gets its verdict as if the run had ended normally. The violation, if any, is
+    // entered afterwards.
     let has_answers = cluster.calls().iter().any(|call| call.returned.is_some());
     let end = RunEnd { violation: None, stopped: None, liveness: None, requirements: None, has_answers };
     let history = verdict::history_verdict::<A>(cluster.calls()).result();
@@ -140,7 +144,8 @@ fn describe_delivery<A: Simulated, O: Observer<A::Node>>(
     }
 }
 
-/// Returns the row of an action that produced no step, because a node panicked or the action only sent or dropped a packet.
+/// Returns the row of an action that produced no step, because a node panicked or the action only sent or
+/// dropped a packet.
 fn extra_row<A: Simulated, O: Observer<A::Node>>(
     cluster: &UntimedCluster<A::Node, O>,
     action: &Action<A::Node>,
@@ -151,7 +156,8 @@ fn extra_row<A: Simulated, O: Observer<A::Node>>(
     let text = content.unwrap_or_else(|| action.to_string());
     match action {
         Action::Deliver(address) => {
-            // Once a replaced disk has booted beside its successor, a receiver may refuse (fence) a message, and then takes no step.
+            // Once a replaced disk has booted beside its successor, a receiver may refuse (fence) a message,
+            // and then takes no step.
             let is_fenced = cluster.nodes().old_disk().is_some() && cluster.violation().is_none();
             let text = if is_fenced { format!("{text}; is fenced") } else { text };
             ExtraRow { at: node(address.to), from: node(address.from), text }
@@ -221,14 +227,16 @@ fn replay_timed<A: Simulated>(
         let finished = simulation.finish();
         let properties = Properties::of::<A>(&node_config_from_json::<A>(&counterexample.node));
         let (_, (invariants, short_timers)) = &*observers.borrow();
-        // `CheckedRun::of` makes the final checks. `checked.ended` is the run's result, with its first violation.
+        // `CheckedRun::of` makes the final checks. `checked.ended` is the run's result, with its first
+        // violation.
         let checked =
             CheckedRun::of::<A>(config, &properties, &finished, &|name| invariants.not_checked(name));
         verdicts = checked.verdicts;
         let kind = checked.failure.as_ref().map(Failure::kind);
         // A run has stalled if the healed nodes make no progress.
         rows.is_stalled = matches!(kind, Some(ViolationKind::Stalled { .. }));
-        // A node that stayed cut off during the liveness phase did not cause the stall, so its pending work is not shown.
+        // A node that stayed cut off during the liveness phase did not cause the stall, so its pending work
+        // is not shown.
         unfinished.retain(|row| !rows.is_bystander(row.at, rows.len()));
         if rows.len() < max_rows {
             if let Some(ViolationKind::Panic(panic)) = kind {
@@ -236,7 +244,8 @@ fn replay_timed<A: Simulated>(
             } else if checked.ended.violation.as_ref().is_some_and(is_liveness_failure) {
                 let waiting =
                     unanswered_call_rows::<A>(&verdict::liveness::unanswered(config, &finished.outcome));
-                // Timeouts that are shorter than a round trip may explain the lack of progress, so the diagram points them out.
+                // Timeouts that are shorter than a round trip may explain the lack of progress, so the
+                // diagram points them out.
                 let hint = short_timers.hint(config, &counterexample.node);
                 let hint = hint.map(|text| ExtraRow { text, ..ExtraRow::default() });
                 let is_failing_step = false;
@@ -270,8 +279,8 @@ fn unanswered_call_rows<A: Simulated>(calls: &[&ClientCall<A::Node>]) -> Vec<Ext
     calls.iter().take(MAX_CALLS).map(row).collect()
 }
 
-/// Replays the contents of a replay file, and fails if the run still ends in a violation. Generated regression tests call this. With
-/// `RUST_LOG=debug`, it prints each step.
+/// Replays the contents of a replay file, and fails if the run still ends in a violation. Generated
+/// regression tests call this. With `RUST_LOG=debug`, it prints each step.
 ///
 /// # Errors
 /// Returns the violation, or the reason why the text is not a valid replay file.

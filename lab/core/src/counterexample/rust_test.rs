@@ -2,8 +2,8 @@
 use super::{Counterexample, Schedule};
 use crate::subject::Subject;
 
-/// Returns the source of a test that embeds the replay file, and passes once the algorithm `subject` no longer fails on it. The test's
-/// header lists the schedule, and `found_by`, the command that found it.
+/// Returns the source of a test that embeds the replay file, and passes once the algorithm `subject` no
+/// longer fails on it. The test's header lists the schedule, and `found_by`, the command that found it.
 pub(super) fn text(counterexample: &Counterexample, subject: &Subject, found_by: Option<&str>) -> String {
     let violation = &counterexample.violation;
     let mut text = format!("//! {violation}\n");
@@ -45,7 +45,8 @@ pub(super) fn text(counterexample: &Counterexample, subject: &Subject, found_by:
     text
 }
 
-/// The crate `synod` re-exports the modules of all lab crates, so a test needs no other dependency to name their types.
+/// The crate `synod` re-exports the modules of all lab crates, so a test needs no other dependency to name
+/// their types.
 fn public_path(type_name: &str) -> String {
     let is_lab_crate =
         |word: &str| word == "synod_lab_core::" || (word.starts_with("synod_") && word.ends_with("_lab::"));

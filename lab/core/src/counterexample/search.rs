@@ -1,11 +1,12 @@
 //! Shrinks a failing run to the shortest path to its violation.
 //!
-//! Shrinking tries three forms, the most readable first: a list of untimed actions; a timed run that is described by its
-//! deviations (its calls, faults and unusual delays); and a seeded run with a simpler configuration. It then removes needless
-//! Byzantine behaviour. Functions that are not generic reach the algorithm through the function pointers of its `Subject`.
+//! Shrinking tries three forms, the most readable first: a list of untimed actions; a timed run that is
+//! described by its deviations (its calls, faults and unusual delays); and a seeded run with a simpler
+//! configuration. It then removes needless Byzantine behaviour. Functions that are not generic reach the
+//! algorithm through the function pointers of its `Subject`.
 //!
-//! The result is a `Found`: the shrunk counterexample, its length `before` shrinking, and the effort spent. A counterexample keeps the
-//! nodes' settings in `node`, and its actions or timed configuration in `course`.
+//! The result is a `Found`: the shrunk counterexample, its length `before` shrinking, and the effort spent. A
+//! counterexample keeps the nodes' settings in `node`, and its actions or timed configuration in `course`.
 use std::io::BufRead;
 
 use serde_json::Value as Json;
@@ -38,12 +39,13 @@ const TIMED_STEP_BUDGET: u64 = 10_000_000;
 
 /// Runs a configuration, and shrinks its violation. Returns `None` if it violates nothing.
 pub fn investigate(subject: &Subject, config: &Config, node_config: &Json) -> Option<Found> {
-    // The first attempt reduces the run to a list of actions. `NeedsTimes` means that none applies, or none was found.
+    // The first attempt reduces the run to a list of actions. `NeedsTimes` means that none applies, or none
+    // was found.
     match subject.shrink_timed_run(config, node_config) {
         Shrunk::Holds => None,
         Shrunk::Found(found) => Some(shrink_byzantine_plan(subject, *found)),
-        // A scenario requires these two properties of one particular cluster. With fewer nodes or other delays, even a correct algorithm
-        // could violate them, so the run is not shrunk.
+        // A scenario requires these two properties of one particular cluster. With fewer nodes or other
+        // delays, even a correct algorithm could violate them, so the run is not shrunk.
         Shrunk::NeedsTimes(violation) if [AVAILABILITY, STABLE_LEADER].contains(&&*violation.property) => {
             let counterexample = Counterexample::timed(config.clone(), node_config.clone(), violation);
             Some(Found { counterexample, before: None, effort: Effort { tries: 0, is_cut_short: false } })
@@ -71,13 +73,13 @@ pub(crate) fn shrink_run<A: Simulated>(config: &Config, node_config: &Json) -> S
         return Shrunk::Holds;
     };
     let Some(violation) = outcome.violation else { return Shrunk::Holds };
-    // A list of actions has no times. It cannot show a lack of progress, and it would wrongly fail an algorithm whose safety rests on
-    // timers.
+    // A list of actions has no times. It cannot show a lack of progress, and it would wrongly fail an
+    // algorithm whose safety rests on timers.
     if A::TRUSTS_TIMERS || verdict::is_about_time(&violation) {
         return Shrunk::NeedsTimes(violation);
     }
-    // A list also gives all nodes of a mixed run the old settings. If the list still fails, the new settings were not to blame. That
-    // argument does not hold for an algorithm that is correct only in timed runs.
+    // A list also gives all nodes of a mixed run the old settings. If the list still fails, the new settings
+    // were not to blame. That argument does not hold for an algorithm that is correct only in timed runs.
     if config.is_mixed() && why_only_timed::<A>().is_some() {
         return Shrunk::NeedsTimes(violation);
     }
@@ -92,8 +94,8 @@ pub(crate) fn shrink_run<A: Simulated>(config: &Config, node_config: &Json) -> S
     }
 }
 
-/// Shrinks the actions of a replay file. The file may name the wrong violation, so the actions are played to see which one they
-/// end in.
+/// Shrinks the actions of a replay file. The file may name the wrong violation, so the actions are played to
+/// see which one they end in.
 pub(crate) fn shrink_actions<A: Simulated>(found: &Counterexample) -> Option<Found> {
     let list = actions::from_lines::<A::Node>(found.actions());
     let has_times = list.iter().any(|it| it.at_us.is_some());
@@ -110,7 +112,8 @@ pub(crate) fn shrink_actions<A: Simulated>(found: &Counterexample) -> Option<Fou
     if !has_times {
         return shrunk;
     }
-    // Shrinking drops the times of a debugger's session. If the run ends differently without them, it stays as it is.
+    // Shrinking drops the times of a debugger's session. If the run ends differently without them, it stays
+    // as it is.
     let violation = super::replay::replay::<A>(found, super::replay::Until::default()).ok()?.violation?;
     let same_violation =
         shrunk.filter(|shrunk| is_same_violation(&shrunk.counterexample.violation, &violation));
@@ -118,8 +121,8 @@ pub(crate) fn shrink_actions<A: Simulated>(found: &Counterexample) -> Option<Fou
     same_violation.or(Some(Found { counterexample, before: None, effort: Effort::default() }))
 }
 
-/// Reads a recorded run, and shrinks the list of its actions. A trace does not say what was violated: the actions are played once
-/// to see that.
+/// Reads a recorded run, and shrinks the list of its actions. A trace does not say what was violated: the
+/// actions are played once to see that.
 pub(crate) fn shrink_trace<A: Simulated>(
     trace: Reader<Box<dyn BufRead>>,
 ) -> Result<Option<Found>, TraceFileError> {
@@ -148,7 +151,8 @@ fn shrink_list<A: Simulated>(
     recorded_violation: Option<Violation>,
     seed: Option<u64>,
 ) -> Option<Found> {
-    // The checker boots clusters and judges their runs. For a property about time, such as liveness, it appends a fault-free phase.
+    // The checker boots clusters and judges their runs. For a property about time, such as liveness, it
+    // appends a fault-free phase.
     let has_liveness_phase = recorded_violation.as_ref().is_some_and(verdict::is_about_time);
     let checker = UntimedChecker::<A> {
         nodes,
@@ -186,7 +190,8 @@ pub(crate) fn shrink<A: Simulated>(
         has_liveness_phase,
         liars: liars.untimed(),
     };
-    // The shrinker would restart the nodes that must stay down. The model checker has already shrunk such a list.
+    // The shrinker would restart the nodes that must stay down. The model checker has already shrunk such a
+    // list.
     let (list, tries, is_cut_short) = if list.violation.property == verdict::NON_BLOCKING {
         (list, 0, false)
     } else {
@@ -202,15 +207,17 @@ pub(crate) fn shrink<A: Simulated>(
     Some(Found { counterexample, before, effort: Effort { tries, is_cut_short } })
 }
 
-/// Shrinks a run whose violation depends on when things happen: describes it by its deviations, and removes as many of them as possible. If
-/// the deviations alone do not lead to the violation, simpler configurations are tried instead.
+/// Shrinks a run whose violation depends on when things happen: describes it by its deviations, and removes
+/// as many of them as possible. If the deviations alone do not lead to the violation, simpler configurations
+/// are tried instead.
 fn shrink_timed(subject: &Subject, config: &Config, node_config: &Json, violation: &Violation) -> Found {
     let quick_result = shrink_without_overtime(subject, config, node_config, violation);
     let Some(found) = quick_result.or_else(|| shrink_deviations(subject, config, node_config, violation))
     else {
         return shrink_config(subject, config, node_config, violation);
     };
-    // With few deviations left, a list of actions may show the violation, although that of the whole run did not.
+    // With few deviations left, a list of actions may show the violation, although that of the whole run did
+    // not.
     match &found.counterexample.course {
         Schedule::Timed(config) => match subject.shrink_timed_run(config, &found.counterexample.node) {
             Shrunk::Found(untimed) => *untimed,
@@ -220,7 +227,8 @@ fn shrink_timed(subject: &Subject, config: &Config, node_config: &Json, violatio
     }
 }
 
-/// Shrinks the deviations of a mixed run, and the changes of its settings. Removing some of either may make more of the other needless.
+/// Shrinks the deviations of a mixed run, and the changes of its settings. Removing some of either may make
+/// more of the other needless.
 fn shrink_mixed(subject: &Subject, config: &Config, node_config: &Json, violation: &Violation) -> Found {
     let mut found = shrink_timed(subject, config, node_config, violation);
     while let Counterexample { course: Schedule::Timed(config), node: node_config, violation, .. } =
@@ -237,8 +245,9 @@ fn shrink_mixed(subject: &Subject, config: &Config, node_config: &Json, violatio
     found
 }
 
-/// Shrinks a violation of liveness in runs that end at the deadline, which are ten times shorter. Returns `None` if the result is merely
-/// overloaded once it has its overtime back, which is the grace period after the deadline.
+/// Shrinks a violation of liveness in runs that end at the deadline, which are ten times shorter. Returns
+/// `None` if the result is merely overloaded once it has its overtime back, which is the grace period after
+/// the deadline.
 fn shrink_without_overtime(
     subject: &Subject,
     config: &Config,
@@ -257,7 +266,8 @@ fn shrink_without_overtime(
     Some(found)
 }
 
-/// Removes as many deviations and nodes from a timed run as possible. Returns `None` if the deviations do not reproduce the violation.
+/// Removes as many deviations and nodes from a timed run as possible. Returns `None` if the deviations do not
+/// reproduce the violation.
 fn shrink_deviations(
     subject: &Subject,
     config: &Config,
@@ -295,8 +305,8 @@ fn shrink_deviations(
     Some(Found { counterexample, before: Some(before), effort: Effort { tries, is_cut_short } })
 }
 
-/// Returns whether the cluster may lose a node: it is above its minimum size, has no Byzantine nodes, and its workload does not
-/// choose the size.
+/// Returns whether the cluster may lose a node: it is above its minimum size, has no Byzantine nodes, and its
+/// workload does not choose the size.
 fn may_remove_node(subject: &Subject, config: &Config) -> bool {
     config.nodes > subject.least_nodes
         && config.liars.is_empty()
@@ -317,8 +327,8 @@ fn without_last_node(subject: &Subject, config: &Config, settings: &dyn Fn(u32) 
     smaller
 }
 
-/// Tries simpler configurations: without a class of faults, or with fewer nodes, clients and calls. Draws are keyed, so removing one thing
-/// does not change the others.
+/// Tries simpler configurations: without a class of faults, or with fewer nodes, clients and calls. Draws are
+/// keyed, so removing one thing does not change the others.
 fn shrink_config(subject: &Subject, config: &Config, node_config: &Json, violation: &Violation) -> Found {
     let nodes = config.nodes;
     let settings = |size| subject.resized_node_settings(node_config, nodes, size);
@@ -330,7 +340,8 @@ fn shrink_config(subject: &Subject, config: &Config, node_config: &Json, violati
     Found { counterexample, before: None, effort: Effort { tries, is_cut_short: false } }
 }
 
-/// Takes the first of the `simpler` configurations that has the same violation, until none has. It also returns the number of tries.
+/// Takes the first of the `simpler` configurations that has the same violation, until none has. It also
+/// returns the number of tries.
 fn simplify_greedily(
     subject: &Subject,
     config: &Config,

@@ -1,7 +1,8 @@
 //! Backward compatibility for the results of replays and model checks.
 //!
-//! These public types cannot gain a field or a variant without breaking their users. Newer values are therefore stored in existing fields,
-//! and the functions here write and read them. `Exploration` is the older form of a model check's `CheckReport`.
+//! These public types cannot gain a field or a variant without breaking their users. Newer values are
+//! therefore stored in existing fields, and the functions here write and read them. `Exploration` is the
+//! older form of a model check's `CheckReport`.
 //!
 //! | value | where the released type keeps it |
 //! |---|---|
@@ -20,8 +21,8 @@ use super::{
 /// The placeholder property in the replay file of a run without a violation.
 const NO_PROPERTY: &str = "Nothing";
 
-/// Returns the entry that replay files have instead of a violation if the run violated nothing. `origin` says how the run was made, such as
-/// `directed by hand`.
+/// Returns the entry that replay files have instead of a violation if the run violated nothing. `origin` says
+/// how the run was made, such as `directed by hand`.
 pub fn no_violation(origin: impl Into<String>) -> Violation {
     Violation::new(NO_PROPERTY, origin)
 }
@@ -95,7 +96,8 @@ impl Exploration {
 impl From<CheckReport> for Exploration {
     fn from(report: CheckReport) -> Exploration {
         Exploration {
-            // This one text holds both the bounds and the unchecked properties. All other fields are copied unchanged.
+            // This one text holds both the bounds and the unchecked properties. All other fields are copied
+            // unchanged.
             bounds: compat::bounds_text(&report.bounds, &report.unchecked),
             scope: report.scope,
             about: report.about,

@@ -1,6 +1,7 @@
 //! The options, errors and result of `synod check`, which the module `explore` re-exports.
 //!
-//! The command explores one of an algorithm's named scopes: a small cluster with a budget of faults, and perhaps some fixed opening steps.
+//! The command explores one of an algorithm's named scopes: a small cluster with a budget of faults, and
+//! perhaps some fixed opening steps.
 use synod_model_check::{BudgetError, CheckError, Counts, Engine, GoalResult, Limits, WalkPlan};
 use synod_protocol::{
     Violation,
@@ -18,8 +19,8 @@ pub struct Options {
     pub scope: Option<String>,
     /// The size of the cluster; `None` keeps that of the scope.
     pub nodes: Option<u32>,
-    /// Changes of the scope's budget, such as `crashes=1,timers=3`. Parts such as `liars.twins=1` replace the scope's Byzantine nodes,
-    /// and `wipes=1` lets one crash lose its disk.
+    /// Changes of the scope's budget, such as `crashes=1,timers=3`. Parts such as `liars.twins=1` replace the
+    /// scope's Byzantine nodes, and `wipes=1` lets one crash lose its disk.
     pub budget: Option<String>,
     /// The search strategy.
     pub engine: Engine,
@@ -31,7 +32,8 @@ pub struct Options {
     pub show: Option<String>,
 }
 
-/// The options of a check beyond those of [`Options`], which users construct and which therefore cannot gain fields.
+/// The options of a check beyond those of [`Options`], which users construct and which therefore cannot gain
+/// fields.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, Default)]
 #[non_exhaustive]
@@ -100,7 +102,8 @@ pub enum OptionError {
         /// The highest node that the opening names.
         named: u32,
     },
-    /// The cluster cannot have the requested Byzantine nodes, lose the requested disks, or be checked for recovery.
+    /// The cluster cannot have the requested Byzantine nodes, lose the requested disks, or be checked for
+    /// recovery.
     #[error("{0}")]
     Liars(String),
     /// The model checker returned an error.

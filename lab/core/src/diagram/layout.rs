@@ -5,8 +5,9 @@
 //!  2      ●◀──────────┤       Vote      a `Row` with `at` = n1, `from` = n2 and `mark` = ●
 //! ```
 //!
-//! Each node has a lane, and a row's `lanes` says which nodes are up. A row `is_quiet` if it is routine, like a heartbeat: it has no record
-//! or event, and its node has handled this kind of input before. `Rows::is_up` has an entry for each lane, as of the last row.
+//! Each node has a lane, and a row's `lanes` says which nodes are up. A row `is_quiet` if it is routine, like
+//! a heartbeat: it has no record or event, and its node has handled this kind of input before. `Rows::is_up`
+//! has an entry for each lane, as of the last row.
 use std::{
     collections::{BTreeMap, BTreeSet},
     ops::Range,
@@ -22,18 +23,20 @@ use crate::styles::{BAD, BOLD, DIM, count};
 const WIDTH: usize = 100;
 /// Room for the number of the row.
 const MARGIN: usize = 4;
-/// The lanes leave this many columns for the text. In a large cluster, the lines get longer than the terminal instead.
+/// The lanes leave this many columns for the text. In a large cluster, the lines get longer than the terminal
+/// instead.
 const MIN_TEXT_WIDTH: usize = 43;
 
 /// The minimum number of consecutive quiet timers that are folded into one line.
 const MIN_FOLDED_TIMERS: usize = 6;
 
-/// A run that was not shrunk may have thousands of events. A report shows this many of those before its last rows.
+/// A run that was not shrunk may have thousands of events. A report shows this many of those before its last
+/// rows.
 const MAX_EARLIER_EVENTS: usize = 200;
 
 impl Rows {
-    /// Returns the header and the rows starting at `from`. Long rows are wrapped at the width of a terminal, and `anstream` strips the styles
-    /// from other outputs.
+    /// Returns the header and the rows starting at `from`. Long rows are wrapped at the width of a terminal,
+    /// and `anstream` strips the styles from other outputs.
     pub fn lines(&self, from: usize) -> Vec<String> {
         [self.header()]
             .into_iter()
@@ -41,8 +44,8 @@ impl Rows {
             .collect()
     }
 
-    /// Returns the last `max` rows, and the events, faults and answers before them, among which the cause may be. A long sequence of timers
-    /// without records or events is folded to its first and last.
+    /// Returns the last `max` rows, and the events, faults and answers before them, among which the cause may
+    /// be. A long sequence of timers without records or events is folded to its first and last.
     pub fn last_lines(&self, max: usize) -> Vec<String> {
         let pinned = self.pinned_rows();
         let is_quiet_timer = |index: &usize| {
@@ -61,7 +64,8 @@ impl Rows {
             }
             start = end;
         }
-        // The diagram has three parts, which are split off from the end: all recent rows, the events before them, and older pinned rows.
+        // The diagram has three parts, which are split off from the end: all recent rows, the events before
+        // them, and older pinned rows.
         let recent = ranges.split_off(ranges.len().saturating_sub(max));
         // `STEP` is the symbol of an ordinary step. Other rows, such as crashes, have their own.
         let is_event = |index: usize| self.rows[index].has_event || self.rows[index].mark != STEP;
@@ -88,10 +92,12 @@ impl Rows {
         lines
     }
 
-    /// Returns the last `max` rows that have a record, an event or a request, or that end the run. The many heartbeats of a timed run are
-    /// only counted. If no client ever got a response, the cause is at the beginning, so this returns the first rows and a few of the last.
+    /// Returns the last `max` rows that have a record, an event or a request, or that end the run. The many
+    /// heartbeats of a timed run are only counted. If no client ever got a response, the cause is at the
+    /// beginning, so this returns the first rows and a few of the last.
     ///
-    /// If the healed nodes made no progress (`is_stalled`), repeated steps and the steps of nodes that are cut off are only counted too.
+    /// If the healed nodes made no progress (`is_stalled`), repeated steps and the steps of nodes that are
+    /// cut off are only counted too.
     pub fn significant_lines(&self, max: usize) -> Vec<String> {
         let last = self.rows.len().saturating_sub(1);
         let is_cut_off = |index: usize| self.is_bystander(self.rows[index].at, index);
@@ -130,7 +136,8 @@ impl Rows {
         lines
     }
 
-    /// Keeps only the first and the last of the steps with the same node and text. Endless retries would otherwise fill the diagram.
+    /// Keeps only the first and the last of the steps with the same node and text. Endless retries would
+    /// otherwise fill the diagram.
     fn without_repeats(&self, indices: &[usize]) -> Vec<usize> {
         let mut kept = BTreeSet::new();
         let mut latest = BTreeMap::new();
@@ -169,7 +176,8 @@ impl Rows {
 
     fn header(&self) -> String {
         let lane_width = self.lane_width();
-        // If a node boots again from a disk that was replaced, that second copy of the node has the last lane.
+        // If a node boots again from a disk that was replaced, that second copy of the node has the last
+        // lane.
         let name = |lane| match self.old_disk_of {
             Some(id) if lane == self.is_up.len() => format!("old {id}"),
             _ => format!("n{lane}"),
@@ -219,8 +227,8 @@ fn gap_line(steps: usize, gap_label: &str) -> String {
     format!("{DIM}    … {} {gap_label}{DIM:#}", count(steps as u64, "step"))
 }
 
-/// Breaks a text into lines of at most `room` characters. It prefers to break between two events, so that each can be searched for, and
-/// then between two words.
+/// Breaks a text into lines of at most `room` characters. It prefers to break between two events, so that
+/// each can be searched for, and then between two words.
 fn wrapped(mut text: &str, room: usize) -> Vec<&str> {
     let mut lines = Vec::new();
     while let Some((limit, overflow)) = text.char_indices().nth(room) {

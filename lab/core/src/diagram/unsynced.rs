@@ -1,7 +1,8 @@
 //! Finds the messages and responses that arrived although a crash lost a record that they may rely on.
 //!
-//! An output waits only for the records before it. So it can outlive a record in two ways: it is an early send, which does not wait at all,
-//! or its step writes the record after it. Such an output is premature if it arrives. `Unsynced` tracks the outputs for a diagram.
+//! An output waits only for the records before it. So it can outlive a record in two ways: it is an early
+//! send, which does not wait at all, or its step writes the record after it. Such an output is premature if
+//! it arrives. `Unsynced` tracks the outputs for a diagram.
 use std::collections::BTreeMap;
 
 use synod_protocol::{NodeId, PacketId, Place};
@@ -93,7 +94,8 @@ impl Unsynced {
         })
     }
 
-    /// Returns the first premature output of each of a few kinds. The very first one may be a harmless heartbeat.
+    /// Returns the first premature output of each of a few kinds. The very first one may be a harmless
+    /// heartbeat.
     pub(crate) fn examples(&self) -> Vec<PrematureOutput<'_>> {
         const MAX_KINDS: usize = 3;
         let mut examples: Vec<PrematureOutput<'_>> = Vec::new();

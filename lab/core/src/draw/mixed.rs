@@ -1,12 +1,13 @@
-//! Draws a rolling change of configuration for a sweep. This "mixed run" repeats a seed's ordinary simulation (`base_run`), but each node
-//! boots with either the old settings or new ones.
+//! Draws a rolling change of configuration for a sweep. This "mixed run" repeats a seed's ordinary simulation
+//! (`base_run`), but each node boots with either the old settings or new ones.
 //!
-//! Settings often depend on each other in ways that no validation states, so drawing each new value separately could break a correct
-//! algorithm. The new settings come from one of four sources instead:
+//! Settings often depend on each other in ways that no validation states, so drawing each new value
+//! separately could break a correct algorithm. The new settings come from one of four sources instead:
 //!
 //! 1. The settings that the algorithm draws for another seed, if they differ only where nodes may differ.
 //! 2. The old settings, with numbers and durations multiplied by one factor.
-//! 3. The old settings with one value changed. This is for an algorithm that draws no settings, whose flags would never vary otherwise.
+//! 3. The old settings with one value changed. This is for an algorithm that draws no settings, whose flags
+//!    would never vary otherwise.
 //! 4. One of the `alternatives` that the algorithm declares, for what the other sources cannot vary.
 use std::{cmp::Ordering, collections::BTreeSet, time::Duration};
 
@@ -26,7 +27,8 @@ use crate::{
 
 mod isolated;
 
-/// The key of this module's random stream, among those that draw a seed's configuration (`Site::Swarm`). `draw.rs` has the other keys.
+/// The key of this module's random stream, among those that draw a seed's configuration (`Site::Swarm`).
+/// `draw.rs` has the other keys.
 const MIXED_KEY: u64 = 1_011;
 
 /// The settings of this many other seeds are tried.
@@ -35,7 +37,8 @@ const OTHER_SEEDS: usize = 48;
 /// A node may change its values in this many boots, and keeps them afterwards.
 const DRAWN_BOOTS: usize = 6;
 
-/// Returns the mixed run for this share of the seeds, unless no setting can differ. `overrides` has the settings that the user chose.
+/// Returns the mixed run for this share of the seeds, unless no setting can differ. `overrides` has the
+/// settings that the user chose.
 pub(crate) fn mixed_run(
     algorithm: &Subject,
     base_run: &Config,
@@ -58,7 +61,8 @@ pub(crate) fn mixed_run(
     let search = SettingsSearch { algorithm, base_run, overrides, old: &old };
     // In an isolating run, one node is cut off while all others restart with other values.
     let isolates = draws.chance(0.4) && isolated::is_allowed(base_run, faults, overrides);
-    // The node that is cut off must trust its settings for longer than the others need to replace it, which takes a large factor.
+    // The node that is cut off must trust its settings for longer than the others need to replace it, which
+    // takes a large factor.
     let factor = if isolates { 8 } else { one_of(draws, &[2, 4]) };
     // The user may have given the new values with `mixed.node.SETTING=VALUE`.
     let has_user_values = base_run.new_values().next().is_some();
@@ -103,7 +107,8 @@ fn skip_liveness_check(config: &mut Config) {
     config.liveness.operations = 0;
 }
 
-/// Starts some nodes with the new values, because many runs have no restart. A restart then changes a node's values in either direction.
+/// Starts some nodes with the new values, because many runs have no restart. A restart then changes a node's
+/// values in either direction.
 fn draw_boots(config: &mut Config, draws: &mut Draws) {
     let mut nodes: Vec<NodeId> = (1..=config.nodes).map(NodeId).collect();
     draws.shuffle(&mut nodes);
@@ -115,9 +120,10 @@ fn draw_boots(config: &mut Config, draws: &mut Draws) {
     }
 }
 
-/// Returns whether a correct cluster may stall, as when one node's heartbeats are too rare for another's timeout. Any changed duration
-/// counts. Plain numbers may be times too: if a heartbeat of 1 tick and a timeout of 5 become 4 and 20, a new heartbeat meets an old
-/// timeout with a margin of less than a factor of two.
+/// Returns whether a correct cluster may stall, as when one node's heartbeats are too rare for another's
+/// timeout. Any changed duration counts. Plain numbers may be times too: if a heartbeat of 1 tick and a
+/// timeout of 5 become 4 and 20, a new heartbeat meets an old timeout with a margin of less than a factor of
+/// two.
 fn may_prevent_progress(changed: &[Difference<'_>]) -> bool {
     // `in_settings` lists the durations within a JSON value, each as a range.
     let has_duration = |value| !durations::in_settings(value).is_empty();
@@ -148,7 +154,8 @@ impl SettingsSearch<'_> {
         })
     }
 
-    /// Picks one of the algorithm's own alternatives. This takes one in four mixed runs of settings that have any.
+    /// Picks one of the algorithm's own alternatives. This takes one in four mixed runs of settings that have
+    /// any.
     fn with_an_alternative(&self) -> Option<Config> {
         let mixing_rules = &self.algorithm.table().mixing;
         let draws = &mut Draws::new(self.base_run.seed, Site::Swarm, MIXED_KEY, 2);
@@ -171,8 +178,8 @@ impl SettingsSearch<'_> {
         alternatives.iter().find_map(|new| self.with_new_values(new))
     }
 
-    /// Flips a flag, turns an option off, or halves a number that cannot be doubled. This takes one in four mixed runs of an algorithm
-    /// that draws no settings.
+    /// Flips a flag, turns an option off, or halves a number that cannot be doubled. This takes one in four
+    /// mixed runs of an algorithm that draws no settings.
     fn with_one_setting_changed(&self) -> Option<Config> {
         let mixing_rules = &self.algorithm.table().mixing;
         let draws = &mut Draws::new(self.base_run.seed, Site::Swarm, MIXED_KEY, 1);
@@ -204,21 +211,23 @@ impl SettingsSearch<'_> {
         Some(config)
     }
 
-    /// Scales all but the shortest durations, and exempts as few as possible. This helps where a scaled short duration would exceed one
-    /// that must be equal on all nodes.
+    /// Scales all but the shortest durations, and exempts as few as possible. This helps where a scaled short
+    /// duration would exceed one that must be equal on all nodes.
     fn partly_scaled(&self, factor: u32) -> Option<Config> {
         let lengths: BTreeSet<_> =
             durations::in_settings(self.old).into_iter().map(|(_, range)| range.end).collect();
         lengths.into_iter().find_map(|unscaled_up_to| self.scaled(factor, unscaled_up_to))
     }
 
-    /// Multiplies the integers, and the durations above `unscaled_up_to`. Nothing is divided, because a shorter timeout or a smaller
-    /// margin could be wrong for the run's network and clocks.
+    /// Multiplies the integers, and the durations above `unscaled_up_to`. Nothing is divided, because a
+    /// shorter timeout or a smaller margin could be wrong for the run's network and clocks.
     fn scaled(&self, factor: u32, unscaled_up_to: Duration) -> Option<Config> {
         let mixing_rules = &self.algorithm.table().mixing;
-        // The result is an error for invalid settings, and `Ok(false)` if they change the fault model or the properties.
+        // The result is an error for invalid settings, and `Ok(false)` if they change the fault model or the
+        // properties.
         let has_same_model = |new: &Json| (mixing_rules.has_same_model)(self.old, new, self.base_run.nodes);
-        // A value that is invalid alone may be valid with the others. If it is not, the second candidate leaves such numbers out.
+        // A value that is invalid alone may be valid with the others. If it is not, the second candidate
+        // leaves such numbers out.
         let mut all_scaled = self.old.clone();
         let mut valid_alone = self.old.clone();
         for (setting, value) in
@@ -263,7 +272,8 @@ impl SettingsSearch<'_> {
         .ok()
     }
 
-    /// Returns the base run with a change to these settings, or `None` if they equal the old ones or cannot share a cluster with them.
+    /// Returns the base run with a change to these settings, or `None` if they equal the old ones or cannot
+    /// share a cluster with them.
     fn config_changing_to(&self, new: Json) -> Option<Config> {
         let mixing_rules = &self.algorithm.table().mixing;
         let new = self.with_overrides(new)?;
@@ -284,7 +294,8 @@ impl SettingsSearch<'_> {
         for Difference { setting, new, .. } in differences(self.old, new) {
             config.set_new_value(&setting, Some(format_value(new)));
         }
-        // A run stores only the changed values, as text. Applying them to the old settings must give the new ones again.
+        // A run stores only the changed values, as text. Applying them to the old settings must give the new
+        // ones again.
         (mixing_rules.new_settings(&config, self.old).ok()?? == *new).then_some(config)
     }
 }

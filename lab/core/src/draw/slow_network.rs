@@ -1,8 +1,9 @@
 //! Scales a sweep's random timeouts when the user's settings (`Overrides`) make the network slower.
 //!
-//! A sweep draws timeouts that suit a data centre. On a slower network, a correct algorithm could make no progress with them. So all drawn
-//! times are multiplied by one factor, while those that the user chose stay as they are. For example, `network.delay=50ms..100ms` gives
-//! round trips of up to 200 ms, and so a factor of 10.
+//! A sweep draws timeouts that suit a data centre. On a slower network, a correct algorithm could make no
+//! progress with them. So all drawn times are multiplied by one factor, while those that the user chose stay
+//! as they are. For example, `network.delay=50ms..100ms` gives round trips of up to 200 ms, and so a factor
+//! of 10.
 use std::{ops::Range, time::Duration};
 
 use serde_json::Value as Json;
@@ -32,8 +33,8 @@ impl Overrides {
         longest.as_nanos().div_ceil(MAX_ROUND_TRIP.as_nanos()).clamp(1, MAX_FACTOR) as u32
     }
 
-    /// Returns whether the factor also applies to the durations in the nodes' settings. It does not if the algorithm draws none of them or
-    /// the user sets one, because those are then what the user wants to test.
+    /// Returns whether the factor also applies to the durations in the nodes' settings. It does not if the
+    /// algorithm draws none of them or the user sets one, because those are then what the user wants to test.
     pub(crate) fn slows_nodes(&self, algorithm: &Subject) -> bool {
         if self.slowdown() == 1 {
             return false;
@@ -60,14 +61,17 @@ impl Overrides {
     }
 }
 
-/// Multiplies the clients' times. The phases and the faults get longer too, or they would be over before a timeout has noticed them.
+/// Multiplies the clients' times. The phases and the faults get longer too, or they would be over before a
+/// timeout has noticed them.
 pub(super) fn slow_down(config: &mut Config, factor: u32) {
     let Config { safety: fault_phase_length, liveness, client, nemesis, .. } = config;
-    // The fault injector (nemesis) has a schedule for each kind of fault: the pause between two faults, and the length of one.
+    // The fault injector (nemesis) has a schedule for each kind of fault: the pause between two faults, and
+    // the length of one.
     let fault_schedules = nemesis.strikes.values_mut();
     let fault_times = fault_schedules.flat_map(|schedule| [&mut schedule.pause, &mut schedule.lasts]);
     let ranges = fault_times.chain([&mut client.think, &mut client.back_off]);
-    // The last three are the deadline for progress after the faults, the timeout of one attempt, and the timeout of a whole call.
+    // The last three are the deadline for progress after the faults, the timeout of one attempt, and the
+    // timeout of a whole call.
     let times = [fault_phase_length, &mut liveness.within, &mut client.try_for, &mut client.give_up_after];
     for time in ranges.flat_map(|Range { start, end }| [start, end]).chain(times) {
         *time = time.saturating_mul(factor);

@@ -1,7 +1,8 @@
-//! The scope `small`, which `synod check` uses for an algorithm without scopes: a few requests from its workload, and one crash.
+//! The scope `small`, which `synod check` uses for an algorithm without scopes: a few requests from its
+//! workload, and one crash.
 //!
-//! A scope is a bounded configuration for the model checker. This one has no invariants of its own, so `explore_replaying` checks the
-//! simulator's invariants.
+//! A scope is a bounded configuration for the model checker. This one has no invariants of its own, so
+//! `explore_replaying` checks the simulator's invariants.
 use std::mem;
 
 use synod_model_check::{Budget, Counts, Scope};
@@ -61,7 +62,8 @@ fn default_scope<A: Simulated>() -> Scope<A::Node> {
 
 /// Draws two requests for each of three clients. The budget lets one path make only three of these six calls.
 ///
-/// Each request is of another kind than the one before it if possible, because it takes a read to see what a write did.
+/// Each request is of another kind than the one before it if possible, because it takes a read to see what a
+/// write did.
 fn scripts<A: Simulated>() -> Vec<Vec<<A::Node as Node>::Request>> {
     const CANDIDATES: usize = 16;
     let mut previous_kind = None;

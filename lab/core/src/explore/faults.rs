@@ -1,14 +1,16 @@
 //! Gives the model checker the fault model that an algorithm declares for its sweeps.
 //!
-//! The fault model says which nodes never crash (`spared`), how many may be down at once, and how many crashes also lose the node's disk
-//! (`wipes`). The `Scope` has the rest of a check: the cluster, its settings, and a budget such as `crashes=2,timers=1`.
+//! The fault model says which nodes never crash (`spared`), how many may be down at once, and how many
+//! crashes also lose the node's disk (`wipes`). The `Scope` has the rest of a check: the cluster, its
+//! settings, and a budget such as `crashes=2,timers=1`.
 use synod_model_check::{BudgetError, FaultModel, Scope};
 use synod_protocol::NodeId;
 use synod_simulator::Fault;
 
 use crate::{load::WorkloadParams, simulated::Simulated, verdict::algorithm_survives_wipe};
 
-/// Takes the limit `wipes` out of the text of a budget, because a [`Budget`](super::Budget) has no field for it.
+/// Takes the limit `wipes` out of the text of a budget, because a [`Budget`](super::Budget) has no field for
+/// it.
 ///
 /// # Errors
 /// Fails if its value is not a number from 0 to 255.
@@ -36,8 +38,8 @@ pub(crate) fn without_wipes<A: Simulated>(scope: &Scope<A::Node>) -> FaultModel<
     faults
 }
 
-/// Returns the fault model in which `wipes` crashes may lose a disk. It gives the scope that many crashes at least, and the node settings
-/// that the algorithm needs to survive them.
+/// Returns the fault model in which `wipes` crashes may lose a disk. It gives the scope that many crashes at
+/// least, and the node settings that the algorithm needs to survive them.
 ///
 /// # Errors
 /// Fails if the algorithm tolerates no lost disk in this cluster.

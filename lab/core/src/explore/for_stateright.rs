@@ -7,10 +7,11 @@ use synod_protocol::Node;
 use super::{Explored, OptionError, Options, ScopeWithFaults, cluster, invariants, own_scope};
 use crate::simulated::Simulated;
 
-/// Returns one of an algorithm's named scopes as a `stateright::Model`, with the properties that `synod check` tests in it.
+/// Returns one of an algorithm's named scopes as a `stateright::Model`, with the properties that
+/// `synod check` tests in it.
 ///
-/// Its `sometimes` properties are only the coverage goals within the first 2,000 states, because no scope reaches all goals of its
-/// algorithm. [`Cluster::with_always`] and [`Cluster::with_sometimes`] add your own.
+/// Its `sometimes` properties are only the coverage goals within the first 2,000 states, because no scope
+/// reaches all goals of its algorithm. [`Cluster::with_always`] and [`Cluster::with_sometimes`] add your own.
 ///
 /// # Errors
 /// There is no such scope, or the model checker cannot check its nodes.
@@ -20,7 +21,8 @@ pub fn scope_model<A: Explored>(scope: &str) -> Result<Cluster<A::Node, A::Memor
     Ok(model.with_symmetry(A::SYMMETRY).with_reachable_goals(&[]))
 }
 
-/// Serves stateright's Explorer until the process ends. The caller must have checked that the address can be listened at.
+/// Serves stateright's Explorer until the process ends. The caller must have checked that the address can be
+/// listened at.
 ///
 /// # Errors
 /// It fails as [`explore`](super::explore) does.

@@ -1,10 +1,12 @@
-//! Checks the simulator's invariants in the model checker: those without memory on each state, and the others by replaying each path.
+//! Checks the simulator's invariants in the model checker: those without memory on each state, and the others
+//! by replaying each path.
 //!
-//! [`Invariants`] observe the steps of a run, and the model checker emits none. Each path is therefore replayed in an [`UntimedCluster`], which does.
-//! Paths share prefixes, so that cluster is saved at each state of the path, and a state costs only one step.
+//! [`Invariants`] observe the steps of a run, and the model checker emits none. Each path is therefore
+//! replayed in an [`UntimedCluster`], which does. Paths share prefixes, so that cluster is saved at each
+//! state of the path, and a state costs only one step.
 //!
-//! The scope is the configuration under check, and its opening is the fixed steps before the search. `goal` names the coverage goal to
-//! which a path is wanted, or is empty.
+//! The scope is the configuration under check, and its opening is the fixed steps before the search. `goal`
+//! names the coverage goal to which a path is wanted, or is empty.
 use std::cell::RefCell;
 #[cfg(feature = "stateright")]
 use std::{sync::mpsc, thread};
@@ -31,7 +33,8 @@ pub(super) fn with_memory<A: Simulated>() -> Option<Box<dyn Invariants<A::Node>>
     Some(Box::new(simulated::CorrectNodesOnly(invariants)))
 }
 
-/// Adds the names of all invariants to a new model, and those without memory. The others need [`check`] or `with_replays`.
+/// Adds the names of all invariants to a new model, and those without memory. The others need [`check`] or
+/// `with_replays`.
 pub(crate) fn with_stateless<A: Simulated, M: Watch<A::Node>>(model: Model<A::Node, M>) -> Model<A::Node, M> {
     let mut names = simulated::invariant_names::<A>(&model.scope().config);
     let mut stateless = Vec::new();
@@ -43,8 +46,8 @@ pub(crate) fn with_stateless<A: Simulated, M: Watch<A::Node>>(model: Model<A::No
     model.with_invariants(stateless).with_invariant_names(&names)
 }
 
-/// Adds the invariants with memory to a model that stateright will search. An observer cannot move between that search's threads, so
-/// one further thread does all replays. It ends when the model is dropped.
+/// Adds the invariants with memory to a model that stateright will search. An observer cannot move between
+/// that search's threads, so one further thread does all replays. It ends when the model is dropped.
 ///
 /// # Errors
 /// The paths cannot be replayed.
@@ -80,8 +83,8 @@ pub(crate) fn with_replays<A: Simulated, M: Watch<A::Node>>(
     })))
 }
 
-/// Searches a model, and checks the algorithm's invariants with memory. `verdicts` gets `Holds` for each invariant, or the
-/// reason why it was not checked. A violation is part of the returned result.
+/// Searches a model, and checks the algorithm's invariants with memory. `verdicts` gets `Holds` for each
+/// invariant, or the reason why it was not checked. A violation is part of the returned result.
 ///
 /// The model's `Watch` has further invariants, which the model checker tests itself.
 pub(crate) fn check<A: Simulated, M: Watch<A::Node>>(
@@ -96,8 +99,8 @@ pub(crate) fn check<A: Simulated, M: Watch<A::Node>>(
     let Some(invariants) = with_memory::<A>() else {
         return model.check_with_goal_path(goal, engine, threads, limits, progress);
     };
-    // An untimed cluster's clocks differ from the model checker's, so it cannot replay the paths of nodes that read them.
-    // Such nodes declare a bound on the error of their clocks.
+    // An untimed cluster's clocks differ from the model checker's, so it cannot replay the paths of nodes
+    // that read them. Such nodes declare a bound on the error of their clocks.
     if A::Node::clock_bound(&model.scope().config).is_some() {
         return Err(CheckError::InvariantsWithClocks);
     }
@@ -116,8 +119,8 @@ pub(crate) fn check<A: Simulated, M: Watch<A::Node>>(
     searched
 }
 
-/// Tracks whether the search may report an invariant as checked. Some path must have exercised it, for example with a read, and no path
-/// may have switched it off afterwards.
+/// Tracks whether the search may report an invariant as checked. Some path must have exercised it, for
+/// example with a read, and no path may have switched it off afterwards.
 struct InvariantCoverage {
     name: &'static str,
     was_switched_off: bool,
@@ -125,7 +128,8 @@ struct InvariantCoverage {
 }
 
 impl InvariantCoverage {
-    /// Records one step. `before` and `after` are the observer's reasons for not checking the invariant, or `None` while it checks it.
+    /// Records one step. `before` and `after` are the observer's reasons for not checking the invariant, or
+    /// `None` while it checks it.
     fn record_step(&mut self, before: &dyn Fn() -> Option<String>, after: Option<String>) {
         match after {
             _ if self.was_switched_off => {}
@@ -154,7 +158,8 @@ struct Checkpoint<'a, A: Simulated> {
     cluster: ObservedCluster<'a, A>,
     /// The state of the invariants at this point.
     invariants: Box<dyn Invariants<A::Node>>,
-    /// Converts the model checker's actions to the cluster's, and remembers how many calls each client has made.
+    /// Converts the model checker's actions to the cluster's, and remembers how many calls each client has
+    /// made.
     translator: Translator,
 }
 
@@ -193,11 +198,13 @@ impl<'a, A: Simulated> PathReplayer<'a, A> {
         observer: DynObserver<'a, A::Node>,
         random_choices: RandomChoices,
     ) -> ObservedCluster<'a, A> {
-        // The liars are the scope's Byzantine nodes, whose steps `CorrectNodesOnly` hides from the invariants.
+        // The liars are the scope's Byzantine nodes, whose steps `CorrectNodesOnly` hides from the
+        // invariants.
         UntimedCluster::with_liars(scope.nodes, scope.config.clone(), &scope.liars, observer, random_choices)
     }
 
-    /// Resumes after the prefix shared with the previous path. Returns the first violation, with the number of actions up to it.
+    /// Resumes after the prefix shared with the previous path. Returns the first violation, with the number
+    /// of actions up to it.
     fn check_path(
         &mut self,
         shared_prefix: usize,

@@ -1,7 +1,8 @@
-//! Parses the Byzantine nodes (liars) that a user adds to a model check, as in `--budget crashes=1,liars.twins=1`.
+//! Parses the Byzantine nodes (liars) that a user adds to a model check, as in
+//! `--budget crashes=1,liars.twins=1`.
 //!
-//! The result says which nodes run as two copies (twins), and by which rules nodes mutate their messages. A simulator `Config`
-//! serves only to parse and validate the settings.
+//! The result says which nodes run as two copies (twins), and by which rules nodes mutate their messages. A
+//! simulator `Config` serves only to parse and validate the settings.
 use synod_protocol::liars::Liars;
 use synod_simulator::{Config, Draws, Site, Tolerance};
 
@@ -14,9 +15,9 @@ pub(super) fn split(budget: &str) -> (String, Vec<&str>) {
     (others.join(","), settings)
 }
 
-/// Chooses the Byzantine nodes and their behaviour as the settings ask, or returns `default_liars` if there are no settings. `model` says
-/// how the algorithm's nodes can misbehave, and `liars.seed` seeds the choice of each node's mutation rule.
-/// `tolerance` says which failures the cluster is meant to survive.
+/// Chooses the Byzantine nodes and their behaviour as the settings ask, or returns `default_liars` if there
+/// are no settings. `model` says how the algorithm's nodes can misbehave, and `liars.seed` seeds the choice
+/// of each node's mutation rule. `tolerance` says which failures the cluster is meant to survive.
 pub(super) fn plan(
     model: &ByzantineModel,
     default_liars: Liars,
@@ -25,7 +26,8 @@ pub(super) fn plan(
     tolerance: &Tolerance,
 ) -> Result<Liars, String> {
     let mut config = Config { nodes, ..Config::new(0) };
-    // `config.liars` (a `Lying`) holds the user's settings, and its `plan` the concrete liars. The mutator alters messages.
+    // `config.liars` (a `Lying`) holds the user's settings, and its `plan` the concrete liars. The mutator
+    // alters messages.
     config.liars.plan = Liars { mutator: model.mutator, ..default_liars };
     for part in settings {
         match part.trim().split_once('=').ok_or_else(|| format!("{part}: write NAME=VALUE"))? {

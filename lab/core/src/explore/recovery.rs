@@ -1,7 +1,9 @@
-//! Checks that a cluster cannot get stuck: from each quiescent state of the model, it must pass the liveness phase of a sweep.
+//! Checks that a cluster cannot get stuck: from each quiescent state of the model, it must pass the liveness
+//! phase of a sweep.
 //!
-//! The model has no time, and its budget ends every path, so it cannot judge progress itself. The path is replayed in the simulator
-//! instead, where timers then fire in the order of their deadlines and clients retry.
+//! The model has no time, and its budget ends every path, so it cannot judge progress itself. The path is
+//! replayed in the simulator instead, where timers then fire in the order of their deadlines and clients
+//! retry.
 use std::cell::RefCell;
 
 use synod_model_check::{Action, Cluster, Coverage, Replay, Scope, Watch};
@@ -98,7 +100,8 @@ pub(crate) fn unchecked<A: Simulated>(
     unchecked
 }
 
-/// Replays a path to a quiescent state, and continues without faults. Returns the actions and the violation if that fails.
+/// Replays a path to a quiescent state, and continues without faults. Returns the actions and the violation
+/// if that fails.
 #[inline(never)]
 pub(crate) fn dead_end<A: Simulated>(
     scope: &Scope<A::Node>,

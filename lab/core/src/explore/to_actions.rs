@@ -1,8 +1,9 @@
-//! Translates a path of the model checker (`Action`) into a list of the simulator's `untimed::Action`s, which run without a clock. Such a
-//! list can be shrunk, replayed and drawn like any counterexample.
+//! Translates a path of the model checker (`Action`) into a list of the simulator's `untimed::Action`s, which
+//! run without a clock. Such a list can be shrunk, replayed and drawn like any counterexample.
 //!
-//! The model checker's action holds the packet itself. The simulator's has an `Address`: the link, the kind of message, and its age,
-//! which is the number of newer messages of that kind on the link. A `Scope` describes the checked cluster, with each client's requests.
+//! The model checker's action holds the packet itself. The simulator's has an `Address`: the link, the kind
+//! of message, and its age, which is the number of newer messages of that kind on the link. A `Scope`
+//! describes the checked cluster, with each client's requests.
 use std::cell::RefCell;
 
 use synod_model_check::{Action, Content, Packet, Scope, WHOLE_DISK};
@@ -33,8 +34,8 @@ pub(crate) fn counterexample_of<A: Simulated>(
     };
 
     let unshrunk = unshrunk_counterexample(scope, &replayed.actions, replayed.violation.clone());
-    // The path is already short. The shrinker could let a timer overtake a message on a synchronous network (`due`), or shrink the
-    // cluster until it is stuck for another reason.
+    // The path is already short. The shrinker could let a timer overtake a message on a synchronous network
+    // (`due`), or shrink the cluster until it is stuck for another reason.
     if scope.due.is_some() || is_stuck {
         return (unshrunk, true);
     }
@@ -43,7 +44,8 @@ pub(crate) fn counterexample_of<A: Simulated>(
     (shrunk.map_or(unshrunk, |shrunk| shrunk.counterexample), true)
 }
 
-/// Replays a path under the simulator's invariants, which may find its violation a step earlier, or under another name.
+/// Replays a path under the simulator's invariants, which may find its violation a step earlier, or under
+/// another name.
 fn safety_violation<A: Simulated>(
     scope: &Scope<A::Node>,
     path: &[Action<A::Node>],
@@ -97,16 +99,18 @@ fn translate_path<A: Simulated>(
 
 pub(super) fn name_by_age<A: Simulated>(scope: &Scope<A::Node>, actions: &mut [untimed::Action<A::Node>]) {
     let random_choices = untimed::RandomChoices::of(&*actions);
-    // A message has an age only during a run. So `world` boots a fresh cluster, in which `name_by_age` replays and rewrites the actions.
+    // A message has an age only during a run. So `world` boots a fresh cluster, in which `name_by_age`
+    // replays and rewrites the actions.
     let no_observer = RefCell::new(());
     replay_checker::<A>(scope).world(scope.nodes, &no_observer, random_choices).name_by_age(actions);
 }
 
-/// Turns the checker's actions into those of an untimed cluster, one after the other. That cluster numbers its clients in the order
-/// of their first calls.
+/// Turns the checker's actions into those of an untimed cluster, one after the other. That cluster numbers
+/// its clients in the order of their first calls.
 #[derive(Clone, Default)]
 pub(crate) struct Translator {
-    /// For each client, the index of its list of requests in `scope.scripts`, and how many of them it has made.
+    /// For each client, the index of its list of requests in `scope.scripts`, and how many of them it has
+    /// made.
     clients: Vec<(u8, usize)>,
 }
 
@@ -130,7 +134,8 @@ impl Translator {
     ) {
         // Unless the scope models requests in flight, a request reaches its node in the action that makes it.
         let arrives = !scope.requests_travel;
-        // An untimed cluster has other clocks, so a message that may hold a clock reading cannot be matched by content.
+        // An untimed cluster has other clocks, so a message that may hold a clock reading cannot be matched
+        // by content.
         let address = |packet: &Packet<N>| match N::clock_bound(&scope.config) {
             Some(_) => Address::new(packet.from, packet.to, packet.kind()),
             None => address_by_content(packet),
@@ -142,7 +147,8 @@ impl Translator {
                 return self.add(scope, action, actions);
             }
             Action::Start { chosen, opening, .. } => {
-                // The start consists of the random choices of the first boots, and the scope's scripted opening steps.
+                // The start consists of the random choices of the first boots, and the scope's scripted
+                // opening steps.
                 for (node, values) in chosen {
                     actions.push(untimed::Action::ChooseAtStart { node: *node, values: values.clone() });
                 }
@@ -154,7 +160,8 @@ impl Translator {
             }
             Action::Drop { packet } => untimed::Action::Drop(address(packet)),
             Action::Fire { node, timer } => untimed::Action::Fire { node: *node, timer: *timer },
-            // `lose` counts the unsynced records that a crash loses. The simulator has a separate action for a lost disk.
+            // `lose` counts the unsynced records that a crash loses. The simulator has a separate action for
+            // a lost disk.
             Action::Crash { node, lose: WHOLE_DISK, .. } => {
                 actions.push(untimed::Action::Crash { node: *node, lose: 0 });
                 untimed::Action::Wipe { node: *node }

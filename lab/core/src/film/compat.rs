@@ -1,7 +1,8 @@
-//! Text helpers with which the HTML timeline joins the captions of events, such as "DECIDES that c2.1 is committed", into sentences.
+//! Text helpers with which the HTML timeline joins the captions of events, such as "DECIDES that c2.1 is
+//! committed", into sentences.
 //!
-//! An algorithm supplies each caption as a plain string, and that public interface cannot change. So its emphasis and its clauses are
-//! recovered from the text.
+//! An algorithm supplies each caption as a plain string, and that public interface cannot change. So its
+//! emphasis and its clauses are recovered from the text.
 
 /// Removes the capitals with which a caption stands out in a terminal.
 pub(super) fn without_emphasis(caption: &str) -> String {
@@ -13,7 +14,8 @@ pub(super) fn without_emphasis(caption: &str) -> String {
     caption.split(' ').map(unstressed).collect::<Vec<_>>().join(" ")
 }
 
-/// Returns whether `first, and second` is easy to read: the first phrase is a single clause, and neither has an "and" of its own.
+/// Returns whether `first, and second` is easy to read: the first phrase is a single clause, and neither has
+/// an "and" of its own.
 pub(super) fn can_share_sentence(first: &str, second: &str) -> bool {
     !first.contains([',', ':', ';']) && !first.contains(" and ") && !second.contains(" and ")
 }

@@ -7,7 +7,8 @@ use synod_protocol::{ClientId, NodeId};
 
 use crate::key_value::short;
 
-/// Says why a voter's log is ahead of a candidate's. Each log is given by the term and the index of its last entry.
+/// Says why a voter's log is ahead of a candidate's. Each log is given by the term and the index of its last
+/// entry.
 pub fn newer_log((own_term, own_index): (u64, u64), (their_term, their_index): (u64, u64)) -> String {
     let comparison = if own_term == their_term {
         format!("index {own_index} > {their_index}")

@@ -1,9 +1,12 @@
-//! Reconstructs each node's full state in a recorded run, so that the HTML timeline can show its contents, such as its log.
+//! Reconstructs each node's full state in a recorded run, so that the HTML timeline can show its contents,
+//! such as its log.
 //!
-//! A trace has only a summary of the state after each step, the node's `view`. So `Replicas` feeds the recorded inputs to fresh nodes,
-//! and the algorithm's `StateRenderer` draws those as rows. This works for a run of any harness.
+//! A trace has only a summary of the state after each step, the node's `view`. So `Replicas` feeds the
+//! recorded inputs to fresh nodes, and the algorithm's `StateRenderer` draws those as rows. This works for a
+//! run of any harness.
 //!
-//! Where the trace has a gap, the inputs are missing, and `rows_by_resimulation` simulates the run again from its configuration.
+//! Where the trace has a gap, the inputs are missing, and `rows_by_resimulation` simulates the run again from
+//! its configuration.
 use std::{
     cell::RefCell,
     collections::VecDeque,
@@ -25,7 +28,8 @@ use crate::simulated::{Simulated, simulation};
 /// The nodes of a trace, as they are after the steps that were read so far.
 pub(super) struct Replicas<N: Node> {
     pub(super) config: N::Config,
-    /// In a run in which some nodes boot with new settings: those settings, and the run's configuration, which says which boots use them.
+    /// In a run in which some nodes boot with new settings: those settings, and the run's configuration,
+    /// which says which boots use them.
     changed_settings: Option<(N::Config, Config)>,
     renderer: Box<dyn StateRenderer<N>>,
     /// The nodes, indexed by id. Index 0 is unused.
@@ -53,8 +57,8 @@ struct Replica<N: Node> {
     next_choices: Vec<u32>,
 }
 
-/// Accepts every signature, because no trace has the keys of real nodes. If the real node refused a signature, the copy diverges from the
-/// recorded view and shows no rows.
+/// Accepts every signature, because no trace has the keys of real nodes. If the real node refused a
+/// signature, the copy diverges from the recorded view and shows no rows.
 #[derive(Debug)]
 struct AcceptAllKeys;
 
@@ -110,11 +114,12 @@ impl<N: Node> Replicas<N> {
         }
     }
 
-    /// Takes the step at its node, and returns the node's rows after it. There are no rows if the node does not reach the recorded view: a
-    /// wrong log would mislead more than none.
+    /// Takes the step at its node, and returns the node's rows after it. There are no rows if the node does
+    /// not reach the recorded view: a wrong log would mislead more than none.
     pub(super) fn step(&mut self, id: NodeId, step: &Step<'_, N>) -> Vec<Row> {
-        // All nodes of an untimed run boot at its start, so an id that appears later belongs to a replaced disk that boots again.
-        // This process runs as a twin: a second copy of its node, with the same identity.
+        // All nodes of an untimed run boot at its start, so an id that appears later belongs to a replaced
+        // disk that boots again. This process runs as a twin: a second copy of its node, with the same
+        // identity.
         if self.is_untimed
             && self.replicas.len() == id.0 as usize
             && let Some((node, replica)) = self.replaced.take()
@@ -178,7 +183,8 @@ impl<N: Node> Replicas<N> {
     }
 }
 
-/// Simulates a run again, and passes the nodes' rows at these moments to `on_rows`. It stops if the run diverges from the trace.
+/// Simulates a run again, and passes the nodes' rows at these moments to `on_rows`. It stops if the run
+/// diverges from the trace.
 pub(super) fn rows_by_resimulation<A: Simulated>(
     config: &Config,
     node_config: <A::Node as Node>::Config,
@@ -193,7 +199,8 @@ pub(super) fn rows_by_resimulation<A: Simulated>(
     }
 }
 
-/// Renders a node at each of `moments`, which name a step and a node, and passes the moment's index and the rows to `on_rows`.
+/// Renders a node at each of `moments`, which name a step and a node, and passes the moment's index and the
+/// rows to `on_rows`.
 struct RowCollector<'a, N: Node> {
     renderer: Box<dyn StateRenderer<N>>,
     moments: &'a [Moment],

@@ -1,7 +1,8 @@
 //! Describes the events of a step in whole sentences, for students.
 //!
-//! An algorithm's `Captions` are terse, because they must fit a column of a terminal, and lesson files quote them. `in_sentences` adds a
-//! longer phrase for each event, and `join` makes sentences of the phrases of one step:
+//! An algorithm's `Captions` are terse, because they must fit a column of a terminal, and lesson files quote
+//! them. `in_sentences` adds a longer phrase for each event, and `join` makes sentences of the phrases of one
+//! step:
 //!
 //! ```text
 //! caption    LEADS TERM 2
@@ -19,7 +20,8 @@ use super::{
 /// A step with more phrases than these would fill the screen.
 const MAX_PHRASES: usize = 6;
 
-/// Returns the phrase of an event, or `None` if its caption is a good phrase already. An empty phrase leaves the event out.
+/// Returns the phrase of an event, or `None` if its caption is a good phrase already. An empty phrase leaves
+/// the event out.
 type Phrase<N> = fn(&Step<'_, N>, &<N as Node>::Event) -> Option<String>;
 
 /// Adds phrases to an algorithm's captions.

@@ -1,8 +1,10 @@
-//! Tests that diagrams, the HTML timeline, the summary and OpenTelemetry traces all follow from `Simulated::describe`.
+//! Tests that diagrams, the HTML timeline, the summary and OpenTelemetry traces all follow from
+//! `Simulated::describe`.
 //!
-//! The fixture is a made-up election (`EVENTS`): n1 becomes a candidate in term 4, refuses n2 its vote, wins with the vote of n3, sends a
-//! heartbeat, and steps down. `describe` returns a `Note` for each event, with its text, its meaning for the election, and its
-//! importance. The summary always has `major` notes, and `detail` notes only if it is verbose. Only diagrams show `routine` notes.
+//! The fixture is a made-up election (`EVENTS`): n1 becomes a candidate in term 4, refuses n2 its vote, wins
+//! with the vote of n3, sends a heartbeat, and steps down. `describe` returns a `Note` for each event, with
+//! its text, its meaning for the election, and its importance. The summary always has `major` notes, and
+//! `detail` notes only if it is verbose. Only diagrams show `routine` notes.
 use std::borrow::Cow;
 
 use serde::{Deserialize, Serialize};
@@ -181,7 +183,8 @@ fn a_summary_has_the_important_events_and_who_elected_the_leader() {
 
 #[test]
 fn traces_have_refused_votes_and_changes_of_role() {
-    // The narrator names OpenTelemetry spans. `verdict` gives a node's reply to a request, and `turn` its change of role.
+    // The narrator names OpenTelemetry spans. `verdict` gives a node's reply to a request, and `turn` its
+    // change of role.
     let mut narrator = WithNotes::narrator();
     let node = NodeId(1);
     assert_eq!(narrator.verdict(node, &ElectionEvent::Refused), Some(Verdict::no("voted for n1")));

@@ -1,7 +1,9 @@
-//! Stores newer settings of a run in `Config::load`, the map of strings that otherwise holds the workload's parameters.
+//! Stores newer settings of a run in `Config::load`, the map of strings that otherwise holds the workload's
+//! parameters.
 //!
-//! They belong in fields of their own, but the released `Config` cannot gain a field, and an algorithm's `Simulated::drawn_load` can
-//! return only this map. The functions here hide the keys and their text from the rest of the lab.
+//! They belong in fields of their own, but the released `Config` cannot gain a field, and an algorithm's
+//! `Simulated::drawn_load` can return only this map. The functions here hide the keys and their text from the
+//! rest of the lab.
 use synod_simulator::Config;
 
 use super::{MIXED_PREFIX, WorkloadParams};
@@ -22,7 +24,8 @@ pub fn require_progress_under_load(params: &mut WorkloadParams) {
     params.insert(LIVENESS_PROMISE.to_owned(), UNDER_LOAD.to_owned());
 }
 
-/// Takes the size of the cluster out of the parameters that were drawn for a seed, if the algorithm chose one.
+/// Takes the size of the cluster out of the parameters that were drawn for a seed, if the algorithm chose
+/// one.
 pub(crate) fn take_size(params: &mut WorkloadParams) -> Option<u32> {
     params.remove(CLUSTER_SIZE)?.parse().ok()
 }
@@ -49,7 +52,8 @@ pub(crate) fn clear_mixing(config: &mut Config) {
     config.load.retain(|name, _| !name.starts_with(MIXED_PREFIX));
 }
 
-/// Overrides one of the algorithm's thresholds: a size at which a node takes another path, such as sending its state in pieces.
+/// Overrides one of the algorithm's thresholds: a size at which a node takes another path, such as sending
+/// its state in pieces.
 pub(crate) fn set_threshold(params: &mut WorkloadParams, name: &str, value: usize) {
     params.insert(format!("threshold.{name}"), value.to_string());
 }
@@ -64,7 +68,8 @@ pub(crate) fn without_overtime(config: &Config) -> Option<Config> {
     Some(short)
 }
 
-/// Gives a run the overtime of the original again. The text is copied, so that a replay file has the user's spelling.
+/// Gives a run the overtime of the original again. The text is copied, so that a replay file has the user's
+/// spelling.
 pub(crate) fn restore_overtime(config: &mut Config, original: &Config) -> Option<()> {
     config.set_knob(OVERTIME, original.load.get(OVERTIME).map_or("default", String::as_str)).ok()
 }

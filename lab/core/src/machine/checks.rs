@@ -1,7 +1,7 @@
 //! Checks what the algorithms and real nodes assume of a state machine.
 //!
-//! A wrong `restore` shows in a run only after a restart from a snapshot, and a simulated message is never encoded. So these checks try
-//! each assumption directly, on the commands and states that the run reaches.
+//! A wrong `restore` shows in a run only after a restart from a snapshot, and a simulated message is never
+//! encoded. So these checks try each assumption directly, on the commands and states that the run reaches.
 use std::{
     collections::VecDeque,
     fmt::Debug,
@@ -22,16 +22,19 @@ const RESTORE: &str = "Restore Undoes Snapshot";
 const BEHAVES_AS_DECLARED: &str = "Commands Behave As Declared";
 pub(super) const PROPERTIES: [&str; 3] = [ENCODING, RESTORE, BEHAVES_AS_DECLARED];
 
-/// Checks that copy the state are sampled: they run the first `SAMPLE_INTERVAL` times, and then once in every `SAMPLE_INTERVAL`.
+/// Checks that copy the state are sampled: they run the first `SAMPLE_INTERVAL` times, and then once in every
+/// `SAMPLE_INTERVAL`.
 const SAMPLE_INTERVAL: u64 = 32;
 /// Each command is tested against this many earlier ones, if the machine says that they do not interfere.
 const RECENT_COMMANDS: usize = 8;
-/// `commands_after` counts as endless if resuming it after each command yields this many more commands than a single pass does.
+/// `commands_after` counts as endless if resuming it after each command yields this many more commands than a
+/// single pass does.
 const MAX_EXTRA_COMMANDS: usize = 1_000;
 /// A message quotes this many characters of a value.
 const MAX_QUOTED: usize = 200;
 
-/// Appends the names of these checks to those of an algorithm. `N` is the length of the result. Released code may call this.
+/// Appends the names of these checks to those of an algorithm. `N` is the length of the result. Released code
+/// may call this.
 pub const fn with_machine_properties<const N: usize>(algorithm: &[&'static str]) -> [&'static str; N] {
     let mut all = [""; N];
     let (first, rest) = all.split_at_mut(algorithm.len());
@@ -53,7 +56,8 @@ pub struct MachineChecks<M: StateMachine> {
 }
 
 impl<M: StateMachine> MachineChecks<M> {
-    /// `check_stored` is [`check_snapshot`], [`check_state`], or nothing if the algorithm checks its snapshots itself.
+    /// `check_stored` is [`check_snapshot`], [`check_state`], or nothing if the algorithm checks its
+    /// snapshots itself.
     pub fn new(check_stored: fn(&M) -> Result<(), String>) -> Self {
         MachineChecks { check_stored, recent: VecDeque::new(), reads: 0, independent_pairs: 0, answers: 0 }
     }
@@ -182,8 +186,8 @@ fn check_write_snapshot<M: StateMachine>(state: &M) -> Result<(), String> {
         .ok_or_else(|| format!("`write_snapshot` differs from `snapshot` for {}", quoted(state)))
 }
 
-/// Checks that the commands from `commands_after` rebuild the state. A large state is transferred as chunks of these commands, and a chunk
-/// may end anywhere, so this check resumes the iteration after every command.
+/// Checks that the commands from `commands_after` rebuild the state. A large state is transferred as chunks
+/// of these commands, and a chunk may end anywhere, so this check resumes the iteration after every command.
 fn check_chunked_transfer<M: StateMachine>(state: &M) -> Result<(), String> {
     let Some(size) = state.size() else { return Ok(()) };
     let max_commands =

@@ -1,4 +1,5 @@
-//! Checks the rules of a user's application, [`Workload::INVARIANTS`], and lists them among the algorithm's properties.
+//! Checks the rules of a user's application, [`Workload::INVARIANTS`], and lists them among the algorithm's
+//! properties.
 use std::{
     collections::BTreeMap,
     panic::{AssertUnwindSafe, catch_unwind},
@@ -10,7 +11,8 @@ use super::{Workload, checks};
 
 const MAX_INVARIANTS: usize = 64;
 
-/// The names of the properties of an algorithm, of every state machine, and of one application. They are joined at compile time.
+/// The names of the properties of an algorithm, of every state machine, and of one application. They are
+/// joined at compile time.
 #[derive(Debug)]
 pub struct PropertyNames {
     names: [&'static str; 2 * MAX_INVARIANTS],

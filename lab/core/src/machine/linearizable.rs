@@ -1,7 +1,9 @@
-//! Checks that the clients' history of a user's replicated state machine is linearizable. The machine is its own sequential
-//! specification: the checker searches for an order of the commands in which one copy of it returns the observed outputs.
+//! Checks that the clients' history of a user's replicated state machine is linearizable. The machine is its
+//! own sequential specification: the checker searches for an order of the commands in which one copy of it
+//! returns the observed outputs.
 //!
-//! A `Replica` is a node that replicates such a machine. `command_in` and `output_in` extract the machine's part of a request or response.
+//! A `Replica` is a node that replicates such a machine. `command_in` and `output_in` extract the machine's
+//! part of a request or response.
 use std::{
     marker::PhantomData,
     panic::{AssertUnwindSafe, catch_unwind},
@@ -17,12 +19,13 @@ use crate::{Promise, promise::Judged, readable};
 /// Each step copies the state, so the search gives up sooner than one over a register.
 const MAX_STEPS: u64 = 200_000;
 
-/// Returns the consistency guarantee that is checked after each run: one copy of the machine, given the commands in an order that agrees
-/// with real time, would return the same outputs.
+/// Returns the consistency guarantee that is checked after each run: one copy of the machine, given the
+/// commands in an order that agrees with real time, would return the same outputs.
 pub fn linearizable<N: Replica>() -> Promise<N> {
     let name = "linearizability";
     let property = "Linearizability";
-    // `own` builds a guarantee with a custom checker. The closure formats a call as a line of the history's file.
+    // `own` builds a guarantee with a custom checker. The closure formats a call as a line of the history's
+    // file.
     Promise::own(name, property, check_history::<N>, |call| {
         let returned = call.returned.as_ref();
         serde_json::json!({
@@ -35,10 +38,11 @@ pub fn linearizable<N: Replica>() -> Promise<N> {
     })
 }
 
-/// Returns `Kept` if the calls are linearizable, and `Broken` if they are not or the machine panics. Requests that carry no command of
-/// the machine are left out.
+/// Returns `Kept` if the calls are linearizable, and `Broken` if they are not or the machine panics. Requests
+/// that carry no command of the machine are left out.
 fn check_history<N: Replica>(calls: &[&ClientCall<N>]) -> Judged {
-    // A call without an output stays open while its client goes on, so each call counts as a client of its own.
+    // A call without an output stays open while its client goes on, so each call counts as a client of its
+    // own.
     let to_checker_call = |(client, call): (u64, &&ClientCall<N>)| {
         let returned =
             call.returned.as_ref().and_then(|(at, response)| Some((at.0, N::output_in(response)?.clone())));
@@ -62,7 +66,8 @@ fn check_history<N: Replica>(calls: &[&ClientCall<N>]) -> Judged {
 
 /// Adapts a state machine to the linearizability checker.
 struct SequentialSpec<M> {
-    /// Describes the first panic of `apply`. The search tries only orders that a cluster could have chosen too.
+    /// Describes the first panic of `apply`. The search tries only orders that a cluster could have chosen
+    /// too.
     panic: OnceLock<String>,
     machine: PhantomData<M>,
 }

@@ -1,4 +1,5 @@
-//! Joins the names of a state machine and an algorithm at compile time, because `Algorithm::NAME` is a constant.
+//! Joins the names of a state machine and an algorithm at compile time, because `Algorithm::NAME` is a
+//! constant.
 use super::Workload;
 
 const MAX_BYTES: usize = 64;

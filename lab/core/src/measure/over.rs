@@ -3,7 +3,8 @@ use std::str::FromStr;
 
 /// A setting with a list of values, such as `nodes=3,5,7`, `node.fanout=1..4` or `network.loss=0%,10%`.
 ///
-/// `A..B` between two whole numbers stands for all of them, including B. Any other value stays as it is, so `1ms..5ms` is one value.
+/// `A..B` between two whole numbers stands for all of them, including B. Any other value stays as it is, so
+/// `1ms..5ms` is one value.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Over {
     /// A name that `--set` takes.

@@ -1,4 +1,5 @@
-//! The result of `synod measure`, as text, CSV and JSON. The command runs the same seeds for each value of one setting (`plan.over`).
+//! The result of `synod measure`, as text, CSV and JSON. The command runs the same seeds for each value of
+//! one setting (`plan.over`).
 use std::fmt;
 
 use serde_json::{Map, Value as Json, json};
@@ -37,7 +38,8 @@ pub struct Row {
 
 impl Table {
     pub(super) fn new(algorithm: &'static str, plan: &Plan, rows: Vec<Row>) -> Table {
-        // Every algorithm has `COLUMNS`, and its own columns follow. The bytes of messages are measured only if the plan asks for them.
+        // Every algorithm has `COLUMNS`, and its own columns follow. The bytes of messages are measured only
+        // if the plan asks for them.
         let mut columns = COLUMNS.to_vec();
         columns.retain(|name| plan.bytes || *name != "bytes");
         for name in rows.iter().flat_map(|row| row.readings.names()) {

@@ -37,10 +37,12 @@ pub struct Timeline {
     pub undecided: Vec<u64>,
 }
 
-/// Makes the run of each seed of a plan, and calls `progress` after each. The setting that the plan would vary is ignored.
+/// Makes the run of each seed of a plan, and calls `progress` after each. The setting that the plan would
+/// vary is ignored.
 ///
 /// # Errors
-/// Fails if there are no seeds or too many, a seed's configuration is invalid, or the runs differ too much in length to share rows.
+/// Fails if there are no seeds or too many, a seed's configuration is invalid, or the runs differ too much in
+/// length to share rows.
 pub fn over_time(
     algorithm: &'static str,
     plan: &Plan,
@@ -70,8 +72,8 @@ struct Sample {
     is_undecided: bool,
 }
 
-/// Reduces a run to its sample. A violated invariant takes precedence over a broken consistency guarantee (`promise`), and that over a
-/// lack of progress after the faults.
+/// Reduces a run to its sample. A violated invariant takes precedence over a broken consistency guarantee
+/// (`promise`), and that over a lack of progress after the faults.
 fn sample_of(run: Run) -> Sample {
     let liveness_message = &run.after_the_heal;
     let stalled = run.liveness.is_stuck().then(|| Violation::new(LIVENESS, liveness_message));
@@ -92,7 +94,8 @@ fn sample_of(run: Run) -> Sample {
 }
 
 impl Timeline {
-    /// Records the verdict of a run, and adds its counts to the averages. A run with a violation adds them only if `keeps_violated`.
+    /// Records the verdict of a run, and adds its counts to the averages. A run with a violation adds them
+    /// only if `keeps_violated`.
     fn add(&mut self, seed: u64, sample: Sample, keeps_violated: bool) -> Result<(), String> {
         let Sample { series, violation, is_undecided } = sample;
         // All runs need rows of the same length. The length is 0 until the first run is merged.

@@ -1,12 +1,13 @@
-//! Checks a history against a consistency guarantee (a `Promise`) that [expects some anomalies](crate::Promise::expecting), as that of a
-//! saga does. Expected anomalies are counted, and any other one fails the run.
+//! Checks a history against a consistency guarantee (a `Promise`) that [expects some
+//! anomalies](crate::Promise::expecting), as that of a saga does. Expected anomalies are counted, and any
+//! other one fails the run.
 //!
-//! The isolation checker reports one anomaly of each kind. To count them, this module removes a transaction of the reported anomaly
-//! from the history and checks again, until no anomaly is left. That also uncovers anomalies which an expected one had hidden,
-//! unless they need a removed transaction.
+//! The isolation checker reports one anomaly of each kind. To count them, this module removes a transaction
+//! of the reported anomaly from the history and checks again, until no anomaly is left. That also uncovers
+//! anomalies which an expected one had hidden, unless they need a removed transaction.
 //!
-//! Transactions append to lists and read them, and anomalies have Adya's names: G0 is a write cycle, and G1a is a read of an aborted
-//! write.
+//! Transactions append to lists and read them, and anomalies have Adya's names: G0 is a write cycle, and G1a
+//! is a read of an aborted write.
 use std::collections::{BTreeMap, HashSet};
 
 use synod_linearizability::transactions::{
@@ -59,8 +60,8 @@ impl Anomalies {
     }
 }
 
-/// Checks a history. The promise is kept if all anomalies are `expected`. Unless the history has transactions, the only anomaly is a
-/// violation of `property`.
+/// Checks a history. The promise is kept if all anomalies are `expected`. Unless the history has
+/// transactions, the only anomaly is a violation of `property`.
 pub(crate) fn judge(
     history: &History,
     property: &str,
@@ -87,7 +88,8 @@ pub(crate) fn judge(
                 )),
             }
         }
-        // The history has no transactions, and the violation of `property` is expected. It counts once for the run.
+        // The history has no transactions, and the violation of `property` is expected. It counts once for
+        // the run.
         (_, Some(count)) => {
             *count = 1;
             Judged::Kept(format!("only expected anomalies: {}", found.counts_as_text()))
@@ -106,7 +108,8 @@ pub(crate) fn with_verdict(history: &History, result: Judged) -> Result<History,
     Ok(History::Own(result, lines.map_err(|error| error.to_string())?))
 }
 
-/// Counts the anomalies that an isolation model forbids. The keys of `counts` are the names of the expected ones.
+/// Counts the anomalies that an isolation model forbids. The keys of `counts` are the names of the expected
+/// ones.
 struct AnomalyCounter<'a> {
     model: Model,
     counts: &'a mut BTreeMap<&'static str, u64>,
@@ -122,15 +125,16 @@ impl AnomalyCounter<'_> {
             let anomaly =
                 counter.anomalies(part).into_iter().find(|it| counter.expected_name(it.kind).is_none())?;
             let numbers: Vec<_> = anomaly.transactions.iter().map(|it| format!("T{}", part[*it].0)).collect();
-            // The checker's explanation numbers transactions within the part, so it can be quoted only if the part is the whole history.
+            // The checker's explanation numbers transactions within the part, so it can be quoted only if the
+            // part is the whole history.
             Some(match part.len() == history.len() {
                 true => format!("{}: {}", anomaly.kind, anomaly.explanation.join("; ")),
                 false => format!("{} among {}, behind expected anomalies", anomaly.kind, numbers.join(", ")),
             })
         };
         let mut all: SubHistory = history.transactions().iter().cloned().enumerate().collect();
-        // An aborted read can hide the order of its list, and so any cycle through that list. Those cycles are sought before the
-        // counting, which may remove one of their transactions for another anomaly.
+        // An aborted read can hide the order of its list, and so any cycle through that list. Those cycles
+        // are sought before the counting, which may remove one of their transactions for another anomaly.
         let without_aborted = || restricted_to(&all, &|number| all[number].1.status != Status::Aborted);
         let message = first_unexpected(self, &all).or_else(|| first_unexpected(self, &without_aborted()));
         message.or_else(|| {
@@ -139,8 +143,8 @@ impl AnomalyCounter<'_> {
         })
     }
 
-    /// Removes and counts one transaction for each expected anomaly. Each half is cleaned first, so that only the few anomalies
-    /// across the middle cost a check of the whole part.
+    /// Removes and counts one transaction for each expected anomaly. Each half is cleaned first, so that only
+    /// the few anomalies across the middle cost a check of the whole part.
     fn remove_expected(&mut self, part: &mut SubHistory) {
         if part.len() > MAX_UNSPLIT {
             let (middle, _) = part[part.len() / 2];
@@ -161,8 +165,8 @@ impl AnomalyCounter<'_> {
         }
     }
 
-    /// Returns an expected anomaly and the index of the transaction to remove. Aborted reads come first, and their writer is removed,
-    /// because an element that vanishes also looks like other anomalies.
+    /// Returns an expected anomaly and the index of the transaction to remove. Aborted reads come first, and
+    /// their writer is removed, because an element that vanishes also looks like other anomalies.
     fn next_expected(&self, part: &SubHistory) -> Option<(&'static str, usize)> {
         let mut anomalies = self.anomalies(part);
         anomalies.sort_by_key(|anomaly| anomaly.kind != AnomalyKind::G1a);

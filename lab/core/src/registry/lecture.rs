@@ -1,4 +1,5 @@
-//! The small run of `synod run --lecture`: few nodes, few calls, and one fault whose consequences a class can follow.
+//! The small run of `synod run --lecture`: few nodes, few calls, and one fault whose consequences a class can
+//! follow.
 //!
 //! The algorithm's fault-injection script, `Simulated::LECTURE`, may override the sizes below.
 use std::time::Duration;

@@ -1,7 +1,8 @@
-//! Builds a [`Subject`], the table of constants and function pointers that stands for an algorithm `A` without its type.
+//! Builds a [`Subject`], the table of constants and function pointers that stands for an algorithm `A`
+//! without its type.
 //!
-//! The rest of the lab calls an algorithm only through these functions, so it is compiled once. They take the nodes'
-//! configuration as JSON.
+//! The rest of the lab calls an algorithm only through these functions, so it is compiled once. They take the
+//! nodes' configuration as JSON.
 use std::any::type_name;
 
 use synod_protocol::Node;
@@ -50,14 +51,16 @@ impl AlgorithmTable {
 impl Subject {
     /// Erases the type of an algorithm.
     pub const fn of<A: Simulated>() -> Subject {
-        // The public fields of `Subject` must keep their signatures, so these closures adapt newer functions to them. `seed` makes a seed's
-        // timed run, `moves` makes its untimed runs, and `stage` plays actions for the debugger.
+        // The public fields of `Subject` must keep their signatures, so these closures adapt newer functions
+        // to them. `seed` makes a seed's timed run, `moves` makes its untimed runs, and `stage` plays actions
+        // for the debugger.
         let adapters = Views {
             // `seed_view` moves the verdicts of the properties into the tally of coverage goals.
             seed: |config, node_config| compat::seed_view(timed_run::<A>(config, node_config)),
             // This signature has no progress callback, so `report_from_view` finds one in a thread-local.
             moves: |config| untimed_runs::violation::<A>(config, &mut compat::report_from_view),
-            // `stage_view` calls `convert_steps` if it is asked for the first steps of a timed run, and `play` otherwise.
+            // `stage_view` calls `convert_steps` if it is asked for the first steps of a timed run, and
+            // `play` otherwise.
             stage: |run, auto_steps, trace| {
                 compat::stage_view(stage::play::<A>, convert_steps::<A>, run, auto_steps, trace)
             },
@@ -67,20 +70,21 @@ impl Subject {
         Subject {
             name: A::NAME,
             path: type_name::<A>,
-            // The next four fields give the algorithm's kinds of fault, its smallest cluster, its time to recover after the faults end,
-            // and the failures that it tolerates.
+            // The next four fields give the algorithm's kinds of fault, its smallest cluster, its time to
+            // recover after the faults end, and the failures that it tolerates.
             faults: A::FAULTS,
             least_nodes: A::LEAST_NODES,
             serves_within: A::SERVES_WITHIN,
             tolerance: A::tolerance_under,
-            // Despite its released name, this field holds the whole private part of a `Subject`. The last argument is the reason to skip
-            // untimed runs, if the algorithm relies on its timers or tolerates no partition.
+            // Despite its released name, this field holds the whole private part of a `Subject`. The last
+            // argument is the reason to skip untimed runs, if the algorithm relies on its timers or tolerates
+            // no partition.
             liars: Traits::new(AlgorithmTable::of::<A>(), adapters, why_only_timed::<A>()),
             // Validate the workload's parameters, and draw random ones for a seed.
             check_load: |params| A::load(params).map(drop),
             drawn_load: |nodes, draws| {
-                // Some seeds lower the node's size thresholds, so that a short run reaches them. The built-in algorithms draw those of
-                // their snapshots themselves.
+                // Some seeds lower the node's size thresholds, so that a short run reaches them. The built-in
+                // algorithms draw those of their snapshots themselves.
                 let is_drawn = |(name, _): &(&str, usize)| !(A::IS_BUILT_IN && name.starts_with("snapshot_"));
                 let thresholds =
                     Vec::from_iter(<A::Node as Node>::THRESHOLDS.iter().copied().filter(is_drawn));
@@ -97,7 +101,8 @@ impl Subject {
                     new_size,
                 ))
             },
-            // The next two closures check that a node configuration parses, and that it suits a cluster of this size.
+            // The next two closures check that a node configuration parses, and that it suits a cluster of
+            // this size.
             read_node: |node_config| try_node_config_from_json::<A>(node_config).map(drop),
             validate: |node_config, nodes| A::validate(&try_node_config_from_json::<A>(node_config)?, nodes),
             // This closure returns how many nodes must be up to serve, if the configuration decides that.

@@ -1,7 +1,9 @@
-//! Converts a key–value store from a backup to the puts that rebuild it. Raft, Multi-Paxos and the chains share this code.
+//! Converts a key–value store from a backup to the puts that rebuild it. Raft, Multi-Paxos and the chains
+//! share this code.
 //!
-//! A backup is restored by writing these puts as the first log records of a new cluster. Keys of the key–value store are numbers, and a
-//! key may also have a textual name, which counts towards the store's size limit.
+//! A backup is restored by writing these puts as the first log records of a new cluster. Keys of the
+//! key–value store are numbers, and a key may also have a textual name, which counts towards the store's size
+//! limit.
 use std::hash::{Hash, Hasher};
 
 use serde::Serialize;
@@ -18,15 +20,16 @@ const RECORD_BYTES: usize = 1 << 20;
 /// Puts with their numbers, which count from 1. A put's number is also its index in the new log.
 pub type Batch = Vec<(u64, Command)>;
 
-/// An algorithm's function that seeds the log of a new node. It takes the nodes' settings, the node's id and the batches of puts, and
-/// writes them as that node's first records.
+/// An algorithm's function that seeds the log of a new node. It takes the nodes' settings, the node's id and
+/// the batches of puts, and writes them as that node's first records.
 pub type WriteFirstRecords = fn(&Json, NodeId, &mut dyn Iterator<Item = Batch>, &mut FirstRecords<'_>);
 
-/// Prepares the restore of a recovered store: the result has its size and digest, and a closure that passes its puts to `write_records`.
-/// `log_position` tells an operator how far the old log went, as in `term 3, entry 120`.
+/// Prepares the restore of a recovered store: the result has its size and digest, and a closure that passes
+/// its puts to `write_records`. `log_position` tells an operator how far the old log went, as in
+/// `term 3, entry 120`.
 pub fn salvaged(store: &Store, log_position: String, write_records: WriteFirstRecords) -> SalvagedData {
-    // A store that was written by a version without names may exceed the size limit. Named puts would then be refused, so it is restored
-    // with plain ones.
+    // A store that was written by a version without names may exceed the size limit. Named puts would then be
+    // refused, so it is restored with plain ones.
     let snapshot = store.snapshot();
     let keeps_names = store.bytes() <= Store::MOST_BYTES;
     let mut digest = Digest::new(0);
@@ -41,7 +44,8 @@ pub fn salvaged(store: &Store, log_position: String, write_records: WriteFirstRe
     }
 }
 
-/// Returns one put for each key. A snapshot lists key–value pairs, and has a named key twice: with its name, and then with its value.
+/// Returns one put for each key. A snapshot lists key–value pairs, and has a named key twice: with its name,
+/// and then with its value.
 fn puts(snapshot: &Snapshot, keeps_names: bool) -> impl Iterator<Item = Command> {
     let pairs = &snapshot.0;
     pairs.chunk_by(|(key, _), (next_key, _)| key == next_key).filter_map(move |pairs_of_key| {
@@ -71,7 +75,8 @@ fn batches(puts: impl Iterator<Item = Command>) -> impl Iterator<Item = Batch> {
     })
 }
 
-/// Returns the JSON of a request that reads an arbitrary key. A backup begins with such a read. `R` is the algorithm's type of request.
+/// Returns the JSON of a request that reads an arbitrary key. A backup begins with such a read. `R` is the
+/// algorithm's type of request.
 pub fn read_request_json<R: From<Command> + Serialize>() -> String {
     serde_json::to_string(&R::from(Command::Get { key: 0 })).unwrap_or_default()
 }

@@ -1,7 +1,8 @@
-//! Accessors for the newer results of a simulated [`Run`]: its verdicts, its longest outage, and whether it reached the step limit.
+//! Accessors for the newer results of a simulated [`Run`]: its verdicts, its longest outage, and whether it
+//! reached the step limit.
 //!
-//! A new field in `Run` would be a breaking change. So these [`RunFindings`] are kept in a private field of the run's event summary,
-//! `Run::story`.
+//! A new field in `Run` would be a breaking change. So these [`RunFindings`] are kept in a private field of
+//! the run's event summary, `Run::story`.
 use synod_protocol::verdicts::Verdicts;
 
 use super::Run;
@@ -9,7 +10,8 @@ use crate::summary::LongestOutage;
 pub(super) use crate::summary::compat::RunFindings;
 
 impl Run {
-    /// Returns the verdict on each property: the invariants, the clients' consistency guarantee, liveness, and convergence.
+    /// Returns the verdict on each property: the invariants, the clients' consistency guarantee, liveness,
+    /// and convergence.
     pub fn verdicts(&self) -> &Verdicts {
         &self.story.run_findings.verdicts
     }

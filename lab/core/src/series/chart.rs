@@ -1,7 +1,8 @@
 //! Draws counts over time: as SVG for `synod measure` and the timeline, and as text for a terminal.
 //!
-//! Each row of a `Series` covers one interval of time. `names` lists its counters, and `per_second` gives one counter's rate in each row.
-//! `faults` gives the share of each row, from 0 to 1, during which a fault was in effect.
+//! Each row of a `Series` covers one interval of time. `names` lists its counters, and `per_second` gives one
+//! counter's rate in each row. `faults` gives the share of each row, from 0 to 1, during which a fault was in
+//! effect.
 use std::fmt::{self, Write};
 
 use synod_film::text::escaped;
@@ -21,8 +22,8 @@ const HEIGHT: f64 = 160.0;
 const MAX_CELLS: usize = 60;
 
 impl Series {
-    /// Draws a line for each count, with the faults as grey bands. The element with the class `plot` covers the time in its
-    /// `data-seconds`.
+    /// Draws a line for each count, with the faults as grey bands. The element with the class `plot` covers
+    /// the time in its `data-seconds`.
     pub fn svg(&self, title: &str) -> String {
         let mut svg = String::new();
         // Writing to a string cannot fail.

@@ -1,7 +1,8 @@
-//! Finds settings that change nothing, by making the run with and without each. This needs no list of which setting depends on
-//! which, so it also covers the settings of a user's algorithm.
+//! Finds settings that change nothing, by making the run with and without each. This needs no list of which
+//! setting depends on which, so it also covers the settings of a user's algorithm.
 //!
-//! An `Override` is a setting's name and value. A scenario is a script of fault rules, and lists its own overrides in `knobs`.
+//! An `Override` is a setting's name and value. A scenario is a script of fault rules, and lists its own
+//! overrides in `knobs`.
 use serde_json::Value as Json;
 use synod_simulator::{Config, Override, Scenario};
 
@@ -26,7 +27,8 @@ const LIMIT_SETTINGS: [&str; 12] = [
     "client.keeps_id",
 ];
 
-/// The lengths of the prefixes that are compared step by step. Most settings show in the short one, which saves running the long one.
+/// The lengths of the prefixes that are compared step by step. Most settings show in the short one, which
+/// saves running the long one.
 const PREFIX_STEPS: [usize; 2] = [1_000, 20_000];
 
 /// Longer runs are not compared, because that would take too long.
@@ -35,11 +37,12 @@ const MAX_STEPS: &str = "2000000";
 /// The settings of the simulator, and those of the algorithm's nodes.
 type RunSettings = (Config, Json);
 
-/// Makes the configuration of a seed from a scenario and the settings of the command line. `None`: they are invalid.
+/// Makes the configuration of a seed from a scenario and the settings of the command line. `None`: they are
+/// invalid.
 type Configure<'a> = dyn Fn(Option<&Scenario>, &[Override], u64) -> Option<RunSettings> + 'a;
 
-/// Returns those settings, of the user's scenario and of the command line, without which each of these seeds makes the same run.
-/// A setting that only repeats its default is not among them.
+/// Returns those settings, of the user's scenario and of the command line, without which each of these seeds
+/// makes the same run. A setting that only repeats its default is not among them.
 pub fn without_effect(
     algorithm: &Subject,
     (scenario, command_line): (Option<&Scenario>, &[Override]),
@@ -76,7 +79,8 @@ pub fn without_effect(
                 *seed,
             ));
             let Some((with, mut without)) = both else { return false };
-            // The scenarios differ by the removed setting, which must not count as a difference between the configurations.
+            // The scenarios differ by the removed setting, which must not count as a difference between the
+            // configurations.
             let (config_with, _) = &with;
             let (config_without, _) = &mut without;
             config_without.scenario.clone_from(&config_with.scenario);
@@ -88,11 +92,12 @@ pub fn without_effect(
     candidates.into_iter().filter(has_no_effect).cloned().collect()
 }
 
-/// Returns whether two configurations, each of the simulator and of the nodes, make the same run. They must agree in the checked
-/// properties, the first 20,000 steps, the verdict, the length and all counts. The hashes of the whole runs cannot be used, because they
-/// cover the settings that nodes keep in their states.
+/// Returns whether two configurations, each of the simulator and of the nodes, make the same run. They must
+/// agree in the checked properties, the first 20,000 steps, the verdict, the length and all counts. The
+/// hashes of the whole runs cannot be used, because they cover the settings that nodes keep in their states.
 pub fn are_alike(algorithm: &Subject, one: &(Config, Json), other: &(Config, Json)) -> bool {
-    // Hashes the first steps of a run. Replaying takes a `Counterexample`, so the run is wrapped in one without a violation.
+    // Hashes the first steps of a run. Replaying takes a `Counterexample`, so the run is wrapped in one
+    // without a violation.
     let prefix_hash = |(config, node_settings): &RunSettings, steps| {
         let no_violation = no_violation("");
         TraceHasher::of(

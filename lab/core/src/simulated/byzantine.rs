@@ -9,7 +9,8 @@ use synod_simulator::Draws;
 pub struct Byzantine {
     /// The algorithm is safe and live with this many Byzantine nodes. With more, a run checks only safety.
     pub tolerated: u32,
-    /// These nodes are trusted, as a gateway for clients is. Nodes that [never fail](synod_simulator::Tolerance::spared) are trusted too.
+    /// These nodes are trusted, as a gateway for clients is. Nodes that [never
+    /// fail](synod_simulator::Tolerance::spared) are trusted too.
     pub never_lie: Vec<NodeId>,
 }
 

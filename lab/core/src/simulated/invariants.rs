@@ -11,7 +11,8 @@ use crate::{
     step_log::StepLog,
 };
 
-/// Any [`Observer`] that is `Clone`, so that a run can be rewound. A pair of them checks both: `Box::new((one, other))`.
+/// Any [`Observer`] that is `Clone`, so that a run can be rewound. A pair of them checks both:
+/// `Box::new((one, other))`.
 pub trait Invariants<N: Node>: Observer<N> {
     /// Clones the observer with all that it remembers.
     fn copied(&self) -> Box<dyn Invariants<N>>;
@@ -61,7 +62,8 @@ impl<N: Node> Clone for Box<dyn Invariants<N>> {
     }
 }
 
-/// Builds an invariant from a function of the nodes that are up. The function returns `Err` with a description of what is wrong.
+/// Builds an invariant from a function of the nodes that are up. The function returns `Err` with a
+/// description of what is wrong.
 ///
 /// ```
 /// # use synod_lab_core::prelude::*;
@@ -98,7 +100,8 @@ impl<N: Node> Observer<N> for Stateless<N> {
             | StepKind::Handled { .. }
             | StepKind::Crashed { .. }
             | StepKind::Ended { .. } => {
-                // A replaced disk may boot again beside its replacement. The check does not see that process, so ids stay unique.
+                // A replaced disk may boot again beside its replacement. The check does not see that process,
+                // so ids stay unique.
                 (self.check)(nodes.without_old_disk()).map_err(|message| Violation::new(self.name, message))
             }
             _ => Ok(()),
@@ -115,8 +118,8 @@ impl<N: Node> Observer<N> for Stateless<N> {
     }
 }
 
-/// Stops checks that assume one process for each id when an old disk boots, because they could accuse correct code. An old disk
-/// is one that was replaced, and whose process now runs beside its replacement.
+/// Stops checks that assume one process for each id when an old disk boots, because they could accuse correct
+/// code. An old disk is one that was replaced, and whose process now runs beside its replacement.
 #[derive(Clone)]
 struct UntilOldDisk<N: Node> {
     checks: Box<dyn Invariants<N>>,
@@ -143,7 +146,8 @@ impl<N: Node> Observer<N> for UntilOldDisk<N> {
     }
 }
 
-/// Wraps the checks in `UntilOldDisk`, unless they cope with an old disk, or the algorithm never has a disk replaced.
+/// Wraps the checks in `UntilOldDisk`, unless they cope with an old disk, or the algorithm never has a disk
+/// replaced.
 fn until_old_disk<A: Simulated>(
     checks: Box<dyn Invariants<A::Node>>,
     covers: fn(&str) -> bool,
@@ -180,7 +184,8 @@ fn label<A: Simulated>(input: &Input<A::Node>) -> String {
     }
 }
 
-/// Returns all checks that run after each step: one for endless message loops, and the invariants of the nodes that are not Byzantine.
+/// Returns all checks that run after each step: one for endless message loops, and the invariants of the
+/// nodes that are not Byzantine.
 #[inline(never)]
 pub(crate) fn safety_checks<A: Simulated>() -> Box<dyn Invariants<A::Node>> {
     let loop_check = Labelled { checks: MessageLoopCheck::default(), label: label::<A> };
@@ -188,14 +193,16 @@ pub(crate) fn safety_checks<A: Simulated>() -> Box<dyn Invariants<A::Node>> {
         Some(invariants) => Box::new((loop_check, CorrectNodesOnly(invariants))),
         None => Box::new(loop_check),
     };
-    // If this thread's run is being logged, the logger comes first, so that it has the step that violates an invariant.
+    // If this thread's run is being logged, the logger comes first, so that it has the step that violates an
+    // invariant.
     match StepLog::current() {
         Some(log) => Box::new((log, checks)),
         None => checks,
     }
 }
 
-/// Returns the algorithm's own invariants, and the check that a quorum has confirmed each read. Returns `None` if it has neither.
+/// Returns the algorithm's own invariants, and the check that a quorum has confirmed each read. Returns
+/// `None` if it has neither.
 pub(crate) fn invariants<A: Simulated>() -> Option<Box<dyn Invariants<A::Node>>> {
     let is_algorithm_invariant = |name: &str| {
         let consistency_model = A::promise().property();
@@ -203,7 +210,8 @@ pub(crate) fn invariants<A: Simulated>() -> Option<Box<dyn Invariants<A::Node>>>
             .contains(&name)
     };
     let invariants = until_old_disk::<A>(A::invariants(), is_algorithm_invariant);
-    // An algorithm opts into the second check by saying which requests are reads, and which nodes must confirm them.
+    // An algorithm opts into the second check by saying which requests are reads, and which nodes must
+    // confirm them.
     match A::confirmed_reads() {
         Some(reads) => {
             let reads =
@@ -227,7 +235,8 @@ pub(crate) fn invariant_names<A: Simulated>(config: &ConfigOf<A>) -> Vec<&'stati
     names
 }
 
-/// Returns the names of the algorithm's own properties: the invariants, the consistency model, such as linearizability, and convergence.
+/// Returns the names of the algorithm's own properties: the invariants, the consistency model, such as
+/// linearizability, and convergence.
 pub(crate) fn properties<A: Simulated>(config: &ConfigOf<A>) -> Vec<&'static str> {
     let mut properties = invariant_names::<A>(config);
     let consistency_model = A::promise();

@@ -1,7 +1,8 @@
-//! Builds the default label of a message in diagrams, for `Simulated::label`. The label begins with the kind of the message.
+//! Builds the default label of a message in diagrams, for `Simulated::label`. The label begins with the kind
+//! of the message.
 
-/// Makes the text of a message begin with its kind. If a wrapper, or envelope, encloses the value of that kind, the value is moved out:
-/// `Msg(view=2, body=Prepare(op=1))` becomes `Prepare(op=1) in Msg(view=2)`.
+/// Makes the text of a message begin with its kind. If a wrapper, or envelope, encloses the value of that
+/// kind, the value is moved out: `Msg(view=2, body=Prepare(op=1))` becomes `Prepare(op=1) in Msg(view=2)`.
 pub(super) fn kind_first(text: String, kind: &str) -> String {
     let normalized = |text: &str| text.to_lowercase().replace(|c: char| !c.is_alphanumeric(), "");
     if normalized(&text).starts_with(&normalized(kind)) {

@@ -1,7 +1,8 @@
 //! Decides which settings the nodes of one run may differ in.
 //!
-//! In a mixed run, each node boots with the `old` or the `new` settings. The old ones are those of the whole run, from which the lab
-//! derives the fault model and the properties. The simulator's `Config` holds the values that the new ones change.
+//! In a mixed run, each node boots with the `old` or the `new` settings. The old ones are those of the whole
+//! run, from which the lab derives the fault model and the properties. The simulator's `Config` holds the
+//! values that the new ones change.
 use serde_json::Value as Json;
 use synod_protocol::{ConfigOf, Node, NodeId, deployment::Settings};
 use synod_simulator::{Config, from_json};
@@ -19,7 +20,8 @@ pub(crate) struct Mixing {
     same_on_all_nodes: &'static str,
     /// Checks that settings can be read as the algorithm's own type.
     read: fn(&Json) -> Result<(), String>,
-    /// Validates the new settings for a cluster of this size, and says whether they have the fault model and properties of the old ones.
+    /// Validates the new settings for a cluster of this size, and says whether they have the fault model and
+    /// properties of the old ones.
     pub(crate) has_same_model: fn(&Json, &Json, u32) -> Result<bool, String>,
     /// Adapts valid settings to the faults of a run.
     pub(crate) adapted_to_faults: fn(&Config, &Json) -> Option<Json>,
@@ -45,7 +47,8 @@ impl Mixing {
         }
     }
 
-    /// Returns whether nodes may differ in this setting, and in all of its parts: `link.window` is a part of `link`.
+    /// Returns whether nodes may differ in this setting, and in all of its parts: `link.window` is a part of
+    /// `link`.
     pub(crate) fn may_differ(&self, setting: &str) -> bool {
         let declared = (self.declared)();
         let mut must_be_equal = declared.fixed().chain(self.same_on_all_nodes.split_whitespace());
@@ -86,7 +89,8 @@ impl Mixing {
     }
 }
 
-/// Returns the nodes that a list of the old settings has, and the same list of the new ones lacks. They cannot boot with the new ones.
+/// Returns the nodes that a list of the old settings has, and the same list of the new ones lacks. They
+/// cannot boot with the new ones.
 pub(crate) fn dropped_nodes(old: &Json, new: &Json) -> Vec<NodeId> {
     let nodes_in = |list| from_json::<Vec<NodeId>>(list).unwrap_or_default();
     let mut dropped = Vec::new();
@@ -113,14 +117,14 @@ fn parse_settings<A: Simulated>(settings: &Json) -> Result<ConfigOf<A>, String> 
     from_json(settings).map_err(|error| error.to_string())
 }
 
-/// Validates the new settings. Returns whether both settings promise the same properties, need the same nodes for progress, and make
-/// the same assumptions about crashes, clocks and connections.
+/// Validates the new settings. Returns whether both settings promise the same properties, need the same nodes
+/// for progress, and make the same assumptions about crashes, clocks and connections.
 fn has_same_model<A: Simulated>(old: &Json, new: &Json, nodes: u32) -> Result<bool, String> {
     let old = &parse_settings::<A>(old)?;
     let new = &parse_settings::<A>(new)?;
     A::validate(new, nodes)?;
-    // `needed` counts the nodes that must be up, and `groups`, such as shards, each need members of their own. `reconnected` is set if
-    // links work like TCP.
+    // `needed` counts the nodes that must be up, and `groups`, such as shards, each need members of their
+    // own. `reconnected` is set if links work like TCP.
     Ok(A::properties(old) == A::properties(new)
         && A::needed(old) == A::needed(new)
         && A::groups(old) == A::groups(new)

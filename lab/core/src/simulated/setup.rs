@@ -1,6 +1,7 @@
 //! Builds a simulation of an algorithm from its [`Simulated`] implementation.
 //!
-//! `config` configures the simulator. Its scenario, a script of faults, may also contain client calls as text.
+//! `config` configures the simulator. Its scenario, a script of faults, may also contain client calls as
+//! text.
 use std::cell::RefCell;
 
 use synod_protocol::{Algorithm, ClientId, ConfigOf, Observer};
@@ -12,7 +13,8 @@ use synod_simulator::{
 use super::{RequestOf, Simulated, new_config, safety_checks};
 use crate::{load::Load, monitor::LinearizabilityMonitor};
 
-/// Reads a scenario, whose rules may wait for this algorithm's predicates on the nodes' states, and name its kinds of messages.
+/// Reads a scenario, whose rules may wait for this algorithm's predicates on the nodes' states, and name its
+/// kinds of messages.
 ///
 /// # Errors
 /// A line is invalid. The error names it, with the remedy.
@@ -21,7 +23,8 @@ pub fn scenario<A: Simulated>(text: &str) -> Result<Scenario, ScenarioError> {
     Scenario::read(text, Vocabulary { predicates: &predicates, kinds: A::KINDS })
 }
 
-/// Lets the algorithm adapt its nodes' configuration to this run: to the loss of disks, and to the bound on clock drift, if there is one.
+/// Lets the algorithm adapt its nodes' configuration to this run: to the loss of disks, and to the bound on
+/// clock drift, if there is one.
 pub(crate) fn adapted_to_faults<A: Simulated>(config: &Config, node_config: ConfigOf<A>) -> ConfigOf<A> {
     let node_config = if config.uses_fault(Fault::Wipe) { A::losing_disks(node_config) } else { node_config };
     let has_bounded_drift = !config.uses_fault(Fault::ClockJump) && !config.uses_fault(Fault::ClockStrobe);
@@ -29,7 +32,8 @@ pub(crate) fn adapted_to_faults<A: Simulated>(config: &Config, node_config: Conf
     A::on_clocks(node_config, max_drift_ppm)
 }
 
-/// A simulation of the algorithm. Its observers hide behind one type, so that the simulator is compiled once for an algorithm.
+/// A simulation of the algorithm. Its observers hide behind one type, so that the simulator is compiled once
+/// for an algorithm.
 pub(crate) type SimulationOf<'a, A> =
     Simulation<<A as Algorithm>::Node, Load<<A as Algorithm>::Node>, DynObserver<'a, <A as Algorithm>::Node>>;
 
@@ -89,8 +93,8 @@ pub fn simulation_of<'a, A: Simulated>(
         .mixed_with(changed_config))
 }
 
-/// Rejects an open loop, in which calls start at a fixed rate regardless of answers. A client may then never call again, so a lock that it
-/// holds would look like a failure of the algorithm.
+/// Rejects an open loop, in which calls start at a fixed rate regardless of answers. A client may then never
+/// call again, so a lock that it holds would look like a failure of the algorithm.
 fn refuse_open_loop(config: &Config) -> Result<(), ConfigError> {
     let why = "its clients ask in order (ASKS_IN_ORDER), and an open loop may drop a client after any call; leave client.rate out";
     if config.is_open_loop() { Err(ConfigError::Nodes(why.to_owned())) } else { Ok(()) }

@@ -1,7 +1,8 @@
-//! Implements the debugger's type-erased `Cluster` for each algorithm. The cluster stays in memory between the user's actions.
+//! Implements the debugger's type-erased `Cluster` for each algorithm. The cluster stays in memory between
+//! the user's actions.
 //!
-//! A session starts from a replay file's contents (a `Counterexample`, although it need not fail). The cluster buffers its steps as trace
-//! lines, from which a `FilmBuilder` builds the HTML timeline.
+//! A session starts from a replay file's contents (a `Counterexample`, although it need not fail). The
+//! cluster buffers its steps as trace lines, from which a `FilmBuilder` builds the HTML timeline.
 use std::{cell::RefCell, collections::BTreeSet, io::Write};
 
 use serde_json::Value as Json;
@@ -27,12 +28,14 @@ use crate::{
     verdict::{HistoryVerdict, Properties, RunEnd, UntimedChecker, history_verdict},
 };
 
-/// The debugger's name for the property that a run violates if it is serializable, but in no order that agrees with real time.
+/// The debugger's name for the property that a run violates if it is serializable, but in no order that
+/// agrees with real time.
 const STRICT_SERIALIZABILITY: &str = "Strict Serializability";
 
 /// Boots the nodes of a run, and executes none of its actions.
 pub fn boot(subject: &Subject, run: &Counterexample) -> Box<dyn Cluster> {
-    // `subject` is an algorithm without its type, and this entry of its function table is `start` for that algorithm.
+    // `subject` is an algorithm without its type, and this entry of its function table is `start` for that
+    // algorithm.
     (subject.table().boot_debugger)(run)
 }
 
@@ -45,8 +48,8 @@ pub(crate) fn start<A: Simulated>(run: &Counterexample) -> Box<dyn Cluster> {
     let mut trace = Vec::new();
     // Creating the writer puts the trace's header into the buffer. Writing to memory cannot fail.
     let _ = Writer::new(&mut trace as &mut dyn Write, &super::trace_header(A::NAME, run));
-    // The cluster borrows its observer, as all other clusters do, so that it is not compiled a second time. The observer is therefore
-    // leaked, and `Drop` frees its contents.
+    // The cluster borrows its observer, as all other clusters do, so that it is not compiled a second time.
+    // The observer is therefore leaked, and `Drop` frees its contents.
     let recorder = Box::leak(Box::new(RefCell::new(Recorder {
         trace,
         timers: Vec::new(),
@@ -133,14 +136,16 @@ impl<A: Simulated> TypedCluster<A> {
             });
         }
         // `promise` returns the algorithm's consistency model.
-        // A value can be appended to a list only once, so the workload of transactions leaves the single digits to the user.
+        // A value can be appended to a list only once, so the workload of transactions leaves the single
+        // digits to the user.
         let first = if A::promise().is_of_transactions() { 10 } else { 1 };
         (first..).filter(move |value| !written.contains(value))
     }
 }
 
 impl<A: Simulated> Cluster for TypedCluster<A> {
-    /// Executes an action that is given in JSON. Returns its line for the replay file, or `None` if it is invalid or not enabled.
+    /// Executes an action that is given in JSON. Returns its line for the replay file, or `None` if it is
+    /// invalid or not enabled.
     fn act(&mut self, action: &str, at_us: Option<u64>) -> Option<Line> {
         let scheduled =
             Scheduled { at_us, ..actions::parse_lines::<A::Node>([action].iter().copied()).ok()?.pop()? };
@@ -190,7 +195,8 @@ impl<A: Simulated> Cluster for TypedCluster<A> {
                     let text = captions.and_then(|captions| captions.response(response));
                     (text.unwrap_or_else(|| A::format_response(response)), None)
                 }
-                // A redirect suggests the next node to try, which matters only if the client still waits for this attempt.
+                // A redirect suggests the next node to try, which matters only if the client still waits for
+                // this attempt.
                 Answer::Elsewhere(hint) => ("not here".to_owned(), is_current_attempt.then_some(*hint)),
             };
             return Some(Content { text, redirect, ..Content::default() });
@@ -231,7 +237,8 @@ impl<A: Simulated> Cluster for TypedCluster<A> {
         // The workload's long values are replaced by small ones, which are easier to read.
         let mut unwritten = self.unwritten_values();
         A::renumber(&mut request, &mut |value| unwritten.next().unwrap_or(value));
-        // Some requests quote an earlier response, such as a fencing token. `repeating` takes that response from the calls so far.
+        // Some requests quote an earlier response, such as a fencing token. `repeating` takes that response
+        // from the calls so far.
         if let Some(insert_response) = A::repeats() {
             request = repeating(insert_response, request, client, self.cluster.calls(), &mut draws);
         }
@@ -245,7 +252,8 @@ impl<A: Simulated> Cluster for TypedCluster<A> {
         }
     }
 
-    /// Returns the same as `violation`, but under a more precise name if only the real-time order of transactions is wrong.
+    /// Returns the same as `violation`, but under a more precise name if only the real-time order of
+    /// transactions is wrong.
     fn shown_violation(&self) -> Option<Violation> {
         let violation = self.violation()?;
         let violates_only_real_time_order =
@@ -258,7 +266,8 @@ impl<A: Simulated> Cluster for TypedCluster<A> {
     }
 
     fn verdicts(&self) -> Verdicts {
-        // The session is judged like a run that ends now, without a liveness phase. Any violation is added afterwards.
+        // The session is judged like a run that ends now, without a liveness phase. Any violation is added
+        // afterwards.
         let end = RunEnd {
             violation: None,
             stopped: None,

@@ -1,4 +1,5 @@
-//! Finds the messages of a counterexample that never arrived, because they were dropped or were still in flight at the violation.
+//! Finds the messages of a counterexample that never arrived, because they were dropped or were still in
+//! flight at the violation.
 //!
 //! The debugger offers to deliver each of them, which shows whether its loss was part of the cause.
 use std::{cell::RefCell, cmp::Reverse};
@@ -27,21 +28,24 @@ const MAX_OFFERED: usize = 40;
 struct Undelivered<N: Node> {
     address: Address,
     input: Input<N>,
-    /// The number of actions before the message was sent, and its address at that point, for use in a replay file.
+    /// The number of actions before the message was sent, and its address at that point, for use in a replay
+    /// file.
     sent_at: Option<(usize, Address)>,
 }
 
-/// Finds the missing messages by playing the actions twice. The first time shows which messages are still in flight at the end. The second
-/// time shows when each of them was sent, and which others were lost.
+/// Finds the missing messages by playing the actions twice. The first time shows which messages are still in
+/// flight at the end. The second time shows when each of them was sent, and which others were lost.
 pub(super) fn missing<A: Simulated>(counterexample: &Counterexample) -> Vec<Missing> {
     let settings_json = &counterexample.node;
-    // The checker serves only to boot fresh clusters (`world`). It reads the plan of any Byzantine nodes from the JSON.
+    // The checker serves only to boot fresh clusters (`world`). It reads the plan of any Byzantine nodes from
+    // the JSON.
     let checker = UntimedChecker::<A>::of(
         counterexample.nodes,
         node_config_from_json::<A>(settings_json),
         settings_json,
     );
-    // This observer does nothing. It has the type of other observers, so that no further `UntimedCluster` has to be compiled.
+    // This observer does nothing. It has the type of other observers, so that no further `UntimedCluster` has
+    // to be compiled.
     let no_observer = RefCell::new(());
     let observer: DynObserver<'_, A::Node> = &no_observer;
     // Each `Scheduled` is an action with an optional time, `at_us`.
@@ -55,13 +59,15 @@ pub(super) fn missing<A: Simulated>(counterexample: &Counterexample) -> Vec<Miss
     let in_flight = cluster.enabled_actions().into_iter().filter_map(|action| match action {
         Action::Deliver(address) if matches!(address.from, Place::Node(_)) => {
             let input = cluster.input_in_flight(&address)?.clone();
-            // This address selects the message by its content, so it is valid at any point of the second pass.
+            // This address selects the message by its content, so it is valid at any point of the second
+            // pass.
             Some(Undelivered { address: address.with_content(&input), input, sent_at: None })
         }
         _ => None,
     });
     let mut undelivered: Vec<Undelivered<A::Node>> = in_flight.collect();
-    // Each entry has the number of actions before the delivery, whether the message was dropped, and its label.
+    // Each entry has the number of actions before the delivery, whether the message was dropped, and its
+    // label.
     let mut descriptions = Vec::new();
     let mut deliveries = Vec::new();
     let mut cluster = boot();
@@ -69,10 +75,12 @@ pub(super) fn missing<A: Simulated>(counterexample: &Counterexample) -> Vec<Miss
     for after in 0..=schedule.len() {
         for Undelivered { address, input, sent_at } in &mut undelivered {
             if cluster.input_in_flight(address) != Some(input) {
-                // The message that was in flight before was an equal one, which has arrived. This one is sent later.
+                // The message that was in flight before was an equal one, which has arrived. This one is sent
+                // later.
                 *sent_at = None;
             } else if sent_at.is_none() {
-                // A replay file selects a message by age instead: `older` counts the newer ones of its kind on the link.
+                // A replay file selects a message by age instead: `older` counts the newer ones of its kind
+                // on the link.
                 let older = cluster.age(address).unwrap_or_default();
                 *sent_at = Some((after, Address { older, digest: None, ..address.clone() }));
             }

@@ -1,4 +1,5 @@
-//! Lists the settings in which a debugger session differs from the algorithm's defaults, so that the debugger can show them.
+//! Lists the settings in which a debugger session differs from the algorithm's defaults, so that the debugger
+//! can show them.
 use std::collections::BTreeSet;
 
 use serde::Serialize;
@@ -35,10 +36,11 @@ pub fn changed(subject: &Subject, run: &Counterexample) -> Vec<Changed> {
     node_settings.chain(byzantine_settings(&run.liars())).collect()
 }
 
-/// Derives the settings of the Byzantine nodes from the plan that was drawn from them, because a run keeps only the plan.
+/// Derives the settings of the Byzantine nodes from the plan that was drawn from them, because a run keeps
+/// only the plan.
 ///
-/// A node in `twins` runs as two copies with one identity, and `splits` says which peers talk to the second copy. A rule in `mutations`
-/// corrupts a node's messages.
+/// A node in `twins` runs as two copies with one identity, and `splits` says which peers talk to the second
+/// copy. A rule in `mutations` corrupts a node's messages.
 fn byzantine_settings(plan: &Liars) -> Vec<Changed> {
     let unless_zero = |count: usize| (count > 0).then(|| count.to_string());
     let corrupting_nodes: BTreeSet<_> = plan.mutations.iter().map(|rule| rule.liar).collect();

@@ -1,8 +1,9 @@
 //! Converts the beginning of a simulated run to a list of actions, so that the debugger can continue it.
 //!
-//! A simulated run has times, but the debugger executes a plain list of deliveries, timeouts and crashes. This module records that list,
-//! adds a `Drop` for each lost message, and replays it in an `UntimedCluster`. It then compares each node's observable state (its view)
-//! with the one in the run, and reports the first node that differs.
+//! A simulated run has times, but the debugger executes a plain list of deliveries, timeouts and crashes.
+//! This module records that list, adds a `Drop` for each lost message, and replays it in an `UntimedCluster`.
+//! It then compares each node's observable state (its view) with the one in the run, and reports the first
+//! node that differs.
 use std::{cell::RefCell, collections::BTreeMap};
 
 use serde_json::Value as Json;
@@ -36,7 +37,8 @@ pub(crate) fn convert_steps<A: Simulated>(config: &Config, node_config: &Json, s
     }
     let PrefixRecorder { extractor, losses, views, .. } = recorder.into_inner();
     let no_observer = RefCell::new(());
-    // The replay boots with the run's random choices, and has the same Byzantine nodes (liars), without the times in their plan.
+    // The replay boots with the run's random choices, and has the same Byzantine nodes (liars), without the
+    // times in their plan.
     let random_choices = RandomChoices::of(extractor.actions());
     let byzantine_plan = config.liars.plan.untimed();
     let mut cluster = UntimedCluster::<_, DynObserver<'_, A::Node>>::with_liars(
@@ -49,7 +51,8 @@ pub(crate) fn convert_steps<A: Simulated>(config: &Config, node_config: &Json, s
     let mut executed = Vec::new();
     let mut lost = losses.lost.into_iter().peekable();
     let mut execute = |mut action: Action<A::Node>| {
-        // The run names a message by a hash of its content, and a replay file names it by the number of newer ones of its kind.
+        // The run names a message by a hash of its content, and a replay file names it by the number of newer
+        // ones of its kind.
         if let Action::Deliver(address) | Action::Drop(address) = &mut action {
             address.older = cluster.age(address).unwrap_or_default();
             address.digest = None;
@@ -87,7 +90,8 @@ struct PrefixRecorder<N: Node> {
     views: Vec<Option<N::View>>,
 }
 
-/// The messages that the network lost. A list of actions need not name them, but the debugger would show them as in flight.
+/// The messages that the network lost. A list of actions need not name them, but the debugger would show them
+/// as in flight.
 #[derive(Default)]
 struct Losses {
     /// Messages that have not left their node yet, by the number of the step and of the effect.

@@ -1,11 +1,13 @@
 //! Keeps the released struct [`Subject`] working on top of its successor, the [`AlgorithmTable`].
 //!
-//! Both hold the function pointers of a type-erased algorithm. All fields of `Subject` are public, so it cannot gain a field or change
-//! the type of one. Only the type of its field `liars` has private parts, so the table is stored there.
+//! Both hold the function pointers of a type-erased algorithm. All fields of `Subject` are public, so it
+//! cannot gain a field or change the type of one. Only the type of its field `liars` has private parts, so
+//! the table is stored there.
 //!
-//! The public fields `seed`, `moves`, `stage` and `Check::explore` hold views: wrappers of the table's functions with the released
-//! signatures. A program may overwrite them, as in `Subject { seed: my_run, ..subject }`. Each method here therefore compares the field
-//! with its saved original. The method calls the table if they are equal, and the program's function otherwise.
+//! The public fields `seed`, `moves`, `stage` and `Check::explore` hold views: wrappers of the table's
+//! functions with the released signatures. A program may overwrite them, as in
+//! `Subject { seed: my_run, ..subject }`. Each method here therefore compares the field with its saved
+//! original. The method calls the table if they are equal, and the program's function otherwise.
 use std::{
     cell::RefCell,
     io::{self, Write},
@@ -32,8 +34,8 @@ use crate::{
 
 mod fields;
 
-/// The type of the field `Subject::liars`, which holds the whole private part of a [`Subject`]. Only its public methods concern liars,
-/// that is, Byzantine nodes.
+/// The type of the field `Subject::liars`, which holds the whole private part of a [`Subject`]. Only its
+/// public methods concern liars, that is, Byzantine nodes.
 #[derive(Clone, Copy, Debug)]
 pub struct Traits {
     table: AlgorithmTable,
@@ -43,10 +45,12 @@ pub struct Traits {
     pub only_timed: Option<&'static str>,
 }
 
-/// The original values of the public function fields. A field that differs from its copy here has been overwritten by the program.
+/// The original values of the public function fields. A field that differs from its copy here has been
+/// overwritten by the program.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Views {
-    /// Simulates a seed in virtual time. The `Tally` counts the coverage goals, and also carries the verdict of each property.
+    /// Simulates a seed in virtual time. The `Tally` counts the coverage goals, and also carries the verdict
+    /// of each property.
     pub(crate) seed: TimedRunFn<(RunResult, Tally)>,
     /// Makes the untimed runs of a seed, which choose deliveries and timeouts without a clock.
     pub(crate) moves: fn(&Config) -> Option<Violation>,
@@ -56,8 +60,8 @@ pub(crate) struct Views {
     pub(crate) explore: Option<ExploreFn>,
 }
 
-/// Plays a run, lets it continue unattended for at most `AutoSteps::most` actions, and writes its trace. The result has the debugger's
-/// state (`Scene`), and actions as lines of a replay file.
+/// Plays a run, lets it continue unattended for at most `AutoSteps::most` actions, and writes its trace. The
+/// result has the debugger's state (`Scene`), and actions as lines of a replay file.
 type PlayFn = fn(&Counterexample, &AutoSteps, &mut dyn Write) -> (Scene, Vec<Line>);
 
 impl Traits {
@@ -70,8 +74,9 @@ impl Traits {
         self.table.byzantine.candidates(nodes, tolerance)
     }
 
-    /// Turns the `liars.` settings into a plan, and adapts the other faults to it. Without such settings, `by_default` lets the seed decide
-    /// whether the algorithm gets the liars that it tolerates. Unsatisfiable settings stay set, and [`Config::check`] rejects them.
+    /// Turns the `liars.` settings into a plan, and adapts the other faults to it. Without such settings,
+    /// `by_default` lets the seed decide whether the algorithm gets the liars that it tolerates.
+    /// Unsatisfiable settings stay set, and [`Config::check`] rejects them.
     pub fn plan(&self, config: &mut Config, by_default: bool) {
         self.table.byzantine.plan(config, by_default);
     }
@@ -101,7 +106,8 @@ impl Subject {
         Subject { moves: |_| None, shrink_moves: |_| None, ..self }
     }
 
-    /// Removes the runs of a sweep from the table and from its views, so that a program which never sweeps does not contain them.
+    /// Removes the runs of a sweep from the table and from its views, so that a program which never sweeps
+    /// does not contain them.
     #[doc(hidden)]
     #[must_use]
     pub const fn without_sweeps(mut self) -> Subject {
@@ -113,7 +119,8 @@ impl Subject {
         Subject { seed: views.seed, moves: views.moves, ..self }
     }
 
-    /// Removes the functions of the debugger in the same way, so that a test which only sweeps does not compile them.
+    /// Removes the functions of the debugger in the same way, so that a test which only sweeps does not
+    /// compile them.
     #[doc(hidden)]
     #[must_use]
     pub const fn without_debugger(mut self) -> Subject {
@@ -140,7 +147,8 @@ impl Subject {
         Ok(TimedRun { ended, verdicts, goals })
     }
 
-    /// Makes the untimed runs of a seed. The callback `progress` gets the counts of the search, and returns whether it may go on.
+    /// Makes the untimed runs of a seed. The callback `progress` gets the counts of the search, and returns
+    /// whether it may go on.
     pub(crate) fn untimed_runs(&self, config: &Config, mut progress: OwnedProgress) -> Option<Violation> {
         if fn_addr_eq(self.moves, self.liars.views.moves) {
             return (self.table().untimed_runs)(config, &mut progress);
@@ -151,8 +159,9 @@ impl Subject {
         violation
     }
 
-    /// Converts the first steps of a timed run to actions. `run.course` is its schedule, and `run.node` has the settings of its nodes.
-    /// A node has `diverged` if the actions leave it in another state than the timed run does.
+    /// Converts the first steps of a timed run to actions. `run.course` is its schedule, and `run.node` has
+    /// the settings of its nodes. A node has `diverged` if the actions leave it in another state than the
+    /// timed run does.
     #[doc(hidden)]
     pub fn convert_steps(&self, run: &Counterexample, steps: u64) -> ConvertedSteps {
         if let Schedule::Timed(config) = &run.course
@@ -160,7 +169,8 @@ impl Subject {
         {
             return (self.table().convert_steps)(config, &run.node, steps);
         }
-        // The released signature carries the step count in `most`, and the diverged node, such as `n2`, as a violation's message (`story`).
+        // The released signature carries the step count in `most`, and the diverged node, such as `n2`, as a
+        // violation's message (`story`).
         let first_steps = AutoSteps { most: steps as usize, ..AutoSteps::default() };
         let (scene, actions) = (self.stage)(run, &first_steps, &mut io::sink());
         let diverged = scene.violation.and_then(|it| it.story.strip_prefix('n')?.parse().ok()).map(NodeId);
@@ -202,7 +212,8 @@ fn removed() -> ! {
     panic!("this function was removed from the `Subject`")
 }
 
-/// Converts a timed run to the result type of [`Subject::seed`], by moving its verdicts into the tally of goals.
+/// Converts a timed run to the result type of [`Subject::seed`], by moving its verdicts into the tally of
+/// goals.
 pub(crate) fn seed_view(run: Result<TimedRun, ConfigError>) -> Result<(RunResult, Tally), ConfigError> {
     let TimedRun { ended, verdicts, mut goals } = run?;
     *goals.verdicts_mut() = verdicts;
@@ -210,7 +221,8 @@ pub(crate) fn seed_view(run: Result<TimedRun, ConfigError>) -> Result<(RunResult
 }
 
 thread_local! {
-    /// Carries the progress callback through an overwritten `moves`, which may call the original but has no parameter to pass it on.
+    /// Carries the progress callback through an overwritten `moves`, which may call the original but has no
+    /// parameter to pass it on.
     static PROGRESS_CALLBACK: RefCell<Option<OwnedProgress>> = const { RefCell::new(None) };
 }
 
@@ -219,8 +231,8 @@ pub(crate) fn report_from_view(searched: Searched) -> bool {
     PROGRESS_CALLBACK.with_borrow_mut(|progress| progress.as_mut().is_none_or(|report| report(searched)))
 }
 
-/// Implements [`Subject::stage`], which has two jobs. For a timed run, `most` asks to convert that many steps instead of playing them,
-/// and the message of the scene's violation is the node that has diverged.
+/// Implements [`Subject::stage`], which has two jobs. For a timed run, `most` asks to convert that many steps
+/// instead of playing them, and the message of the scene's violation is the node that has diverged.
 pub(crate) fn stage_view(
     play: PlayFn,
     convert_steps: fn(&Config, &Json, u64) -> ConvertedSteps,

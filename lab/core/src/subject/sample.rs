@@ -27,8 +27,8 @@ pub struct Sample {
     pub readings: Readings,
 }
 
-/// Simulates one run under the algorithm's invariants and its `Meter`, which collects the algorithm's own statistics. `node` is
-/// the nodes' configuration, and `bytes` asks for the size of the messages.
+/// Simulates one run under the algorithm's invariants and its `Meter`, which collects the algorithm's own
+/// statistics. `node` is the nodes' configuration, and `bytes` asks for the size of the messages.
 pub(crate) fn sample<A: Simulated>(config: &Config, node: &Json, bytes: bool) -> Result<Sample, ConfigError> {
     let node = node_config_from_json::<A>(node);
     let sampler = Sampler {
@@ -46,7 +46,8 @@ pub(crate) fn sample<A: Simulated>(config: &Config, node: &Json, bytes: bool) ->
         meter.report(finished.outcome.end, &mut readings);
     }
     let waits = finished.outcome.calls.iter().filter_map(latency_ns).collect();
-    // Check the history and liveness. The verdicts per property are dropped, so no reasons for skipped checks are needed.
+    // Check the history and liveness. The verdicts per property are dropped, so no reasons for skipped checks
+    // are needed.
     let CheckedRun { ended, .. } = CheckedRun::of::<A>(config, &properties, &finished, &|_| None);
     Ok(Sample { ended, waits, messages, bytes: bytes.unwrap_or(0), readings })
 }

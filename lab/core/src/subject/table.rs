@@ -1,10 +1,11 @@
 //! A table of function pointers, through which non-generic code calls an algorithm.
 //!
-//! The public struct `Subject` serves the same purpose, but it is released and cannot get more fields. A new function that needs the
-//! algorithm's type therefore goes here.
+//! The public struct `Subject` serves the same purpose, but it is released and cannot get more fields. A new
+//! function that needs the algorithm's type therefore goes here.
 //!
-//! A timed run is a simulation in virtual time. An untimed run executes actions, such as deliveries and crashes, without a clock, and an
-//! `ActionLine` is one action without the algorithm's types. Each `Json` below holds the settings of the nodes.
+//! A timed run is a simulation in virtual time. An untimed run executes actions, such as deliveries and
+//! crashes, without a clock, and an `ActionLine` is one action without the algorithm's types. Each `Json`
+//! below holds the settings of the nodes.
 use serde_json::Value as Json;
 use synod_model_check::Counts;
 use synod_protocol::{ClientId, NodeId, Violation};
@@ -21,7 +22,8 @@ use crate::{
     simulated::Mixing,
 };
 
-/// The functions and facts that the public fields of [`Subject`](super::Subject) lack, or offer only in a reduced form.
+/// The functions and facts that the public fields of [`Subject`](super::Subject) lack, or offer only in a
+/// reduced form.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct AlgorithmTable {
     /// Says how many Byzantine nodes the algorithm tolerates, and which nodes are always correct.
@@ -30,23 +32,24 @@ pub(crate) struct AlgorithmTable {
     pub(crate) mixing: Mixing,
     /// The scenario of `synod run --lecture`, as TOML.
     pub(crate) lecture: &'static str,
-    /// Boots the nodes of a run, and executes none of its actions. The `Counterexample` describes the run, which need not fail.
+    /// Boots the nodes of a run, and executes none of its actions. The `Counterexample` describes the run,
+    /// which need not fail.
     pub(crate) boot_debugger: fn(&Counterexample) -> Box<dyn Cluster>,
     /// Parses a request such as `x=1` into the action that sends it to a node. The error has examples.
     pub(crate) parse_request: fn(ClientId, NodeId, &str) -> Result<ActionLine, String>,
     /// Formats an action as a person types it, if the action is a request.
     pub(crate) format_request: fn(&ActionLine) -> Option<String>,
 
-    // The following functions have counterparts among the public fields, which a program may overwrite. Call them through the methods of
-    // `Subject`, which respect that.
+    // The following functions have counterparts among the public fields, which a program may overwrite. Call
+    // them through the methods of `Subject`, which respect that.
     /// Makes the timed run of a seed, with these settings of the nodes, or those that it draws.
     pub(crate) timed_run: TimedRunFn<TimedRun>,
     /// Makes the untimed runs of a seed, and returns what they violate.
     pub(crate) untimed_runs: fn(&Config, SearchProgress<'_>) -> Option<Violation>,
     /// Converts this many steps of a timed run to actions.
     pub(crate) convert_steps: fn(&Config, &Json, u64) -> ConvertedSteps,
-    /// The model checker. This is `None` unless the algorithm is registered as a program's `Entry`, so that a test which only sweeps does
-    /// not compile it.
+    /// The model checker. This is `None` unless the algorithm is registered as a program's `Entry`, so that a
+    /// test which only sweeps does not compile it.
     pub(crate) model_check: Option<ModelCheckFn>,
 }
 

@@ -1,7 +1,9 @@
-//! Fills out the printed summary (`RunSummary`) of `synod run --lecture` if the run has few major events, such as elections.
+//! Fills out the printed summary (`RunSummary`) of `synod run --lecture` if the run has few major events,
+//! such as elections.
 //!
-//! Minor events, such as commits, are too frequent for the summary of a long run, but a lecture's short run is about them. So this module
-//! keeps the first ones of each kind after each fault, and merges them into the summary's lines.
+//! Minor events, such as commits, are too frequent for the summary of a long run, but a lecture's short run
+//! is about them. So this module keeps the first ones of each kind after each fault, and merges them into the
+//! summary's lines.
 use synod_protocol::{
     Effect, Event, Node, NodeId, Nodes, Note, Observer, Place, Step, Time, Violation,
     note::{Importance, Shown},
@@ -72,8 +74,9 @@ impl RunSummary {
             return;
         }
         let note = describe();
-        // The summary already has the major events, and an event that diagrams or timelines hide is not worth a line.
-        // `Line::of` skips minor notes, so `detail` raises this one to the importance of lines that only a verbose summary shows.
+        // The summary already has the major events, and an event that diagrams or timelines hide is not worth
+        // a line. `Line::of` skips minor notes, so `detail` raises this one to the importance of lines that
+        // only a verbose summary shows.
         if note.shown == Shown::Everywhere
             && note.importance != Importance::Major
             && let Some(line) = Line::of(node, note.detail())
@@ -83,8 +86,9 @@ impl RunSummary {
         }
     }
 
-    /// Returns the text for a lecture. If the algorithm has fewer than three major events in it, the text also has the first events of each
-    /// kind after each fault. The summary must have been collected with `verbose`.
+    /// Returns the text for a lecture. If the algorithm has fewer than three major events in it, the text
+    /// also has the first events of each kind after each fault. The summary must have been collected with
+    /// `verbose`.
     pub fn text_of_lecture(&self) -> Vec<String> {
         if self.first_events.major_count >= ENOUGH_MAJOR_EVENTS {
             let verbose = false;

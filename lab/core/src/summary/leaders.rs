@@ -1,7 +1,9 @@
-//! Tracks the candidates and leaders of a run, to add context to the lines of its summary and the captions of its timeline.
+//! Tracks the candidates and leaders of a run, to add context to the lines of its summary and the captions of
+//! its timeline.
 //!
-//! An algorithm describes each event with a `Note`: a text, a reason, and perhaps a `RoleChange`. One note knows nothing of earlier ones.
-//! `Leaders` remembers them, and so can extend "leads term 2" to "leads term 2, elected by n1 n3".
+//! An algorithm describes each event with a `Note`: a text, a reason, and perhaps a `RoleChange`. One note
+//! knows nothing of earlier ones. `Leaders` remembers them, and so can extend "leads term 2" to "leads term
+//! 2, elected by n1 n3".
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
@@ -78,7 +80,8 @@ impl Leaders {
         }
     }
 
-    /// Takes the note of an event, and returns its line in the summary. The line says who elected a leader, and why a leader resigns.
+    /// Takes the note of an event, and returns its line in the summary. The line says who elected a leader,
+    /// and why a leader resigns.
     pub fn line(&mut self, at: Time, node: NodeId, mut note: Note) -> Option<Line> {
         let previous_role = self.update_role(at, node, &note);
         let text = note.text.as_deref().filter(|_| note.importance != Importance::Minor)?;
@@ -103,7 +106,8 @@ impl Leaders {
         Line::of(node, note)
     }
 
-    /// Takes the note of an event, and returns its caption in the timeline. A leader that resigns always has a caption.
+    /// Takes the note of an event, and returns its caption in the timeline. A leader that resigns always has
+    /// a caption.
     pub fn caption(&mut self, at: Time, node: NodeId, note: Note) -> Option<String> {
         let previous_role = self.update_role(at, node, &note);
         let (Some(RoleChange::Resigns { why }), Some(ElectionRole::Leader(_))) = (&note.role, previous_role)
@@ -120,7 +124,8 @@ impl Leaders {
         })
     }
 
-    /// Returns the role of a node that is a candidate or a leader. The `Rank` selects its band in the timeline: hatched or full.
+    /// Returns the role of a node that is a candidate or a leader. The `Rank` selects its band in the
+    /// timeline: hatched or full.
     pub(crate) fn role(&self, node: NodeId) -> Option<Role> {
         Some(match self.roles.get(&node)? {
             ElectionRole::Candidate { term, .. } => Role::new("candidate", Rank::Tries).of(term),
@@ -149,8 +154,8 @@ impl Leaders {
     }
 }
 
-/// Returns whether the text of a resignation fails to say why. A note that is shown nowhere needs no reason, because its text, such as
-/// `learns of term 2`, already names the cause.
+/// Returns whether the text of a resignation fails to say why. A note that is shown nowhere needs no reason,
+/// because its text, such as `learns of term 2`, already names the cause.
 fn lacks_reason(note: &Note) -> bool {
     note.shown != Shown::Nowhere && !has_reason(note)
 }

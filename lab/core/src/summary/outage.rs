@@ -15,8 +15,8 @@ pub struct LongestOutage {
     /// When the outage began and ended.
     #[serde(flatten)]
     pub period: ClientOutage,
-    /// The faults that were active in it, ordered by how much of it they covered. A crash is active while its node is down. The faults
-    /// that are on all the time, such as loss, come last.
+    /// The faults that were active in it, ordered by how much of it they covered. A crash is active while its
+    /// node is down. The faults that are on all the time, such as loss, come last.
     pub faults: Vec<InjectedFault>,
 }
 
@@ -108,7 +108,8 @@ impl<N: Node> Observer<N> for FaultPeriods {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
         match (&step.what, step.place) {
             (StepKind::Crashed { .. } | StepKind::Ended { .. }, Place::Node(node)) => {
-                // `Ended` is a permanent disk failure. The node may be down already, and must not count twice.
+                // `Ended` is a permanent disk failure. The node may be down already, and must not count
+                // twice.
                 self.close(&crash(node), step.at);
                 self.open.push((crash(node), step.at));
             }

@@ -98,7 +98,8 @@ impl<R: Clone> Waits<R> {
         })
     }
 
-    /// Appends a line about the longest wait to `summary`, if a call spanned a change of leader. `describe` formats a request.
+    /// Appends a line about the longest wait to `summary`, if a call spanned a change of leader. `describe`
+    /// formats a request.
     pub fn below(&self, summary: String, describe: fn(&R) -> String) -> String {
         match self.longest_wait_text(describe) {
             Some(line) => format!("{summary}\n{line}"),
@@ -122,7 +123,8 @@ impl<R: Clone> Waits<R> {
     }
 }
 
-/// Names the call in the line about the longest wait. `synod run --otlp` finds that line by this text, to add the id of the call's trace.
+/// Names the call in the line about the longest wait. `synod run --otlp` finds that line by this text, to add
+/// the id of the call's trace.
 #[doc(hidden)]
 pub fn waiting_call(client: impl Display, request: &str) -> String {
     format!("by {client} for `{request}`")
@@ -138,8 +140,8 @@ mod tests {
 
     use super::*;
 
-    /// Returns the line about the longest wait in a run in which n1 leads from 1 s on, and n2 from 10 s on. Each call is given as its client,
-    /// and the seconds at which it begins and ends.
+    /// Returns the line about the longest wait in a run in which n1 leads from 1 s on, and n2 from 10 s on.
+    /// Each call is given as its client, and the seconds at which it begins and ends.
     fn longest_wait_line(calls: &[(u32, u64, Option<u64>)]) -> Option<String> {
         let mut waits = Waits::<Command>::default();
         for second in 0..20 {

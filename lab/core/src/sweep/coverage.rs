@@ -10,7 +10,8 @@ const RARE: u64 = 10;
 #[serde(transparent)]
 pub struct Coverage(Vec<Checked>);
 
-/// The verdicts of all seeds on one property. A seed whose settings do not promise the property is in none of the counts.
+/// The verdicts of all seeds on one property. A seed whose settings do not promise the property is in none of
+/// the counts.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Checked {

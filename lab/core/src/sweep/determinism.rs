@@ -1,5 +1,6 @@
-//! A sweep's check that the algorithm under test (`Subject`) is deterministic: some seeds run twice, and their traces must have equal
-//! hashes. Otherwise no failure could be repeated, and a seed that passes today might fail tomorrow.
+//! A sweep's check that the algorithm under test (`Subject`) is deterministic: some seeds run twice, and
+//! their traces must have equal hashes. Otherwise no failure could be repeated, and a seed that passes today
+//! might fail tomorrow.
 use serde_json::Value as Json;
 use synod_protocol::Violation;
 use synod_simulator::Config;
@@ -15,7 +16,8 @@ use crate::{
 /// One in this many seeds is run twice, starting with the first.
 const REPEAT_EVERY: u64 = 64;
 
-/// Returns whether this seed is run twice. The count starts at the first seed of the whole sweep, so sharding does not change the choice.
+/// Returns whether this seed is run twice. The count starts at the first seed of the whole sweep, so sharding
+/// does not change the choice.
 pub(super) fn is_run_twice(seed: u64, Seeds { from, .. }: Seeds) -> bool {
     seed.wrapping_sub(from).is_multiple_of(REPEAT_EVERY)
 }
@@ -38,6 +40,7 @@ pub(super) fn counterexample_of(subject: &Subject, config: &Config, node_config:
         return None;
     }
     let counterexample = Counterexample::timed(config.clone(), node_config.clone(), violation(subject));
-    // A run that does not repeat cannot be shrunk, so there is no length `before` shrinking, and no shrinking `effort`.
+    // A run that does not repeat cannot be shrunk, so there is no length `before` shrinking, and no shrinking
+    // `effort`.
     Some(Found { counterexample, before: None, effort: Default::default() })
 }

@@ -1,7 +1,7 @@
 //! The thread pool of a sweep: runs seeds in parallel, and delivers their results in the order of the seeds.
 //!
-//! Threads finish in a varying order, but a sweep must always report the same first failure. Each result is therefore buffered until those
-//! of all earlier seeds are delivered.
+//! Threads finish in a varying order, but a sweep must always report the same first failure. Each result is
+//! therefore buffered until those of all earlier seeds are delivered.
 use std::{
     collections::BTreeMap,
     ops::ControlFlow,
@@ -12,8 +12,8 @@ use std::{
     thread,
 };
 
-/// Calls `run_seed` for each seed and passes the results to `on_result` in seed order, until that breaks or the user interrupts. Without an
-/// interruption, the results depend only on the seeds.
+/// Calls `run_seed` for each seed and passes the results to `on_result` in seed order, until that breaks or
+/// the user interrupts. Without an interruption, the results depend only on the seeds.
 pub fn run_in_parallel<R: Send>(
     seeds: impl Iterator<Item = u64> + Send,
     threads: usize,

@@ -1,10 +1,12 @@
 //! Decides which seeds of a sweep also test a rolling change of the configuration.
 //!
-//! Each seed has one ordinary simulation, its timed run. A share of the seeds add a mixed run, in which nodes restart with new values of
-//! some settings while the others keep the old ones. Only settings that the algorithm declares free to change are varied.
+//! Each seed has one ordinary simulation, its timed run. A share of the seeds add a mixed run, in which nodes
+//! restart with new values of some settings while the others keep the old ones. Only settings that the
+//! algorithm declares free to change are varied.
 //!
-//! `subject` is the algorithm under test, and `overrides` has the user's scenario and settings. A configuration's `extra().mixed` holds its
-//! settings `mixed.*`, and `new_values` lists the node settings that change in its run.
+//! `subject` is the algorithm under test, and `overrides` has the user's scenario and settings. A
+//! configuration's `extra().mixed` holds its settings `mixed.*`, and `new_values` lists the node settings
+//! that change in its run.
 use std::{collections::BTreeSet, ops::Range};
 
 use synod_simulator::Config;
@@ -26,7 +28,8 @@ const EVERY_SEED: f64 = 1.0;
 const SAMPLED_SEEDS: u64 = 100;
 
 impl Options {
-    /// Returns the configuration of a seed's mixed run, given that of its timed run. Returns `None` if the seed has none.
+    /// Returns the configuration of a seed's mixed run, given that of its timed run. Returns `None` if the
+    /// seed has none.
     #[doc(hidden)]
     pub fn mixed_config(&self, subject: &Subject, timed: &Config) -> Option<Config> {
         // A user who chooses the faults does not expect this further one.
@@ -80,7 +83,8 @@ impl Options {
             .then(|| format!("in a sample of {SAMPLED_SEEDS} seeds, no mixed run changes {names}"))
     }
 
-    /// Returns the free settings that none of these seeds changes. `mixed` draws the mixed run of a timed one.
+    /// Returns the free settings that none of these seeds changes. `mixed` draws the mixed run of a timed
+    /// one.
     fn unchanged(
         &self,
         subject: &Subject,

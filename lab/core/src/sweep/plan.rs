@@ -12,7 +12,8 @@ pub struct Seeds {
     pub to: u64,
 }
 
-/// A shard, `I/N`, which has the seeds that equal I modulo N. Shards are counted from 0, as Kubernetes and Slurm count.
+/// A shard, `I/N`, which has the seeds that equal I modulo N. Shards are counted from 0, as Kubernetes and
+/// Slurm count.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Shard {
     /// The number of this shard, counted from 0.

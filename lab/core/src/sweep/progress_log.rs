@@ -1,4 +1,5 @@
-//! Reports the progress of a long sweep as plain lines, for a file, a pipe or a test. The clock decides only when a line is printed.
+//! Reports the progress of a long sweep as plain lines, for a file, a pipe or a test. The clock decides only
+//! when a line is printed.
 use std::{
     sync::{
         Arc, Mutex, PoisonError,
@@ -10,7 +11,8 @@ use std::{
 use super::{Progress, SearchMonitor, tally::Violated};
 use crate::styles::grouped;
 
-/// A short sweep prints nothing. After the first line, the pauses double up to a limit, so that the log of a night stays small.
+/// A short sweep prints nothing. After the first line, the pauses double up to a limit, so that the log of a
+/// night stays small.
 const FIRST_AFTER: Duration = Duration::from_secs(10);
 const MAX_PAUSE: Duration = Duration::from_secs(60);
 
@@ -56,7 +58,8 @@ impl Progress for ProgressLog<'_> {
         self.log.print_if_due(None);
     }
 
-    /// Returns the callback by which a guided search reports its steps during one long seed. Its result says whether the search may go on.
+    /// Returns the callback by which a guided search reports its steps during one long seed. Its result says
+    /// whether the search may go on.
     fn search_monitor(&self) -> SearchMonitor {
         let (inner, log) = (self.inner.search_monitor(), self.log.clone());
         Arc::new(move |seed, steps| {
@@ -67,7 +70,8 @@ impl Progress for ProgressLog<'_> {
 }
 
 impl Log {
-    /// Prints a line if the pause is over. `search` has the seed and the steps of a guided search that is under way.
+    /// Prints a line if the pause is over. `search` has the seed and the steps of a guided search that is
+    /// under way.
     fn print_if_due(&self, search: Option<(u64, u64)>) {
         let elapsed = (self.elapsed)();
         let mut next_line_at = self.next_line_at.lock().unwrap_or_else(PoisonError::into_inner);

@@ -1,7 +1,7 @@
 //! Follows the guided searches of a sweep, and reports whether they still found new states.
 //!
-//! A guided search is a long untimed exploration that continues from rare states. Its counts go into the sweep's report, the `Tally`.
-//! Late states are those that it found in the last quarter of its budget.
+//! A guided search is a long untimed exploration that continues from rare states. Its counts go into the
+//! sweep's report, the `Tally`. Late states are those that it found in the last quarter of its budget.
 use std::{
     cell::Cell,
     rc::Rc,
@@ -21,7 +21,8 @@ use crate::{
     subject::table::OwnedProgress,
 };
 
-/// Gets a seed and the steps that its search has taken so far, on the thread that searches. It returns whether the search may go on.
+/// Gets a seed and the steps that its search has taken so far, on the thread that searches. It returns
+/// whether the search may go on.
 pub type SearchMonitor = Arc<dyn Fn(u64, u64) -> bool + Send + Sync>;
 
 /// The keys in a tally's counts. Only seeds that search have them.
@@ -30,7 +31,8 @@ const STEPS: &str = "search_steps";
 const STATES: &str = "search_states";
 const LATE_STATES: &str = "search_late_states";
 const AT_MEMORY_LIMIT: &str = "searches_at_memory_limit";
-/// This key counts the failures that a search saw in a clone of the cluster, and could not reproduce from the first boot.
+/// This key counts the failures that a search saw in a clone of the cluster, and could not reproduce from the
+/// first boot.
 const UNREPEATED: &str = "search_unrepeated_failures";
 
 /// Returns a monitor that also ends each search once the flag is set.
@@ -43,7 +45,8 @@ pub(super) struct Interrupted;
 
 /// Makes the untimed runs of a seed, and adds the counts of its search, if it has one.
 ///
-/// `untimed_runs` receives a callback, to which a search periodically passes its counts. The callback returns whether to continue.
+/// `untimed_runs` receives a callback, to which a search periodically passes its counts. The callback returns
+/// whether to continue.
 pub(super) fn run_and_count(
     seed: u64,
     monitor: &SearchMonitor,
@@ -72,7 +75,8 @@ pub(super) fn run_and_count(
 }
 
 impl Tally {
-    /// Describes the guided searches, if any seed made one, and says whether a larger budget would reach more states.
+    /// Describes the guided searches, if any seed made one, and says whether a larger budget would reach more
+    /// states.
     pub fn searches(&self) -> Option<String> {
         let get = |name| self.counts.get(name).and_then(Value::as_u64).unwrap_or(0);
         let [seeds, steps, states, late_states, seeds_at_memory_limit] =

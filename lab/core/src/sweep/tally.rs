@@ -1,4 +1,5 @@
-//! [`Tally`] is the report of a sweep. It sums the result of each seed ([`Run`]), and can be printed, stored as JSON, and merged.
+//! [`Tally`] is the report of a sweep. It sums the result of each seed ([`Run`]), and can be printed, stored
+//! as JSON, and merged.
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt,
@@ -15,8 +16,8 @@ use crate::{styles::count, verdict::OVERLOADED};
 /// The version of the report's format. The reader rejects any other.
 pub const SCHEMA: &str = "synod.sweep/1";
 
-/// The totals of a sweep. They contain no wall-clock times, so equal sweeps have equal reports, and the merged reports of all shards equal
-/// the report of the whole sweep.
+/// The totals of a sweep. They contain no wall-clock times, so equal sweeps have equal reports, and the
+/// merged reports of all shards equal the report of the whole sweep.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Tally {
     /// The version of the file format: [`SCHEMA`].
@@ -37,7 +38,8 @@ pub struct Tally {
     pub runs: u64,
     /// How many seeds were skipped, because the sweep was interrupted or stopped at a violation.
     pub left: u64,
-    /// Seeds without a verdict: the history was too hard to check, or too few nodes were left to check liveness.
+    /// Seeds without a verdict: the history was too hard to check, or too few nodes were left to check
+    /// liveness.
     pub undecided: Vec<u64>,
     /// Virtual time, in nanoseconds.
     pub virtual_ns: u128,
@@ -70,7 +72,8 @@ pub struct Violated {
 }
 
 impl Violated {
-    /// Returns the property, and the file and line if a node panicked. Seeds with the same kind count as one failure.
+    /// Returns the property, and the file and line if a node panicked. Seeds with the same kind count as one
+    /// failure.
     pub fn kind(&self) -> (&str, Option<&str>) {
         (&self.property, panic_place(&self.story))
     }

@@ -1,7 +1,9 @@
-//! Decides whether a sweep makes untimed runs, and writes the notes that tell the user what the options skip or change.
+//! Decides whether a sweep makes untimed runs, and writes the notes that tell the user what the options skip
+//! or change.
 //!
-//! Each seed simulates the algorithm (the `Subject`) once in virtual time. Normally it adds untimed runs, which order deliveries and
-//! timers freely. Only those can boot an old disk: one that was replaced, and comes back beside its replacement.
+//! Each seed simulates the algorithm (the `Subject`) once in virtual time. Normally it adds untimed runs,
+//! which order deliveries and timers freely. Only those can boot an old disk: one that was replaced, and
+//! comes back beside its replacement.
 use synod_simulator::{Config, Fault};
 
 use super::Options;
@@ -12,7 +14,8 @@ use crate::{
 };
 
 impl Options {
-    /// Returns notes on untimed runs that are skipped, on times that were fitted to a slow network, and on settings that are never mixed.
+    /// Returns notes on untimed runs that are skipped, on times that were fitted to a slow network, and on
+    /// settings that are never mixed.
     pub fn notes(&self, subject: &Subject) -> Vec<String> {
         let mut notes = Vec::new();
         if let Some(why) = self.why_untimed_runs_are_skipped(subject) {
@@ -31,7 +34,8 @@ impl Options {
                 "the drawn times of clients and faults are multiplied by {factor} to fit network.delay, {nodes}"
             ));
         }
-        // In a mixed run, nodes differ in some settings. This note lists the settings that may change, but that those runs leave alone.
+        // In a mixed run, nodes differ in some settings. This note lists the settings that may change, but
+        // that those runs leave alone.
         notes.extend(self.mixed_note(subject));
         notes
     }
@@ -39,7 +43,8 @@ impl Options {
     /// Tells a user who has asked for old disks what the sweep makes of that.
     fn old_disk_note(&self, subject: &Subject) -> Option<String> {
         let (name, value) = self.overrides.set.iter().rfind(|(name, _)| name == Config::OLD_DISK_SHARE)?;
-        // A scratch configuration parses the value, which is the share of the seeds that add a run with an old disk.
+        // A scratch configuration parses the value, which is the share of the seeds that add a run with an
+        // old disk.
         let mut parsed = Config::new(0);
         parsed.set_knob(name, value).ok()?;
         parsed.extra().old_disk_share.filter(|share| *share > 0.0)?;
@@ -58,10 +63,11 @@ impl Options {
         self.overrides.set.iter().any(|(name, _)| name.starts_with(SEARCH_PREFIX))
     }
 
-    /// Untimed runs delay messages, crash nodes and fire timers at will. They are skipped if the algorithm need not survive that, or if
-    /// they would ignore what the user has asked for.
+    /// Untimed runs delay messages, crash nodes and fire timers at will. They are skipped if the algorithm
+    /// need not survive that, or if they would ignore what the user has asked for.
     fn why_untimed_runs_are_skipped(&self, subject: &Subject) -> Option<String> {
-        // The prefixes select the settings for Byzantine nodes, the guided search, nodes with different settings, and old disks.
+        // The prefixes select the settings for Byzantine nodes, the guided search, nodes with different
+        // settings, and old disks.
         let applies_to_untimed_runs = |name: &str| {
             name.starts_with(byzantine::PREFIX)
                 || name.starts_with(SEARCH_PREFIX)
@@ -69,7 +75,8 @@ impl Options {
                 || name.starts_with(OLD_DISK_PREFIX)
                 || ["nodes", "liveness.operations"].contains(&name)
         };
-        // The algorithm itself may rule untimed runs out, for example because its safety depends on its timers.
+        // The algorithm itself may rule untimed runs out, for example because its safety depends on its
+        // timers.
         if let Some(why) = subject.why_only_timed() {
             Some(why.to_owned())
         } else if self.overrides.scenario.is_some() {
@@ -82,7 +89,8 @@ impl Options {
         }
     }
 
-    /// Returns the configuration for the untimed runs of a seed, given that of its timed run. Returns `None` if they are skipped.
+    /// Returns the configuration for the untimed runs of a seed, given that of its timed run. Returns `None`
+    /// if they are skipped.
     #[doc(hidden)]
     pub fn untimed_config(&self, subject: &Subject, timed: &Config) -> Option<Config> {
         let only_old_disk = self.why_untimed_runs_are_skipped(subject).is_some();
@@ -90,7 +98,8 @@ impl Options {
             // No timed run has an old disk, so a user who asks for one gets the untimed run that has.
             timed.extra().old_disk_share?;
         }
-        // Each untimed run draws its own number of nodes, unless the user has set one. The configuration carries both restrictions.
+        // Each untimed run draws its own number of nodes, unless the user has set one. The configuration
+        // carries both restrictions.
         let keeps_size = self.overrides.set.iter().any(|(name, _)| name == "nodes");
         Some(UntimedLimits { only_old_disk, keeps_size }.added_to(timed.clone()))
     }

@@ -1,7 +1,7 @@
 //! Runs a model check as a test, and reports how far an incomplete search got.
 //!
-//! A `Budget` limits the faults, timers and requests on one path. A script is one client's list of requests, and a `Scope` combines
-//! both with a cluster and an optional opening of fixed first steps.
+//! A `Budget` limits the faults, timers and requests on one path. A script is one client's list of requests,
+//! and a `Scope` combines both with a cluster and an optional opening of fixed first steps.
 //!
 //! `Test` identifies the calling `#[test]` function, for messages and files.
 use std::sync::Once;
@@ -31,7 +31,8 @@ const LONG_SEARCH: u64 = 300_000;
 /// The limits of the search.
 #[derive(Clone, Copy, Debug)]
 pub struct SearchLimits {
-    /// The exhaustive search visits this many states even if a random walk has failed, because it would find a shortest counterexample.
+    /// The exhaustive search visits this many states even if a random walk has failed, because it would find
+    /// a shortest counterexample.
     pub first: u64,
     /// How many steps the random walks have in all.
     pub walked: u64,
@@ -247,7 +248,8 @@ pub(super) fn test_scope<A: Simulated>(
     Scope { scripts, ..Scope::new(A::NAME, "a test", nodes, A::config(nodes), budget) }
 }
 
-/// Reads the budget of a test whose scripts have this number of calls. The second result is its number of lost disks.
+/// Reads the budget of a test whose scripts have this number of calls. The second result is its number of
+/// lost disks.
 pub(super) fn parse_budget(text: &str, calls: usize) -> Result<(Budget, u8), String> {
     let invalid = |error| format!("the budget {text:?}: {error}");
     let (others, wipes) = split_wipes(text).map_err(invalid)?;
@@ -295,8 +297,9 @@ fn describe_incomplete(
     ))
 }
 
-/// Finds a smaller budget that can be exhausted, with its number of states. It reduces the requests last, because clients observe nothing
-/// without them. It recommends only budgets of up to `max` states, and gives up after visiting twice as many.
+/// Finds a smaller budget that can be exhausted, with its number of states. It reduces the requests last,
+/// because clients observe nothing without them. It recommends only budgets of up to `max` states, and gives
+/// up after visiting twice as many.
 fn smaller_budget(
     mut budget: Budget,
     max: u64,

@@ -1,8 +1,9 @@
 //! Detects a sweep that hangs because a handler never returns.
 //!
-//! Limits such as that on steps end all other endless runs, but a handler that loops cannot be stopped from outside. The sweep
-//! therefore runs on its own threads; if no seed ends for a minute, the test abandons them and fails. Only here does the wall clock matter:
-//! it decides whether there is a verdict, but never which one.
+//! Limits such as that on steps end all other endless runs, but a handler that loops cannot be stopped from
+//! outside. The sweep therefore runs on its own threads; if no seed ends for a minute, the test abandons them
+//! and fails. Only here does the wall clock matter: it decides whether there is a verdict, but never which
+//! one.
 use std::{
     panic::resume_unwind,
     sync::{
@@ -29,7 +30,8 @@ use crate::{
     },
 };
 
-/// The interval between two polls for progress. Counting polls means that a suspended process misses only one.
+/// The interval between two polls for progress. Counting polls means that a suspended process misses only
+/// one.
 pub(super) const DEFAULT_POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The sweep counts as hung after this many polls without progress. A seed takes a few milliseconds.
@@ -51,12 +53,14 @@ impl Progress for HeartbeatSender {
 
     fn search_monitor(&self) -> SearchMonitor {
         let beat = self.0.clone();
-        // The search goes on only while this callback returns true, so it stops once the test no longer listens.
+        // The search goes on only while this callback returns true, so it stops once the test no longer
+        // listens.
         Arc::new(move |_, _| beat.send(Heartbeat::Searching).is_ok())
     }
 }
 
-/// Sweeps on other threads, and prints the progress of a long sweep. Returns the result of the sweep, and its coverage.
+/// Sweeps on other threads, and prints the progress of a long sweep. Returns the result of the sweep, and its
+/// coverage.
 ///
 /// # Errors
 /// Returns the seed whose run hangs.
@@ -69,7 +73,8 @@ pub(super) fn sweep(
     let mut unfinished_seed = options.seeds.from;
     // The thread takes the test's name, so that a panic is reported under it.
     let name = thread::current().name().unwrap_or("main").to_owned();
-    // The new thread inherits the test's `tracing` subscriber, and the thread-local value that may describe its algorithm.
+    // The new thread inherits the test's `tracing` subscriber, and the thread-local value that may describe
+    // its algorithm.
     let subscriber = step_log::subscriber();
     let context = context::current();
     let prefix = format!("progress: {name}");

@@ -1,4 +1,5 @@
-//! Implements `testing::measure`, with which a test measures an algorithm while one setting varies, such as the size of the cluster.
+//! Implements `testing::measure`, with which a test measures an algorithm while one setting varies, such as
+//! the size of the cluster.
 //!
 //! The numbers are returned only if every property holds in every run.
 use std::{ops::Range, sync::atomic::AtomicBool};
@@ -13,8 +14,9 @@ use crate::{
     sweep::plan::Seeds,
 };
 
-/// Runs the seeds without faults for each value of `varied`, such as `nodes=3,5,7`, and returns a row for each value. `fixed` has
-/// `NAME=VALUE` settings for all runs. Fails if a setting is invalid, or a run violates a property or cannot be checked.
+/// Runs the seeds without faults for each value of `varied`, such as `nodes=3,5,7`, and returns a row for
+/// each value. `fixed` has `NAME=VALUE` settings for all runs. Fails if a setting is invalid, or a run
+/// violates a property or cannot be checked.
 pub(super) fn try_measure(
     subject: &Subject,
     varied: &str,
@@ -28,10 +30,12 @@ pub(super) fn try_measure(
     };
     let fixed: Vec<Override> = fixed.iter().map(parse_setting).collect::<Result<_, String>>()?;
     let seeds = Seeds { from: seeds.start, to: seeds.end };
-    // The runs also count the bytes of messages, and use all cores. A run with a violation is left out of the averages.
+    // The runs also count the bytes of messages, and use all cores. A run with a violation is left out of the
+    // averages.
     let plan = Plan { over: varied, seeds, bytes: true, keeps_violated: false, jobs: None };
     let setting = &plan.over.setting;
-    // The closure returns the simulator's and the nodes' configuration for one run of the algorithm `subject`.
+    // The closure returns the simulator's and the nodes' configuration for one run of the algorithm
+    // `subject`.
     let configure_run = |value: &str, seed| {
         let mut settings = Settings::new(RunDefaults::default());
         settings.faults = Some(Vec::new());

@@ -1,4 +1,5 @@
-//! Wraps a small cluster of an algorithm as a `stateright::Model`, so that a user's test can run stateright's checkers on it.
+//! Wraps a small cluster of an algorithm as a `stateright::Model`, so that a user's test can run stateright's
+//! checkers on it.
 use synod_model_check::Cluster;
 use synod_protocol::Node;
 
@@ -8,8 +9,9 @@ use crate::{
     simulated::Simulated,
 };
 
-/// Returns the cluster that [`explore`](super::explore) searches with the same arguments, as a `stateright::Model`. The budget is a text
-/// such as `crashes=1,requests=3`, and each script is one client's list of requests. See [`ModelCheck::model`], which has more options.
+/// Returns the cluster that [`explore`](super::explore) searches with the same arguments, as a
+/// `stateright::Model`. The budget is a text such as `crashes=1,requests=3`, and each script is one client's
+/// list of requests. See [`ModelCheck::model`], which has more options.
 ///
 /// # Panics
 /// The budget cannot be read or lets no client call, or the model checker cannot check the algorithm.
@@ -25,12 +27,12 @@ pub fn model<A: Simulated>(
 }
 
 impl<A: Simulated> ModelCheck<A> {
-    /// Returns this check as a `stateright::Model`, for stateright's own engines and its Explorer. The limits on states and memory
-    /// belong to [`check`](Self::check), and do not apply.
+    /// Returns this check as a `stateright::Model`, for stateright's own engines and its Explorer. The limits
+    /// on states and memory belong to [`check`](Self::check), and do not apply.
     ///
-    /// Its `always` properties are all that `check` tests. Its `sometimes` properties are your own, that a call returns, and the faults
-    /// that occur within the first 2,000 states. An invariant that remembers earlier steps needs a replay of each transition, which
-    /// makes the search many times slower.
+    /// Its `always` properties are all that `check` tests. Its `sometimes` properties are your own, that a
+    /// call returns, and the faults that occur within the first 2,000 states. An invariant that remembers
+    /// earlier steps needs a replay of each transition, which makes the search many times slower.
     ///
     /// # Panics
     /// The options are invalid, or the model cannot check one of the properties.

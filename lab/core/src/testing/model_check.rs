@@ -1,7 +1,7 @@
 //! A model check with typed options.
 //!
-//! A `Scope` is the configuration to check: the cluster, the budget, a script of requests for each client, and an opening of fixed first
-//! steps. The module `explored` runs the search.
+//! A `Scope` is the configuration to check: the cluster, the budget, a script of requests for each client,
+//! and an opening of fixed first steps. The module `explored` runs the search.
 use synod_model_check::{Budget, Cluster, ClusterView, Opening, Scope, StateProperty};
 use synod_protocol::{ConfigOf, Node};
 
@@ -15,13 +15,15 @@ use crate::{
     simulated::Simulated,
 };
 
-/// Model-checks a small cluster: it tries every order in which messages can arrive, and every fault that a [`Budget`] allows.
+/// Model-checks a small cluster: it tries every order in which messages can arrive, and every fault that a
+/// [`Budget`] allows.
 ///
-/// Any message may be delayed for ever. The checker tests the algorithm's [invariants](Simulated::invariants), its
-/// [promise](Simulated::promise) and the assertions in its nodes. It tests progress only with [`can_recover`](Self::can_recover).
-/// Crashes respect [`max_down`](Simulated::max_down), and the nodes that [`tolerance`](Simulated::tolerance) spares.
-/// An invariant that remembers the past sees only one shortest path to each state, so a violation that needs a longer path to the same
-/// state is left to sweeps too.
+/// Any message may be delayed for ever. The checker tests the algorithm's
+/// [invariants](Simulated::invariants), its [promise](Simulated::promise) and the assertions in its nodes. It
+/// tests progress only with [`can_recover`](Self::can_recover). Crashes respect
+/// [`max_down`](Simulated::max_down), and the nodes that [`tolerance`](Simulated::tolerance) spares. An
+/// invariant that remembers the past sees only one shortest path to each state, so a violation that needs a
+/// longer path to the same state is left to sweeps too.
 ///
 /// ```
 /// # use synod_lab_core::prelude::*;
@@ -35,9 +37,10 @@ use crate::{
 /// # }
 /// ```
 ///
-/// Random walks accompany the breadth-first search from its start, so a generous budget finds deep bugs too. If the search reaches
-/// [`max_states`](Self::max_states) or [`max_memory`](Self::max_memory), the check passes, and prints what was exhaustive and what was
-/// sampled. A counterexample is shrunk, and saved in `synod-failures/`.
+/// Random walks accompany the breadth-first search from its start, so a generous budget finds deep bugs too.
+/// If the search reaches [`max_states`](Self::max_states) or [`max_memory`](Self::max_memory), the check
+/// passes, and prints what was exhaustive and what was sampled. A counterexample is shrunk, and saved in
+/// `synod-failures/`.
 #[must_use = "call `check` to run it"]
 pub struct ModelCheck<A: Simulated> {
     pub(super) scope: Scope<A::Node>,
@@ -49,13 +52,14 @@ pub struct ModelCheck<A: Simulated> {
 }
 
 impl<A: Simulated> ModelCheck<A> {
-    /// Starts with no clients and three nodes, or more if the algorithm needs more. Nothing happens that the budget does not allow:
-    /// without `timers`, no timer fires.
+    /// Starts with no clients and three nodes, or more if the algorithm needs more. Nothing happens that the
+    /// budget does not allow: without `timers`, no timer fires.
     pub fn new(budget: Budget) -> Self {
         Self::of_scope(test_scope::<A>(budget, Vec::new()))
     }
 
-    /// Starts from your own scope, which can also set the configuration, and play an [`Opening`] before the search begins.
+    /// Starts from your own scope, which can also set the configuration, and play an [`Opening`] before the
+    /// search begins.
     ///
     /// ```
     /// # use synod_lab_core::prelude::*;
@@ -78,8 +82,8 @@ impl<A: Simulated> ModelCheck<A> {
         }
     }
 
-    /// Sets the size of the cluster, and [resizes](synod_protocol::Algorithm::resized) the configuration. Call it before
-    /// [`config`](Self::config).
+    /// Sets the size of the cluster, and [resizes](synod_protocol::Algorithm::resized) the configuration.
+    /// Call it before [`config`](Self::config).
     pub fn nodes(mut self, nodes: u32) -> Self {
         // `run` reports an invalid size, for which the algorithm need not have a configuration.
         if (A::LEAST_NODES.max(1)..=MAX_NODES).contains(&nodes) {
@@ -95,19 +99,22 @@ impl<A: Simulated> ModelCheck<A> {
         self
     }
 
-    /// Adds a client that sends these requests in order, each to any node. [`Budget::requests`] limits the calls of all clients together.
+    /// Adds a client that sends these requests in order, each to any node. [`Budget::requests`] limits the
+    /// calls of all clients together.
     pub fn client(mut self, requests: impl IntoIterator<Item = <A::Node as Node>::Request>) -> Self {
         self.scope.scripts.push(requests.into_iter().collect());
         self
     }
 
-    /// Lets this many of the budget's crashes lose the whole disk, and raises the crashes if they are fewer. As in a sweep, the algorithm
-    /// must list `Fault::Wipe` in [`FAULTS`](Simulated::FAULTS), and a disk is lost only while all other nodes are up and have rejoined.
+    /// Lets this many of the budget's crashes lose the whole disk, and raises the crashes if they are fewer.
+    /// As in a sweep, the algorithm must list `Fault::Wipe` in [`FAULTS`](Simulated::FAULTS), and a disk is
+    /// lost only while all other nodes are up and have rejoined.
     pub fn wipes(self, wipes: u8) -> Self {
         ModelCheck { wipes, ..self }
     }
 
-    /// Adds an invariant over the nodes, the network and the clients' history. It must hold in every state after the opening.
+    /// Adds an invariant over the nodes, the network and the clients' history. It must hold in every state
+    /// after the opening.
     ///
     /// ```
     /// # use synod_lab_core::prelude::*;
@@ -127,7 +134,8 @@ impl<A: Simulated> ModelCheck<A> {
         self
     }
 
-    /// Adds a coverage goal. The check fails if no state satisfies it, or says that none did if its search is incomplete.
+    /// Adds a coverage goal. The check fails if no state satisfies it, or says that none did if its search is
+    /// incomplete.
     pub fn sometimes(
         mut self,
         name: &'static str,
@@ -137,26 +145,29 @@ impl<A: Simulated> ModelCheck<A> {
         self
     }
 
-    /// Checks that the cluster cannot get stuck. From each state in which all nodes are up and nothing is in flight, it runs on without
-    /// faults, and must answer its calls, finish its [work](Simulated::unsettled) and [converge](Simulated::disagreement).
+    /// Checks that the cluster cannot get stuck. From each state in which all nodes are up and nothing is in
+    /// flight, it runs on without faults, and must answer its calls, finish its [work](Simulated::unsettled)
+    /// and [converge](Simulated::disagreement).
     ///
     /// Allow [`Budget::drops`], because only a lost message shows a missing retransmission.
     pub fn can_recover(self) -> Self {
         ModelCheck { recovery: self.recovery.or(Some(Recovery::Healed)), ..self }
     }
 
-    /// Checks [`can_recover`](Self::can_recover), and that the other nodes make the same progress while a crashed minority stays down.
+    /// Checks [`can_recover`](Self::can_recover), and that the other nodes make the same progress while a
+    /// crashed minority stays down.
     pub fn non_blocking(self) -> Self {
         ModelCheck { recovery: Some(Recovery::NonBlocking), ..self }
     }
 
-    /// Stops the search when the test process uses this many bytes. The default is 8 GiB, but on Linux at most a third of what the
-    /// machine, the container and `ulimit` allow.
+    /// Stops the search when the test process uses this many bytes. The default is 8 GiB, but on Linux at
+    /// most a third of what the machine, the container and `ulimit` allow.
     pub fn max_memory(self, bytes: usize) -> Self {
         ModelCheck { max_memory: Some(bytes), ..self }
     }
 
-    /// Limits the states of the exhaustive search, and the steps of the random walks. The default is three million.
+    /// Limits the states of the exhaustive search, and the steps of the random walks. The default is three
+    /// million.
     pub fn max_states(mut self, states: u64) -> Self {
         let first = SearchLimits::default().first;
         let max_states = states.max(1);
@@ -174,10 +185,12 @@ impl<A: Simulated> ModelCheck<A> {
         conclude(self.run());
     }
 
-    /// Runs the check. `Ok(None)` means that it visited every state without a violation, and `Ok(Some(note))` says what was left unchecked.
+    /// Runs the check. `Ok(None)` means that it visited every state without a violation, and `Ok(Some(note))`
+    /// says what was left unchecked.
     ///
     /// # Errors
-    /// A property is violated, and the error has the shrunk counterexample. Or the check would test nothing, and the error says why.
+    /// A property is violated, and the error has the shrunk counterexample. Or the check would test nothing,
+    /// and the error says why.
     pub fn run(&self) -> Result<Option<String>, String> {
         validate::<A>(&self.scope)?;
         let calling_test = Test::this();
@@ -232,7 +245,8 @@ pub(super) fn validate<A: Simulated>(scope: &Scope<A::Node>) -> Result<(), Strin
     if scope.scripts.len() > 255 {
         return Err("a model check takes at most 255 clients; two or three find most bugs".to_owned());
     }
-    // The checker skips an impossible step of an opening, so the search would start from a state that the user did not intend.
+    // The checker skips an impossible step of an opening, so the search would start from a state that the
+    // user did not intend.
     let mut played = Scope { opening: Vec::new(), ..scope.clone() };
     for (step, number) in scope.opening.iter().zip(1..) {
         type NoInvariants = ();

@@ -1,7 +1,7 @@
 //! Formats the report of a failed test.
 //!
-//! A failure is kept as a replay file, with an HTML timeline beside it. `file` is the path of that replay file with the result
-//! of writing it, or `None` if the caller saves none.
+//! A failure is kept as a replay file, with an HTML timeline beside it. `file` is the path of that replay
+//! file with the result of writing it, or `None` if the caller saves none.
 use std::{io, path::Path};
 
 use super::saved_failures::{relative_path, timeline_path};
@@ -10,8 +10,8 @@ use crate::{
     counterexample::{Counterexample, MOST_ROWS as MAX_DIAGRAM_ROWS},
 };
 
-/// Formats the violation, its diagram, the command that repeats it, and its files. `unshrunk_length` is the number of actions before shrinking, and
-/// `note` says why shrinking ended early, if it did.
+/// Formats the violation, its diagram, the command that repeats it, and its files. `unshrunk_length` is the
+/// number of actions before shrinking, and `note` says why shrinking ended early, if it did.
 pub(super) fn report(
     subject: &Subject,
     counterexample: &Counterexample,
@@ -21,7 +21,8 @@ pub(super) fn report(
     file: Option<(&Path, io::Result<()>)>,
 ) -> String {
     let mut lines = vec![String::new()];
-    // `subject` is the algorithm without its type. The counterexample is replayed on it, for the headline's notes and for the diagram.
+    // `subject` is the algorithm without its type. The counterexample is replayed on it, for the headline's
+    // notes and for the diagram.
     lines.extend(counterexample.replayed_headline(subject, unshrunk_length));
     lines.extend(note);
     lines.push(String::new());

@@ -79,11 +79,13 @@ impl Test {
 }
 
 impl SavedFailure {
-    /// Reads the file. A user may have renamed something in it, so an edit that changes only names is accepted.
+    /// Reads the file. A user may have renamed something in it, so an edit that changes only names is
+    /// accepted.
     pub(super) fn read(&self, subject: &Subject) -> Result<Counterexample, String> {
         let text = fs::read(&self.path).map_err(|error| error.to_string())?;
         let read = |accepts_edits| Counterexample::read(subject, &mut text.as_slice(), accepts_edits);
-        // A wrong checksum counts as a rename if the file still has as many actions (`found`) as its end marker says (`said`).
+        // A wrong checksum counts as a rename if the file still has as many actions (`found`) as its end
+        // marker says (`said`).
         let was_renamed = |error: &ReplayFileError| match error {
             ReplayFileError::Edited { found, said } => found == said,
             ReplayFileError::EditedHeader => true,

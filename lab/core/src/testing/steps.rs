@@ -18,8 +18,8 @@ pub(super) struct StepText {
 /// Runs a configuration, and appends each step when it has finished.
 pub(super) type CollectSteps = fn(&Config, &Mutex<Vec<StepText>>);
 
-/// Simulates a seed with its random node settings, and appends each step to `lines`. The mutex lets another thread read them
-/// while a handler hangs.
+/// Simulates a seed with its random node settings, and appends each step to `lines`. The mutex lets another
+/// thread read them while a handler hangs.
 pub(super) fn collect<A: Simulated>(config: &Config, lines: &Mutex<Vec<StepText>>) {
     let collector = RefCell::new(StepCollector::<A>(lines, PhantomData));
     if let Ok(run) = simulation::<A>(config, drawn_node_config::<A>(config), &collector) {

@@ -1,6 +1,7 @@
 //! [`Sweep`] runs a sweep as a test: first the replay files that earlier failures saved, then the seeds.
 //!
-//! The test also fails if it proves too little: if it has no seeds, too many seeds have no verdict, or runs are not deterministic.
+//! The test also fails if it proves too little: if it has no seeds, too many seeds have no verdict, or runs
+//! are not deterministic.
 use std::{ops::Range, time::Duration};
 
 use synod_protocol::NodeId;
@@ -37,15 +38,18 @@ use crate::{
 
 const SHRINK_SECONDS: &str = "SYNOD_SHRINK_SECONDS";
 const SEARCH_STEPS: &str = "SYNOD_SEARCH_STEPS";
-/// A test fails if more than one in this many seeds has no verdict, unless they are so few that chance explains them.
+/// A test fails if more than one in this many seeds has no verdict, unless they are so few that chance
+/// explains them.
 const MAX_UNDECIDED_ONE_IN: u64 = 4;
 const MAX_UNDECIDED: u64 = 2;
 const REPLAY_NOTE: &str = "  this is a replay of a kept failure, with its own nodes, faults and settings: if the test now sets others, delete the kept file";
 
-/// A simulation test with fault injection. Each seed chooses a cluster, its clients and its faults, unless an option fixes them.
+/// A simulation test with fault injection. Each seed chooses a cluster, its clients and its faults, unless an
+/// option fixes them.
 ///
-/// A run checks the invariants after each step, and the clients' history at its end. It also checks liveness: the faults stop, the
-/// nodes that [`Simulated::tolerance`] requires are healed, and clients must then get responses.
+/// A run checks the invariants after each step, and the clients' history at its end. It also checks liveness:
+/// the faults stop, the nodes that [`Simulated::tolerance`] requires are healed, and clients must then get
+/// responses.
 ///
 /// ```
 /// # use synod_lab_core::prelude::*;
@@ -55,36 +59,42 @@ const REPLAY_NOTE: &str = "  this is a replay of a kept failure, with its own no
 /// # }
 /// ```
 ///
-/// Each seed adds untimed runs, which delay messages and fire timers at will, and so find bugs that need rare timing. Two seeds in a
-/// thousand also make a guided search, which continues from rare states; `set("search.steps", 5_000_000)` gives one to every seed. These
-/// runs honour [`nodes`](Sweep::nodes), and `set("liveness.operations", 0)`, which turns the liveness check off. With other settings or
-/// fewer faults they are skipped, and the sweep says so.
+/// Each seed adds untimed runs, which delay messages and fire timers at will, and so find bugs that need rare
+/// timing. Two seeds in a thousand also make a guided search, which continues from rare states;
+/// `set("search.steps", 5_000_000)` gives one to every seed. These runs honour [`nodes`](Sweep::nodes), and
+/// `set("liveness.operations", 0)`, which turns the liveness check off. With other settings or fewer faults
+/// they are skipped, and the sweep says so.
 ///
 /// # Mixed settings
 ///
-/// One seed in four adds a *mixed run*, in which some nodes have new values of the settings that `Simulated::deployment` declares free.
-/// The new values pass `validate`, and `on_clocks` and `losing_disks` apply to them. They have one of four sources:
+/// One seed in four adds a *mixed run*, in which some nodes have new values of the settings that
+/// `Simulated::deployment` declares free. The new values pass `validate`, and `on_clocks` and `losing_disks`
+/// apply to them. They have one of four sources:
 ///
-/// - Another result of `drawn_config`, which agrees in all settings that must not differ. Only this source varies enums, floats, strings,
-///   zeros, negative numbers and options that are off.
-/// - The old durations and whole numbers, all multiplied by 2, 4 or 8. Durations keep their order: if a lease of 100 ms would outgrow a
-///   fixed timeout of 150 ms, the lease and all shorter durations stay as they are.
-/// - If `drawn_config` draws nothing, one flag is flipped, one option is turned off, or one number that cannot be doubled is halved.
+/// - Another result of `drawn_config`, which agrees in all settings that must not differ. Only this source
+///   varies enums, floats, strings, zeros, negative numbers and options that are off.
+/// - The old durations and whole numbers, all multiplied by 2, 4 or 8. Durations keep their order: if a lease
+///   of 100 ms would outgrow a fixed timeout of 150 ms, the lease and all shorter durations stay as they are.
+/// - If `drawn_config` draws nothing, one flag is flipped, one option is turned off, or one number that
+///   cannot be doubled is halved.
 /// - One of the algorithm's own `Deployment::alternatives`, which is not validated.
 ///
-/// A setting never differs if `node.NAME` or a scenario gives it, or if `SAME_ON_ALL_NODES` names it. Only an alternative varies these:
+/// A setting never differs if `node.NAME` or a scenario gives it, or if `SAME_ON_ALL_NODES` names it. Only an
+/// alternative varies these:
 ///
 /// - a list, such as `spares`, because it may name nodes;
-/// - one that changes `clock_bound`, `needed`, `groups`, `max_down`, `reconnected` or `properties`, such as Spanner's `uncertainty`,
-///   because a run has one fault model and one list of properties.
+/// - one that changes `clock_bound`, `needed`, `groups`, `max_down`, `reconnected` or `properties`, such as
+///   Spanner's `uncertainty`, because a run has one fault model and one list of properties.
 ///
-/// A correct cluster may stall while its nodes differ. So a mixed run checks only safety if a duration differs, or if the values were
-/// not drawn. Numbers may count ticks, so the same holds if two of them come close. With heartbeat and timeout at 1 and 5 on one node, and
-/// at 3 and 15 on another, the timeout 5 is less than twice the heartbeat 3.
+/// A correct cluster may stall while its nodes differ. So a mixed run checks only safety if a duration
+/// differs, or if the values were not drawn. Numbers may count ticks, so the same holds if two of them come
+/// close. With heartbeat and timeout at 1 and 5 on one node, and at 3 and 15 on another, the timeout 5 is
+/// less than twice the heartbeat 3.
 ///
-/// Two mixed runs in five have other faults and clients: the leader (without `HAS_LEADER`, any node) is cut off, while all others restart
-/// with other values. These runs check only safety too. They need crashes and partitions among the faults, and are not made with a
-/// scenario, or with settings other than `nodes`, `node.*`, `mixed.*`, `liars.*` and `search.*`.
+/// Two mixed runs in five have other faults and clients: the leader (without `HAS_LEADER`, any node) is cut
+/// off, while all others restart with other values. These runs check only safety too. They need crashes and
+/// partitions among the faults, and are not made with a scenario, or with settings other than `nodes`,
+/// `node.*`, `mixed.*`, `liars.*` and `search.*`.
 ///
 /// A mixed run ignores `require.*`, and does not count in the summary's totals.
 #[derive(Clone, Debug)]
@@ -100,9 +110,11 @@ pub struct Sweep {
     keep_going: bool,
     shows_settings: bool,
     must_vary_all_settings: bool,
-    /// Prints a violation and the progress of its shrinking. By default the test harness captures these, because the caller may expect them.
+    /// Prints a violation and the progress of its shrinking. By default the test harness captures these,
+    /// because the caller may expect them.
     print_violation: fn(&str),
-    /// The name of each property that is checked only on request, with what the user must supply for that check.
+    /// The name of each property that is checked only on request, with what the user must supply for that
+    /// check.
     optional_properties: &'static [(&'static str, &'static str)],
     faults: Option<Vec<Fault>>,
     overrides: Overrides,
@@ -115,7 +127,8 @@ impl Sweep {
         Sweep::of::<A>(Test::this())
     }
 
-    /// Fixes the size of the cluster, which is otherwise 3 to 7. Shrinking may still remove nodes from a counterexample.
+    /// Fixes the size of the cluster, which is otherwise 3 to 7. Shrinking may still remove nodes from a
+    /// counterexample.
     #[must_use]
     pub fn nodes(self, nodes: u32) -> Sweep {
         self.set("nodes", nodes)
@@ -127,7 +140,8 @@ impl Sweep {
         self.set("clients", clients)
     }
 
-    /// Ends the fault injection of each run after this many calls, if its [`duration`](Sweep::duration) has not ended it before.
+    /// Ends the fault injection of each run after this many calls, if its [`duration`](Sweep::duration) has
+    /// not ended it before.
     #[must_use]
     pub fn operations(self, operations: u64) -> Sweep {
         self.set("operations", operations)
@@ -145,15 +159,16 @@ impl Sweep {
         Sweep { faults: Some(faults.to_vec()), ..self }
     }
 
-    /// Fixes any other setting, as `synod sweep --set` does. `node.batch` names the field `batch` of the nodes' configuration.
-    /// An unknown name fails the test, with a list of the valid ones.
+    /// Fixes any other setting, as `synod sweep --set` does. `node.batch` names the field `batch` of the
+    /// nodes' configuration. An unknown name fails the test, with a list of the valid ones.
     #[must_use]
     pub fn set(mut self, name: &str, value: impl ToString) -> Sweep {
         self.overrides.set.push((name.to_owned(), value.to_string()));
         self
     }
 
-    /// Works like [`new`](Sweep::new), but takes the test's name and its folder for failures from a `synod::testing::Test`.
+    /// Works like [`new`](Sweep::new), but takes the test's name and its folder for failures from a
+    /// `synod::testing::Test`.
     pub fn of<A: Simulated>(test: Test) -> Sweep {
         Sweep {
             subject: subject::<A>(),
@@ -184,13 +199,15 @@ impl Sweep {
         Sweep { poll_interval, ..self }
     }
 
-    /// Limits the time for which each counterexample is shrunk. The limit changes how long a counterexample is, and never the verdict.
+    /// Limits the time for which each counterexample is shrunk. The limit changes how long a counterexample
+    /// is, and never the verdict.
     #[must_use]
     pub fn shrinking_for(self, shrink_time_limit: Duration) -> Sweep {
         Sweep { shrink_time_limit, ..self }
     }
 
-    /// Runs all seeds even after a violation, counts the failures by property and by a panic's source line, and shrinks the first of each.
+    /// Runs all seeds even after a violation, counts the failures by property and by a panic's source line,
+    /// and shrinks the first of each.
     #[must_use]
     pub fn keep_going(self, keep_going: bool) -> Sweep {
         Sweep { keep_going, ..self }
@@ -202,13 +219,15 @@ impl Sweep {
         Sweep { shows_settings: true, ..self }
     }
 
-    /// Fails if a free setting differs between the nodes in no [mixed run](Sweep#mixed-settings), so that its change is untested.
+    /// Fails if a free setting differs between the nodes in no [mixed run](Sweep#mixed-settings), so that its
+    /// change is untested.
     #[must_use]
     pub fn varying_all_settings(self) -> Sweep {
         Sweep { must_vary_all_settings: true, ..self }
     }
 
-    /// Names properties that not every subject offers, each with what it needs. Those that no seed checks get a note, and no warning.
+    /// Names properties that not every subject offers, each with what it needs. Those that no seed checks get
+    /// a note, and no warning.
     #[doc(hidden)]
     #[must_use]
     pub fn with_optional(self, optional_properties: &'static [(&'static str, &'static str)]) -> Sweep {
@@ -231,7 +250,8 @@ impl Sweep {
         }
     }
 
-    /// Replays the saved failures, and then runs the seeds. Unlike [`check`](Sweep::check), it reads no `SYNOD_…` variable.
+    /// Replays the saved failures, and then runs the seeds. Unlike [`check`](Sweep::check), it reads no
+    /// `SYNOD_…` variable.
     ///
     /// # Errors
     /// Returns the report of the failure, with the command that repeats it.
@@ -257,7 +277,8 @@ impl Sweep {
         }
         let subject = self.subject;
         let options = Options { keep_going: self.keep_going, ..self.options(start, end)? };
-        // `hung::sweep` runs the seeds under a watchdog. `coverage` says how many seeds have checked each property.
+        // `hung::sweep` runs the seeds under a watchdog. `coverage` says how many seeds have checked each
+        // property.
         let (Swept { tally, refused: invalid_config }, coverage) =
             match hung::sweep(subject, options.clone(), self.poll_interval) {
                 Ok(swept) => swept,
@@ -279,9 +300,11 @@ impl Sweep {
         if undecided > 0 {
             println!("{undecided} of {} seeds could not be checked", tally.runs);
         }
-        // The first notes say how the settings have changed the sweep, for example that its untimed runs were skipped.
+        // The first notes say how the settings have changed the sweep, for example that its untimed runs were
+        // skipped.
         let mut notes = options.notes(subject);
-        // A cluster is overloaded if, after the heal, it served only once the load had stopped. That is no violation.
+        // A cluster is overloaded if, after the heal, it served only once the load had stopped. That is no
+        // violation.
         notes.extend(tally.overloads().map(|seeds| format!("overloaded: {seeds}")));
         let guided_search_summary = tally.searches();
         if options.has_search_settings() {
@@ -324,8 +347,8 @@ impl Sweep {
     /// Validates the settings, because a run would silently ignore an unknown one.
     fn options(&self, from: u64, to: u64) -> Result<Options, String> {
         let faults = self.faults.clone().unwrap_or_else(|| self.subject.faults.to_vec());
-        // A scratch configuration validates the simulator's settings. Drawing the first seed's configuration then validates those of the
-        // nodes.
+        // A scratch configuration validates the simulator's settings. Drawing the first seed's configuration
+        // then validates those of the nodes.
         for (name, value) in self.overrides.set.iter().filter(|it| !node_knobs::is_node_setting(it)) {
             Config::new(0).set_knob(name, value).map_err(|error| format!("{name}={value}: {error}"))?;
         }
@@ -400,7 +423,8 @@ impl Sweep {
             });
         let Some(search::Found { counterexample, before: unshrunk_length, effort: shrink_effort }) = found
         else {
-            // The seed failed in the sweep and passes now, so it is reported as nondeterministic, with no differing step to show.
+            // The seed failed in the sweep and passes now, so it is reported as nondeterministic, with no
+            // differing step to show.
             return determinism::report(seed, None);
         };
         let path = self.test.file(seed);
@@ -417,14 +441,16 @@ impl Sweep {
         )
     }
 
-    /// Shows a violation before it is shrunk, past the test harness. This is for a caller that will fail its test with the report.
+    /// Shows a violation before it is shrunk, past the test harness. This is for a caller that will fail its
+    /// test with the report.
     #[doc(hidden)]
     #[must_use]
     pub fn showing_violations_at_once(self) -> Sweep {
         Sweep { print_violation: print_uncaptured, ..self }
     }
 
-    /// Returns the command that repeats a seed. A guided search finds the same failure only with the same budget.
+    /// Returns the command that repeats a seed. A guided search finds the same failure only with the same
+    /// budget.
     fn command_for(&self, seed: u64) -> String {
         let mut variables = Vec::new();
         if let Some(steps) = super::env_number(SEARCH_STEPS, "it must be a non-negative integer") {
@@ -434,7 +460,8 @@ impl Sweep {
         synod_cli_shell::cargo_with_variables(&self.test.command(), &variables)
     }
 
-    /// Returns the lines between the headline and the diagram: the settings if they are wanted, and a note on shrinking.
+    /// Returns the lines between the headline and the diagram: the settings if they are wanted, and a note on
+    /// shrinking.
     fn notes(&self, counterexample: &Counterexample, note: Option<String>) -> Option<String> {
         let Some(settings) = counterexample.node.as_object().filter(|_| self.shows_settings) else {
             return note;
@@ -457,7 +484,8 @@ impl Sweep {
         )
     }
 
-    /// Fails if this seed hangs or is not deterministic. A sweep runs its first seed twice, so a sweep of this seed alone checks both.
+    /// Fails if this seed hangs or is not deterministic. A sweep runs its first seed twice, so a sweep of
+    /// this seed alone checks both.
     fn check_determinism(&self, seed: u64) -> Result<(), String> {
         let _muted = step_log::mute();
         let options = self.options(seed, seed.saturating_add(1))?;
@@ -472,8 +500,8 @@ impl Sweep {
         Err(determinism::report(seed, determinism::difference(self.collect_steps, &config)))
     }
 
-    /// Replays a saved failure. If the algorithm has changed so that its steps cannot happen, the replay proves nothing, and its seed runs
-    /// again.
+    /// Replays a saved failure. If the algorithm has changed so that its steps cannot happen, the replay
+    /// proves nothing, and its seed runs again.
     fn replay_saved_failure(&self, saved: &SavedFailure) -> Result<(), String> {
         let run_again = || saved.seed.map_or(Ok(()), |seed| self.seeds(seed..u64::saturating_add(seed, 1)));
         let counterexample = match saved.read(self.subject) {
@@ -483,7 +511,8 @@ impl Sweep {
                 return Err(saved.unreadable(&why));
             }
         };
-        // The default `Until` replays to the end. If the user has turned on the log of steps, `logged` labels them with the seed.
+        // The default `Until` replays to the end. If the user has turned on the log of steps, `logged` labels
+        // them with the seed.
         let replay = || self.subject.replay_until(&counterexample, Until::default());
         let replayed =
             step_log::logged(counterexample.seed, "replay", replay).map_err(|error| error.to_string())?;

@@ -1,8 +1,10 @@
-//! The coverage-guided search of a sweep, which continues random walks from states that earlier walks rarely reached.
+//! The coverage-guided search of a sweep, which continues random walks from states that earlier walks rarely
+//! reached.
 //!
-//! The simulator's `Guide` remembers those states, and issues `Plan`s: a walk to one of them, and several branches from there. This
-//! module executes the plans, checks each branch, and reports its states and its cost back to the guide. Branches continue in clones of
-//! the cluster. Nodes that wrap a third-party library cannot be cloned, so each of their branches begins at boot.
+//! The simulator's `Guide` remembers those states, and issues `Plan`s: a walk to one of them, and several
+//! branches from there. This module executes the plans, checks each branch, and reports its states and its
+//! cost back to the guide. Branches continue in clones of the cluster. Nodes that wrap a third-party library
+//! cannot be cloned, so each of their branches begins at boot.
 use std::cell::RefCell;
 
 use synod_simulator::{
@@ -16,15 +18,17 @@ use super::{
 };
 use crate::{simulated::Simulated, subject::table::SearchProgress};
 
-/// The seeds that run a search if `search.steps` is not set, as `(seed modulo 1,000, number of nodes)`. A search needs a large budget
-/// before it has rare states to continue from, so few long searches are better than many short ones.
+/// The seeds that run a search if `search.steps` is not set, as `(seed modulo 1,000, number of nodes)`. A
+/// search needs a large budget before it has rare states to continue from, so few long searches are better
+/// than many short ones.
 const DEFAULT_SEARCHES: [(u64, u32); 2] = [(400, 3), (900, 5)];
 const DEFAULT_STEPS: u64 = 1_000_000;
 
 /// The default of `search.memory`, in MiB.
 const DEFAULT_MEMORY_MIB: u64 = 64;
 
-/// Cloning a cluster costs about as much as this many steps. The charge also ends the search of a cluster that takes no steps.
+/// Cloning a cluster costs about as much as this many steps. The charge also ends the search of a cluster
+/// that takes no steps.
 const STEPS_PER_BRANCH: u64 = 100;
 
 /// Searches until a walk fails, the budget of steps is spent, or `progress` returns false.
@@ -35,7 +39,8 @@ pub(super) fn search<A: Simulated>(config: &Config, progress: SearchProgress<'_>
     let step_budget =
         settings.search_steps.or(default_nodes.map(|_| DEFAULT_STEPS)).filter(|steps| *steps > 0)?;
     let memory_bytes = settings.search_memory_mib.unwrap_or(DEFAULT_MEMORY_MIB).saturating_mul(1 << 20);
-    // The search draws its cluster and workload from a random stream of its own, which `Site::Swarm` and `SEARCH_KEY` select.
+    // The search draws its cluster and workload from a random stream of its own, which `Site::Swarm` and
+    // `SEARCH_KEY` select.
     let setup = Setup::<A>::for_search(
         config,
         default_nodes,
@@ -96,7 +101,8 @@ fn walk_branches<A: Simulated>(
     None
 }
 
-/// Repeats a failing walk without any clone, to list its actions. This rules out false positives from clones that share state.
+/// Repeats a failing walk without any clone, to list its actions. This rules out false positives from clones
+/// that share state.
 fn walk_from_boot<A: Simulated>(setup: &Setup<A>, segments: &[WalkSegment]) -> Option<FailingRun<A>> {
     let invariants = RefCell::new(setup.checker.watch());
     let mut cluster = setup.boot(&invariants);

@@ -38,7 +38,8 @@ pub(super) enum Checks {
 }
 
 pub(super) struct Setup<A: Simulated> {
-    /// Holds the cluster's size, its node settings and its Byzantine nodes (`liars`), and checks a finished run.
+    /// Holds the cluster's size, its node settings and its Byzantine nodes (`liars`), and checks a finished
+    /// run.
     pub(super) checker: UntimedChecker<A>,
     /// How many nodes must stay up, and which must never crash (`spared`) or lose their disks.
     tolerance: Tolerance,
@@ -59,19 +60,22 @@ impl<A: Simulated> Setup<A> {
             .with_drawn_or_default_workload(draws)
     }
 
-    /// Draws the setup of a guided search. A sweep has few searches, so each may lose disks if the algorithm tolerates that.
+    /// Draws the setup of a guided search. A sweep has few searches, so each may lose disks if the algorithm
+    /// tolerates that.
     pub(super) fn for_search(timed_config: &Config, nodes: Option<u32>, draws: &mut Draws) -> Self {
         let nodes = nodes.unwrap_or_else(|| drawn_size(timed_config, draws));
         Setup::new(timed_config, nodes, Self::may_lose_disks(timed_config), draws.bits(), draws)
             .with_drawn_or_default_workload(draws)
     }
 
-    /// A drawn workload may spread its calls over more keys than a walk has calls, so half of the walks take the default one.
+    /// A drawn workload may spread its calls over more keys than a walk has calls, so half of the walks take
+    /// the default one.
     fn with_drawn_or_default_workload(self, draws: &mut Draws) -> Self {
         if draws.chance(0.5) { Setup { load: Load::new(A::request), ..self } } else { self }
     }
 
-    /// Runs that lose disks mostly get five nodes, because only then can a majority know nothing of two lost disks.
+    /// Runs that lose disks mostly get five nodes, because only then can a majority know nothing of two lost
+    /// disks.
     pub(super) fn for_late_replies(timed_config: &Config, draws: &mut Draws) -> Self {
         let loses_disks = Self::may_lose_disks(timed_config) && draws.chance(0.5);
         let nodes = if draws.chance(if loses_disks { 0.8 } else { 0.3 }) { 5 } else { 3 };
@@ -79,8 +83,8 @@ impl<A: Simulated> Setup<A> {
         Setup::new(timed_config, nodes, loses_disks, choice_seed, draws)
     }
 
-    /// Draws the setup of a run in which a replaced disk boots again. Some sizes and workloads can spare no disk,
-    /// so this draws a few times.
+    /// Draws the setup of a run in which a replaced disk boots again. Some sizes and workloads can spare no
+    /// disk, so this draws a few times.
     pub(super) fn for_old_disk(timed_config: &Config, draws: &mut Draws) -> Self {
         let mut draw = || {
             let nodes = [3, 3, 4, 5, 5, 7][draws.below(6) as usize];
@@ -108,7 +112,8 @@ impl<A: Simulated> Setup<A> {
         A::FAULTS.contains(&Fault::Wipe) && timed_config.liars.plan.untimed().is_empty()
     }
 
-    /// Byzantine nodes are planned for one cluster, so a seed that has them keeps its size. So does one whose size the user has set.
+    /// Byzantine nodes are planned for one cluster, so a seed that has them keeps its size. So does one whose
+    /// size the user has set.
     fn new(
         timed_config: &Config,
         nodes: u32,
@@ -134,7 +139,8 @@ impl<A: Simulated> Setup<A> {
         }
         let load = A::load(&params).unwrap_or_else(|_| Load::new(A::request));
         let config = A::drawn_config(nodes, draws);
-        // The algorithm adapts its node settings to the run's faults: disks may be lost, and clocks do not drift.
+        // The algorithm adapts its node settings to the run's faults: disks may be lost, and clocks do not
+        // drift.
         let no_drift = Some(0);
         let config = A::on_clocks(if loses_disks { A::losing_disks(config) } else { config }, no_drift);
         let checker = UntimedChecker { nodes, config, has_liveness_phase: false, liars };
@@ -152,8 +158,8 @@ impl<A: Simulated> Setup<A> {
     pub(super) fn boot<'a>(&self, invariants: DynObserver<'a, A::Node>) -> ObservedCluster<'a, A::Node> {
         let mut cluster =
             self.checker.world(self.checker.nodes, invariants, RandomChoices::seeded(self.choice_seed));
-        // If nodes count ticks, the schedulers fire the tick timer as often as a node needs to act. Some bugs need timeouts that have
-        // only partly passed, so one run in four fires single ticks instead.
+        // If nodes count ticks, the schedulers fire the tick timer as often as a node needs to act. Some bugs
+        // need timeouts that have only partly passed, so one run in four fires single ticks instead.
         cluster.tick_and_flush = A::TICK_AND_FLUSH.filter(|_| self.choice_seed % 4 != 2);
         cluster.may_duplicate = A::FAULTS.contains(&Fault::Duplication);
         cluster
@@ -165,7 +171,8 @@ impl<A: Simulated> Setup<A> {
         walker: &mut Walker,
         segments: &[WalkSegment],
     ) -> Vec<Action<A::Node>> {
-        // An algorithm may build a client's request from an earlier response. `A::repeats` returns the function that does so.
+        // An algorithm may build a client's request from an earlier response. `A::repeats` returns the
+        // function that does so.
         let reuse_response = A::repeats();
         self.run_scheduler(&mut |options, lost_disks| {
             walker.walk(cluster, segments, options, reuse_response, lost_disks)
@@ -241,10 +248,11 @@ impl<A: Simulated> Setup<A> {
             let (later_violation, later_actions) = UntimedChecker::<A>::run_liveness_phase(cluster);
             let later_violation =
                 later_violation.filter(|it| self.checks_liveness || !is_liveness_failure(it));
-            // The responses of this phase may reveal an earlier loss of data, so the clients' history is checked again.
+            // The responses of this phase may reveal an earlier loss of data, so the clients' history is
+            // checked again.
             let violation = later_violation.or_else(|| checker.verdict(cluster.calls()))?;
-            // A replay repeats the fault-free phase by itself for a liveness violation. Any other violation needs that phase's actions in
-            // its list.
+            // A replay repeats the fault-free phase by itself for a liveness violation. Any other violation
+            // needs that phase's actions in its list.
             if !is_about_time(&violation) {
                 actions.extend(later_actions);
             }
@@ -254,7 +262,8 @@ impl<A: Simulated> Setup<A> {
     }
 }
 
-/// Most bugs show soonest with three nodes. Some need four or five, and a few the size of the timed run, which may be larger.
+/// Most bugs show soonest with three nodes. Some need four or five, and a few the size of the timed run,
+/// which may be larger.
 fn drawn_size(timed_config: &Config, draws: &mut Draws) -> u32 {
     [3, 3, 3, 3, 3, 3, 4, 5, 5, timed_config.nodes][draws.below(10) as usize]
 }

@@ -1,7 +1,7 @@
 //! Describes the result of the liveness phase, which begins when the faults end and enough nodes are healed.
 //!
-//! A cluster violates liveness if it then fails to answer calls (`Stuck`), and termination if it answers them but a node does not finish
-//! its earlier work (`Unsettled`).
+//! A cluster violates liveness if it then fails to answer calls (`Stuck`), and termination if it answers them
+//! but a node does not finish its earlier work (`Unsettled`).
 use synod_film::text::truncated;
 use synod_protocol::{Node, failure::Failure};
 use synod_simulator::{ClientCall, Config, Liveness, Outcome};
@@ -9,7 +9,8 @@ use synod_simulator::{ClientCall, Config, Liveness, Outcome};
 use super::{LIVENESS, TERMINATION};
 use crate::simulated::Simulated;
 
-/// Returns the violation of liveness or termination, if any. `unanswered` has the calls for which clients waited in vain after the heal.
+/// Returns the violation of liveness or termination, if any. `unanswered` has the calls for which clients
+/// waited in vain after the heal.
 pub(super) fn failure<A: Simulated>(
     liveness: &Liveness,
     unanswered: &[&ClientCall<A::Node>],

@@ -1,7 +1,8 @@
 //! Decides for each property of a finished run whether it holds, is violated, or was not checked.
 //!
-//! The properties are the algorithm's invariants, its consistency guarantee, a scenario's requirements, liveness and convergence. A run
-//! stops at its first violation, and the invariants that it thereby cuts short are reported as not checked.
+//! The properties are the algorithm's invariants, its consistency guarantee, a scenario's requirements,
+//! liveness and convergence. A run stops at its first violation, and the invariants that it thereby cuts
+//! short are reported as not checked.
 use synod_protocol::{
     ConfigOf, Effect, Node, Nodes, Observer, Place, Step, StepKind, Violation, compat,
     verdicts::{Verdict, Verdicts},
@@ -55,7 +56,8 @@ impl<'a> RunEnd<'a> {
         }
     }
 
-    /// Says why the run did not go on to its end. Convergence is checked last, so its violation cuts nothing short.
+    /// Says why the run did not go on to its end. Convergence is checked last, so its violation cuts nothing
+    /// short.
     fn why_ended_early(&self) -> Option<String> {
         let violation = self.violation.filter(|violation| violation.property != CONVERGENCE);
         violation.map(|violation| ended_by_violation_of(&violation.property)).or_else(|| self.stopped.clone())
@@ -76,7 +78,8 @@ impl Properties {
         }
     }
 
-    /// Returns the verdicts on a run. `history` is the verdict on the clients' history, or `None` if that was not checked.
+    /// Returns the verdicts on a run. `history` is the verdict on the clients' history, or `None` if that was
+    /// not checked.
     pub(crate) fn verdicts(
         &self,
         end: &RunEnd<'_>,
@@ -123,7 +126,8 @@ impl Properties {
         verdicts
     }
 
-    /// Adds the verdicts on the phase after the faults: liveness, termination if it is violated, and convergence.
+    /// Adds the verdicts on the phase after the faults: liveness, termination if it is violated, and
+    /// convergence.
     fn add_liveness(
         &self,
         verdicts: &mut Verdicts,
@@ -138,7 +142,8 @@ impl Properties {
             Liveness::TooFewLeft { ended: permanently_failed_nodes } => {
                 (Some(too_few_left(*permanently_failed_nodes)), None)
             }
-            // The cluster has served, but a run that ends early does not show that it finishes what it had begun.
+            // The cluster has served, but a run that ends early does not show that it finishes what it had
+            // begun.
             Liveness::Live { .. } => (why_ended_early, None),
             Liveness::Stuck { .. } => (None, Some(LIVENESS)),
             // The nodes serve new calls, but one of them has not finished its earlier work.
@@ -164,22 +169,24 @@ impl Properties {
     }
 }
 
-/// Reports properties as not checked if the settings of a node exempt them, or if the event that they are about never happens.
+/// Reports properties as not checked if the settings of a node exempt them, or if the event that they are
+/// about never happens.
 ///
-/// Put it beside the algorithm's own [invariants](Simulated::invariants): `Box::new((MyInvariants, Exemption::when(…)))`. It changes
-/// the report, and switches no check off.
+/// Put it beside the algorithm's own [invariants](Simulated::invariants):
+/// `Box::new((MyInvariants, Exemption::when(…)))`. It changes the report, and switches no check off.
 pub struct Exemption<N: Node> {
     properties: &'static [&'static str],
     reason: &'static str,
-    /// Whether the properties are exempt now. A booted node for which `begins` holds sets this, and an event for which `ends` holds
-    /// clears it.
+    /// Whether the properties are exempt now. A booted node for which `begins` holds sets this, and an event
+    /// for which `ends` holds clears it.
     applies: bool,
     begins: fn(&N) -> bool,
     ends: fn(&N::Event) -> bool,
 }
 
 impl<N: Node> Exemption<N> {
-    /// Exempts the properties if `is_exempt` is true of a node that boots, as best-effort broadcast is exempt from convergence.
+    /// Exempts the properties if `is_exempt` is true of a node that boots, as best-effort broadcast is exempt
+    /// from convergence.
     pub fn when(
         properties: &'static [&'static str],
         reason: &'static str,

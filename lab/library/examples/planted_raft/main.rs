@@ -1,4 +1,5 @@
-//! Sweeps a Raft with one planted bug, for `scripts/bench-detection`: `planted_raft BUG FROM..TO FOLDER`. Exit code 1 means a violation.
+//! Sweeps a Raft with one planted bug, for `scripts/bench-detection`: `planted_raft BUG FROM..TO FOLDER`.
+//! Exit code 1 means a violation.
 use std::{env, process::ExitCode, time::Duration};
 
 use synod_lab_core::sweep::plan::Seeds;

@@ -1,7 +1,8 @@
-//! A small tick-driven Raft, with a switch for each bug that `bench/detection/raft.toml` lists. Any other name gives the correct Raft.
+//! A small tick-driven Raft, with a switch for each bug that `bench/detection/raft.toml` lists. Any other
+//! name gives the correct Raft.
 //!
-//! Synod calls `flush` after inputs. It identifies each read by a ticket, and answers the read after `may_read`, once the given index is
-//! applied.
+//! Synod calls `flush` after inputs. It identifies each read by a ticket, and answers the read after
+//! `may_read`, once the given index is applied.
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
@@ -26,14 +27,16 @@ enum Message {
         commit: usize,
         round: u64,
     },
-    /// `Ok` has the index up to which the logs match, and `Err` the one after which the leader should try next.
+    /// `Ok` has the index up to which the logs match, and `Err` the one after which the leader should try
+    /// next.
     Appended {
         result: Result<usize, usize>,
         round: u64,
     },
 }
 
-/// The leader's view of one node: the last index sent to it, the last known to match, and the latest round of reads that it answered.
+/// The leader's view of one node: the last index sent to it, the last known to match, and the latest round of
+/// reads that it answered.
 #[derive(Clone, Copy, Default)]
 struct Progress {
     sent: usize,
@@ -54,7 +57,8 @@ pub(crate) struct Raft {
     votes: Vec<u64>,
     /// A leader has an entry for each node, and any other node has none.
     progress: BTreeMap<u64, Progress>,
-    /// The ticket and the read index of each pending read, by the round of appends that a majority must answer to confirm it.
+    /// The ticket and the read index of each pending read, by the round of appends that a majority must
+    /// answer to confirm it.
     reads: BTreeMap<u64, (Vec<u8>, usize)>,
     round: u64,
     ticks_to_election: u64,
@@ -167,7 +171,8 @@ impl Raft {
             self.log.splice(from + matching.., entries.into_iter().skip(matching));
             self.persist(from + matching);
         }
-        // Only the entries up to `end` are known to match the leader's. Two of the bugs take the whole log instead.
+        // Only the entries up to `end` are known to match the leader's. Two of the bugs take the whole log
+        // instead.
         let match_index_unless = |bug| if self.bug == bug { self.log.len() } else { end };
         self.commit = self.commit.max(commit.min(match_index_unless("commits-its-own-tail")));
         Ok(match_index_unless("acknowledges-its-own-tail"))
@@ -213,7 +218,8 @@ impl Library for Raft {
                 let result = self.on_append(after, entries, commit);
                 self.send(peer, "Appended", Message::Appended { result, round }, io);
             }
-            // The reply tells an old leader the term. It must confirm no round, because that node may lead this term too.
+            // The reply tells an old leader the term. It must confirm no round, because that node may lead
+            // this term too.
             Message::Append { .. } if !is_current => {
                 self.send(peer, "Appended", Message::Appended { result: Err(self.log.len()), round: 0 }, io);
             }
@@ -251,7 +257,8 @@ impl Library for Raft {
         }
     }
 
-    /// Becomes the leader if the votes suffice, advances the commit index, releases the confirmed reads, and applies committed entries.
+    /// Becomes the leader if the votes suffice, advances the commit index, releases the confirmed reads, and
+    /// applies committed entries.
     fn flush(&mut self, io: &mut Io) {
         if self.votes.len() >= self.quorum().max(1) {
             let start = Progress { sent: self.log.len(), ..Progress::default() };

@@ -1,7 +1,8 @@
 //! A sweep of a replicated data type finds acknowledged edits that were lost, even if all replicas agree.
 //!
-//! The fixture is `GrowOnlyCounter`, with two planted bugs. On each tick it sends a random peer all its pairs of key and count, 8 bytes a
-//! number. The check for lost edits needs the version vector from `DataType::version`, which the setting `version` can switch off.
+//! The fixture is `GrowOnlyCounter`, with two planted bugs. On each tick it sends a random peer all its pairs
+//! of key and count, 8 bytes a number. The check for lost edits needs the version vector from
+//! `DataType::version`, which the setting `version` can switch off.
 use std::collections::BTreeMap;
 
 use insta::assert_snapshot;
@@ -94,7 +95,8 @@ fn without_a_version_lost_edits_pass() {
     assert_seeds_pass(counter_cluster(Bug::MergeClearsCounts).setting("version", [OFF]), seeds);
 }
 
-/// A sweep writes its notes directly to stderr, past the test harness's capture. This test therefore runs others in child processes.
+/// A sweep writes its notes directly to stderr, past the test harness's capture. This test therefore runs
+/// others in child processes.
 #[test]
 #[ignore = "slow"]
 fn a_sweep_notes_what_it_has_not_checked() {

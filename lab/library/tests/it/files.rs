@@ -1,8 +1,9 @@
-//! Tests the files that a sweep of a third-party library writes: the replay file and timeline of a failure, and the spans of a run.
+//! Tests the files that a sweep of a third-party library writes: the replay file and timeline of a failure,
+//! and the spans of a run.
 //!
-//! The library is a toy Paxos, and with `DecidesAlone` each node applies proposals without consensus. `sweep_seeds(cluster, n)` runs `n`
-//! seeds, and saves a failure in `failure_folder()` as a replay file (`.jsonl`) and an HTML timeline, the film. Spans are
-//! OpenTelemetry's.
+//! The library is a toy Paxos, and with `DecidesAlone` each node applies proposals without consensus.
+//! `sweep_seeds(cluster, n)` runs `n` seeds, and saves a failure in `failure_folder()` as a replay file
+//! (`.jsonl`) and an HTML timeline, the film. Spans are OpenTelemetry's.
 use std::fs;
 
 use insta::assert_snapshot;
@@ -16,7 +17,8 @@ use crate::{
     sweep_seeds,
 };
 
-/// Returns the line of a report that introduces a counterexample of two actions, and so begins with the word `2`.
+/// Returns the line of a report that introduces a counterexample of two actions, and so begins with the word
+/// `2`.
 fn two_actions_line(report: &str) -> String {
     lines_labelled(report, "2").lines().next().expect("it has two actions").to_owned()
 }

@@ -1,9 +1,10 @@
 //! Tests the checks that Synod applies to a third-party replicated log, which implements the trait `Log`.
 //!
-//! The library under test is a toy that runs one instance of Paxos for each index. It must pass without a bug, and each planted bug must
-//! violate the property that is meant to catch it.
+//! The library under test is a toy that runs one instance of Paxos for each index. It must pass without a
+//! bug, and each planted bug must violate the property that is meant to catch it.
 //!
-//! Synod owns the state machine, which the library reaches through `Io`: `apply` executes an entry, and `applied` is the last such index.
+//! Synod owns the state machine, which the library reaches through `Io`: `apply` executes an entry, and
+//! `applied` is the last such index.
 use std::collections::{BTreeMap, BTreeSet};
 
 use insta::assert_snapshot;
@@ -27,12 +28,14 @@ pub(crate) enum Bug {
     DropsProposals,
 }
 
-/// The values of the setting `storage`: append records, save clones of the whole state, or append and sync in the background.
+/// The values of the setting `storage`: append records, save clones of the whole state, or append and sync in
+/// the background.
 const RECORDS: u64 = 0;
 const CLONES: u64 = 1;
 const BACKGROUND: u64 = 2;
 
-/// Identifies a read that bypasses the log. `Io::may_read` lets Synod answer the read once the given index is applied.
+/// Identifies a read that bypasses the log. `Io::may_read` lets Synod answer the read once the given index is
+/// applied.
 type ReadTicket = Vec<u8>;
 
 /// An acceptor's state for one index. `accepted` is a ballot and its entry.
@@ -122,7 +125,8 @@ impl Paxos {
         (1..=self.nodes).for_each(|to| io.send(to, kind, &bytes));
     }
 
-    /// Abandons the current round, and prepares a higher ballot for the next index if any proposal or read waits.
+    /// Abandons the current round, and prepares a higher ballot for the next index if any proposal or read
+    /// waits.
     fn start_round(&mut self, io: &mut Io) {
         self.reads.extend(self.round.take().into_iter().flat_map(|round| round.reads));
         if !self.proposals.is_empty() || !self.reads.is_empty() {
@@ -293,7 +297,8 @@ fn each_planted_bug_is_found_by_its_check() {
 #[test]
 #[ignore = "slow"]
 fn a_majority_confirms_the_reads_of_a_leader() {
-    // "Confirmed Reads" fails as soon as a leader answers without a majority. Without that check, only a stale result shows the bug.
+    // "Confirmed Reads" fails as soon as a leader answers without a majority. Without that check, only a
+    // stale result shows the bug.
     assert_violates(cluster(Bug::LeaderReadsAlone), "Confirmed Reads");
     assert_violates(cluster(Bug::LeaderReadsAlone).without_confirmed_reads(), "Linearizability");
 }

@@ -1,4 +1,5 @@
-//! Tests of hosting third-party libraries in the simulator. Each check must pass a correct toy library, and catch a bug planted in it.
+//! Tests of hosting third-party libraries in the simulator. Each check must pass a correct toy library, and
+//! catch a bug planted in it.
 //!
 //! A `Cluster` describes the test of one library, and a sweep runs it under faults with a range of seeds.
 use std::{fs, path::PathBuf, thread, time::Duration};
@@ -27,7 +28,8 @@ mod template;
 fn the_template_holds_and_fails_as_the_guide_says() {
     let seeds = 2;
     assert_seeds_pass(template::cluster(), seeds);
-    // The template is a grow-only set. With `resend` off, its ticks send nothing, so a lost message is never made up for.
+    // The template is a grow-only set. With `resend` off, its ticks send nothing, so a lost message is never
+    // made up for.
     assert_violates(template::cluster().setting("resend", [0]), "Convergence after the heal");
 }
 

@@ -1,7 +1,8 @@
-//! Tests the checks for hosted membership libraries (`Membership`), on a failure detector that sends heartbeats to all nodes.
+//! Tests the checks for hosted membership libraries (`Membership`), on a failure detector that sends
+//! heartbeats to all nodes.
 //!
-//! After the faults, the simulator heals a majority, which must list exactly itself, and then all nodes, which must list each other. A
-//! sweep first replays the failures that are saved in `failure_folder()`.
+//! After the faults, the simulator heals a majority, which must list exactly itself, and then all nodes,
+//! which must list each other. A sweep first replays the failures that are saved in `failure_folder()`.
 use std::{collections::BTreeMap, fs, time::Duration};
 
 use insta::assert_snapshot;

@@ -1,9 +1,11 @@
-//! Tests the checks for hosted replicated data types (`DataType`), and the inputs that every hosted library gets, on a counter.
+//! Tests the checks for hosted replicated data types (`DataType`), and the inputs that every hosted library
+//! gets, on a counter.
 //!
-//! Each seed picks one value of each `setting`. A chore is a named periodic action, which the setting of the same name turns on. A tick
-//! is 75 ms by default.
+//! Each seed picks one value of each `setting`. A chore is a named periodic action, which the setting of the
+//! same name turns on. A tick is 75 ms by default.
 //!
-//! `assert_seeds_pass(cluster, n)` sweeps n seeds, and `failure_report` requires that some seed fails. A library sends through its `Io`.
+//! `assert_seeds_pass(cluster, n)` sweeps n seeds, and `failure_report` requires that some seed fails. A
+//! library sends through its `Io`.
 use std::{
     sync::{
         Arc,
@@ -33,7 +35,8 @@ pub(crate) enum Input<'a> {
     /// The sender's id, and the bytes.
     Message(u64, &'a [u8]),
     Tick,
-    /// The harness asks for queued outputs: after each input, or with the built-in setting `batch_inputs=1` after several.
+    /// The harness asks for queued outputs: after each input, or with the built-in setting `batch_inputs=1`
+    /// after several.
     Flush,
     /// The workload changes the local replica.
     Edit,
@@ -130,7 +133,8 @@ fn inputs_are_batched_only_with_the_setting() {
 #[test]
 fn tcp_links_have_gaps_only_around_a_reconnection() {
     let cluster = counter_cluster(|it, input, _| match input {
-        // `hook_state[peer]` is the tick number in that peer's latest message. With 0, any number may come next.
+        // `hook_state[peer]` is the tick number in that peer's latest message. With 0, any number may come
+        // next.
         Input::Reconnected(peer) => it.hook_state[peer as usize] = 0,
         Input::Message(from, message) => {
             let before = it.hook_state[from as usize];

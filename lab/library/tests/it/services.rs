@@ -1,7 +1,8 @@
-//! Tests the checks for a third-party library that implements `Service`, whose replies must be linearizable for a `Model` of its own.
+//! Tests the checks for a third-party library that implements `Service`, whose replies must be linearizable
+//! for a `Model` of its own.
 //!
-//! In the toy service `Adder`, node 1 adds each request to a sum and returns that sum, and the other nodes redirect clients to it. A
-//! redirect to `None` refuses a call without naming another node.
+//! In the toy service `Adder`, node 1 adds each request to a sum and returns that sum, and the other nodes
+//! redirect clients to it. A redirect to `None` refuses a call without naming another node.
 use std::collections::BTreeMap;
 
 use insta::assert_snapshot;
@@ -20,7 +21,8 @@ impl Model for Sum {
         0
     }
 
-    /// Pushes the new sum onto the possible `next` states, unless the call returned another `output`. `None` is an unknown output.
+    /// Pushes the new sum onto the possible `next` states, unless the call returned another `output`. `None`
+    /// is an unknown output.
     fn step(&self, sum: &u64, number: &u64, output: Option<&u64>, next: &mut Vec<u64>) {
         next.extend(Some(sum + number).filter(|sum| output.is_none_or(|output| output == sum)));
     }
@@ -43,7 +45,8 @@ struct Adder {
     id: u64,
     behaviour: Behaviour,
     disk: Disk,
-    /// The sum after each executed call, from which a retry is answered. A `Call` is an id that stays the same in a retry.
+    /// The sum after each executed call, from which a retry is answered. A `Call` is an id that stays the
+    /// same in a retry.
     sums: BTreeMap<Call, u64>,
 }
 
@@ -82,7 +85,8 @@ impl Service for Adder {
     }
 }
 
-/// Naming the `voters` keeps node 1 from failing permanently, and gives the service 60 s to make progress, which `StartsLate` needs.
+/// Naming the `voters` keeps node 1 from failing permanently, and gives the service 60 s to make progress,
+/// which `StartsLate` needs.
 fn cluster(behaviour: Behaviour) -> Cluster {
     let boot = move |boot: &Boot| Adder {
         id: boot.id,

@@ -1,7 +1,7 @@
 //! The clients of `synod maelstrom check`, which model-checks a program.
 //!
-//! Each workload gets a fixed script of a few requests. `Clients::judge` passes each history that the search reaches to the workload's
-//! checker, and collects its findings over the whole search.
+//! Each workload gets a fixed script of a few requests. `Clients::judge` passes each history that the search
+//! reaches to the workload's checker, and collects its findings over the whole search.
 use std::time::Duration;
 
 use serde_json::{Value, json};
@@ -18,14 +18,16 @@ pub(super) struct Clients {
     pub(super) setup: Option<Value>,
     /// The requests of each client, in order.
     pub(super) scripts: Vec<Vec<Value>>,
-    /// The read that each node gets at the end, when the faults are over and the nodes have had time to converge.
+    /// The read that each node gets at the end, when the faults are over and the nodes have had time to
+    /// converge.
     pub(super) last_read: Option<Value>,
-    /// The kind and text of the first warning of each kind. A warning is about an error that Maelstrom would let pass.
+    /// The kind and text of the first warning of each kind. A warning is about an error that Maelstrom would
+    /// let pass.
     pub(super) warnings: Vec<(String, String)>,
     /// The message of each violation that was found, with its property.
     pub(super) violations: Vec<(String, String)>,
-    /// The types of the requests in all histories, and whether one of each type was served: it succeeded, or a key-value store reported a
-    /// missing key or a failed comparison.
+    /// The types of the requests in all histories, and whether one of each type was served: it succeeded, or
+    /// a key-value store reported a missing key or a failed comparison.
     request_types: Vec<(String, bool)>,
     /// The reason why the latest history proves too little, until one proves enough.
     inconclusive: Option<String>,
@@ -35,7 +37,8 @@ impl Clients {
     /// Returns `None` for a workload that is not Maelstrom's.
     pub(super) fn of(test: &Test) -> Option<Clients> {
         let read = json!({"type": "read"});
-        // One client adds 1 and then reads, and another adds `second`. The result is the scripts and the last read.
+        // One client adds 1 and then reads, and another adds `second`. The result is the scripts and the last
+        // read.
         let scripts_that_add = |kind: &str, field: &str, second: i64| {
             let add = |value: i64| json!({"type": kind, field: value});
             (vec![vec![add(1), read.clone()], vec![add(second)]], Some(read.clone()))
@@ -80,7 +83,8 @@ impl Clients {
         })
     }
 
-    /// Checks one history, and returns its first violation as the error. `steps` holds the texts of its requests and replies.
+    /// Checks one history, and returns its first violation as the error. `steps` holds the texts of its
+    /// requests and replies.
     pub(super) fn judge(&mut self, steps: &StepCache, history: &[Operation]) -> Result<(), String> {
         let calls = calls(steps, history);
         let mut findings = Findings::default();
@@ -98,8 +102,8 @@ impl Clients {
         for call in calls.iter().filter(|call| !call.is_final) {
             self.note_request(call.kind(), call.is_served());
         }
-        // One conclusive history suffices for the whole search. It needs a served request, the last reads (`is_final`) if the workload
-        // has them, and a verdict from the checker.
+        // One conclusive history suffices for the whole search. It needs a served request, the last reads
+        // (`is_final`) if the workload has them, and a verdict from the checker.
         if self.inconclusive.is_some() && calls.iter().any(|call| !call.is_final && call.is_served()) {
             let has_needed_reads = self.last_read.is_none() || calls.iter().any(|call| call.is_final);
             let why_no_last_reads =
@@ -118,14 +122,16 @@ impl Clients {
         }
     }
 
-    /// Says why all histories together prove too little. A node that refuses every request breaks no safety property.
+    /// Says why all histories together prove too little. A node that refuses every request breaks no safety
+    /// property.
     pub(super) fn inconclusive_reason(&self) -> Option<String> {
         let unserved = self.request_types.iter().find(|(_, is_served)| !is_served);
         unserved.map(|(kind, _)| format!("no `{kind}` request was served")).or(self.inconclusive.clone())
     }
 }
 
-/// Converts the model's history for the workload's checker. Positions become milliseconds, and an unanswered call ends after all others.
+/// Converts the model's history for the workload's checker. Positions become milliseconds, and an unanswered
+/// call ends after all others.
 fn calls(steps: &StepCache, history: &[Operation]) -> Vec<Call> {
     let mut calls: Vec<Call> = Vec::new();
     for (index, operation) in history.iter().enumerate() {

@@ -1,5 +1,5 @@
-//! Describes a counterexample that the model checker found in a Maelstrom program, with one sentence for each action, such as
-//! "n1 crashes."
+//! Describes a counterexample that the model checker found in a Maelstrom program, with one sentence for each
+//! action, such as "n1 crashes."
 use synod_model_check::{Action, Content, Packet};
 use synod_protocol::{Answer, Input, NodeId, Place};
 
@@ -9,8 +9,8 @@ use super::{
 };
 use crate::call::summarise_body;
 
-/// Returns a sentence for each action. `scripts` has each client's requests in order. The model stores messages and timers as interned
-/// texts (`TextId`), which `cache` resolves.
+/// Returns a sentence for each action. `scripts` has each client's requests in order. The model stores
+/// messages and timers as interned texts (`TextId`), which `cache` resolves.
 pub(super) fn describe_actions(
     cache: &StepCache,
     scripts: &[Vec<TextId>],
@@ -31,7 +31,8 @@ pub(super) fn describe_actions(
         };
         (endpoint_name(packet.from), endpoint_name(packet.to), body)
     };
-    // Clients are numbered in the order of their first calls. Each entry has a script and the number of its calls so far.
+    // Clients are numbered in the order of their first calls. Each entry has a script and the number of its
+    // calls so far.
     let mut clients: Vec<(u8, usize)> = Vec::new();
     let mut describe_action = |action: &Action<NodeState>| match action {
         Action::Call { script, via: receiver } => {

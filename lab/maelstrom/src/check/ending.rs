@@ -1,6 +1,8 @@
-//! The end of a test, played from a quiet state: the nodes recover without faults, and then each answers a last read.
+//! The end of a test, played from a quiet state: the nodes recover without faults, and then each answers a
+//! last read.
 //!
-//! The search itself only finds what goes wrong within its budget of timers. A value that never spreads shows only here.
+//! The search itself only finds what goes wrong within its budget of timers. A value that never spreads shows
+//! only here.
 //!
 //! A state of the model is quiet if all nodes are up and nothing is in flight.
 use std::collections::VecDeque;
@@ -66,7 +68,8 @@ pub(super) fn judge(
             });
         }
         if recovery.has_failed_step {
-            // A node's `verdict` is an error if its own step failed. A failure in another state of the search is reported there.
+            // A node's `verdict` is an error if its own step failed. A failure in another state of the search
+            // is reported there.
             let step_failure = recovery.nodes.iter().try_for_each(NodeState::verdict);
             let explanation = "Then the nodes recover, and each gets a last read.\n".into();
             return step_failure.map_err(|violation| Violation { story: explanation, ..violation });
@@ -76,7 +79,8 @@ pub(super) fn judge(
             return Err(Violation::new(NO_LAST_READ, explanation));
         }
     }
-    // The workload's checker judges the history. Its first finding names the violated property, and `story` is the violation's message.
+    // The workload's checker judges the history. Its first finding names the violated property, and `story`
+    // is the violation's message.
     clients
         .judge(steps, &history)
         .map_err(|finding| Violation { property: finding.into(), story: explanation })
@@ -105,7 +109,8 @@ impl Recovery<'_> {
         }
     }
 
-    /// Gives a node a request, and fires timers until it replies. Returns the reply's body, or `None` after `ROUNDS` rounds without one.
+    /// Gives a node a request, and fires timers until it replies. Returns the reply's body, or `None` after
+    /// `ROUNDS` rounds without one.
     fn call(&mut self, node: usize, call: u64, message: TextId) -> Option<TextId> {
         self.handle(node, message);
         self.deliver();
@@ -118,7 +123,8 @@ impl Recovery<'_> {
         self.replies.iter().find(|(number, _)| *number == call).map(|(_, body)| *body)
     }
 
-    /// Fires each armed timer once. The messages that one timer causes all arrive before the next timer expires.
+    /// Fires each armed timer once. The messages that one timer causes all arrive before the next timer
+    /// expires.
     fn round(&mut self) {
         for node in 0..self.nodes.len() {
             for timer in self.nodes[node].timers.clone() {

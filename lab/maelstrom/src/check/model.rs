@@ -1,11 +1,12 @@
 //! Wraps an external program as a [`Node`] of the model checker, for `synod maelstrom check`.
 //!
-//! The program runs in the stepped mode: it takes a state and one input, and returns the new state and its effects. `StepCache` calls it,
-//! remembers the results, and interns states, messages and records as `TextId`s. A `Node` is plain data and cannot hold a process, so the
-//! search runs on one thread, and finds the cache in [`SEARCH_CONTEXT`].
+//! The program runs in the stepped mode: it takes a state and one input, and returns the new state and its
+//! effects. `StepCache` calls it, remembers the results, and interns states, messages and records as
+//! `TextId`s. A `Node` is plain data and cannot hold a process, so the search runs on one thread, and finds
+//! the cache in [`SEARCH_CONTEXT`].
 //!
-//! A state with no message in flight is *quiet*. If the workload ends with a read at every node (the *last read*), the nodes of a quiet
-//! state get time to converge without faults, and must then answer that read.
+//! A state with no message in flight is *quiet*. If the workload ends with a read at every node (the *last
+//! read*), the nodes of a quiet state get time to converge without faults, and must then answer that read.
 use std::{cell::RefCell, collections::HashMap, rc::Rc, time::Duration};
 
 use serde::{Deserialize, Serialize};
@@ -24,14 +25,16 @@ pub(super) const STEP_FAILS: &str = "Every step ends well";
 /// The property that a node breaks if it does not answer its last read, which leaves the verdict open.
 pub(super) const NO_LAST_READ: &str = "Every node answers its last read";
 
-/// A pseudo-record that says that a node has sent a request. The node libraries derive `msg_id` from the clock at `init`, so each such
-/// record advances the clock of the next boot by a second, and no id is reused after a restart.
+/// A pseudo-record that says that a node has sent a request. The node libraries derive `msg_id` from the
+/// clock at `init`, so each such record advances the clock of the next boot by a second, and no id is reused
+/// after a restart.
 const SENT_A_REQUEST: TextId = TextId::MAX;
 
 /// The client that sends `init` and the workload's setup. Its calls are not part of the history.
 const SETUP_CLIENT: u32 = 0;
 
-/// The clock in nanoseconds and the surviving records, which a program gets with `init` and with no other message.
+/// The clock in nanoseconds and the surviving records, which a program gets with `init` and with no other
+/// message.
 type BootInput = (u64, TextId);
 
 thread_local! {
@@ -59,7 +62,8 @@ pub(super) struct Operation {
     pub(super) request: TextId,
     pub(super) called: u64,
     pub(super) returned: Option<(u64, TextId)>,
-    /// The node, if this is one of the last reads. The checker's history does not keep the nodes of other calls.
+    /// The node, if this is one of the last reads. The checker's history does not keep the nodes of other
+    /// calls.
     pub(super) last_read_of: Option<usize>,
 }
 
@@ -75,7 +79,8 @@ pub(super) struct NodeState {
 }
 
 impl NodeState {
-    /// Handles a message. A step without an outcome changes nothing, except that the first failure marks its node.
+    /// Handles a message. A step without an outcome changes nothing, except that the first failure marks its
+    /// node.
     pub(super) fn take_step(
         &mut self,
         steps: &mut StepCache,
@@ -118,7 +123,8 @@ impl NodeState {
         out: &mut Effects<NodeState>,
     ) {
         let Some(outcome) = self.take_step(steps, message, boot) else { return };
-        // The records come first and as one, because the stepped mode makes them durable together, before any message leaves.
+        // The records come first and as one, because the stepped mode makes them durable together, before any
+        // message leaves.
         for record in outcome.records.into_iter().chain(outcome.sends_request.then_some(SENT_A_REQUEST)) {
             out.persist(record);
         }
@@ -219,8 +225,8 @@ impl Node for NodeState {
     fn on_request(&mut self, from: Caller, body: &TextId, out: &mut Effects<NodeState>) {
         with_context(|SearchContext { steps, clients, .. }| {
             let body = steps.value(*body);
-            // The request's type is noted as not yet served, because the search prunes a request that the node ignores, and no history
-            // would show it.
+            // The request's type is noted as not yet served, because the search prunes a request that the
+            // node ignores, and no history would show it.
             let is_served = false;
             clients.note_request(body["type"].as_str().unwrap_or_default(), is_served);
             let message = request_message(steps, from.client.0, from.number, body);
@@ -251,13 +257,15 @@ impl Watch<NodeState> for Invariants {
         nodes: &mut dyn Iterator<Item = &NodeState>,
         calls: &[Call<'_, NodeState>],
     ) -> Result<(), Violation> {
-        // Histories are otherwise checked only when a call returns, which would miss a type of request that never gets a reply.
+        // Histories are otherwise checked only when a call returns, which would miss a type of request that
+        // never gets a reply.
         let has_last_read = with_context(|context| context.clients.last_read.is_some());
         judge(calls, nodes.filter(|_| has_last_read).cloned().collect())
     }
 }
 
-/// Checks a history with the workload's checker. If there are nodes, they first recover and answer the last reads.
+/// Checks a history with the workload's checker. If there are nodes, they first recover and answer the last
+/// reads.
 pub(super) fn judge(calls: &[Call<'_, NodeState>], nodes: Vec<NodeState>) -> Result<(), Violation> {
     let operation = |call: &Call<'_, NodeState>| Operation {
         client: call.client.0,

@@ -1,9 +1,11 @@
 //! A stepped program as a pure function from a state and an input to a new state and effects.
 //!
-//! One process serves all nodes, and takes each step once. Every JSON text gets a number, so a state of the cluster is a few words.
+//! One process serves all nodes, and takes each step once. Every JSON text gets a number, so a state of the
+//! cluster is a few words.
 //!
-//! A stepped program is an external process that handles one input at a time, and ends each step with a `done` message. Records are its
-//! writes to disk. A second process repeats the steps to check that they are deterministic.
+//! A stepped program is an external process that handles one input at a time, and ends each step with a
+//! `done` message. Records are its writes to disk. A second process repeats the steps to check that they are
+//! deterministic.
 use std::{collections::HashMap, rc::Rc};
 
 use serde_json::{Value, json};
@@ -57,7 +59,8 @@ pub(super) struct StepOutcome {
 #[derive(Clone, Debug)]
 pub(super) struct Failure {
     pub(super) input: Input,
-    /// The verdict is `Unknown` if the program may be right, and `Broken` if it has stopped or violated the protocol.
+    /// The verdict is `Unknown` if the program may be right, and `Broken` if it has stopped or violated the
+    /// protocol.
     pub(super) verdict: Verdict,
     pub(super) sentence: String,
 }
@@ -144,8 +147,8 @@ impl StepCache {
         }
     }
 
-    /// Repeats the steps in a fresh process, and describes the first one that ends differently. The order is reversed, because state
-    /// outside `state` would develop in the same way in the same order.
+    /// Repeats the steps in a fresh process, and describes the first one that ends differently. The order is
+    /// reversed, because state outside `state` would develop in the same way in the same order.
     pub(super) fn repeat(&mut self, fresh: Exchange) -> Option<String> {
         self.program = fresh;
         for index in (0..self.executed.len().min(MAX_REPEATED)).rev() {
@@ -216,7 +219,8 @@ impl StepCache {
         Ok(outcome)
     }
 
-    /// Adds a printed message to the outcome, as a message to a node or as a reply to a client. Any other receiver is an error.
+    /// Adds a printed message to the outcome, as a message to a node or as a reply to a client. Any other
+    /// receiver is an error.
     fn route(
         &mut self,
         src: &str,

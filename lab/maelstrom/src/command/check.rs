@@ -1,4 +1,5 @@
-//! `synod maelstrom check`: the options and the report of the command that model-checks a Maelstrom node program.
+//! `synod maelstrom check`: the options and the report of the command that model-checks a Maelstrom node
+//! program.
 //!
 //! `Verdict` is the result of the whole check, and `verdicts::Verdict` that of one property.
 use std::{
@@ -134,8 +135,8 @@ pub(super) fn run(mut args: CheckArgs) -> Result<Verdict, Error> {
     Ok(verdict)
 }
 
-/// Returns a verdict for each of the workload's properties. `violated` names the violated one, if the search knows it. A search ends at its
-/// first problem, which leaves the other properties unchecked.
+/// Returns a verdict for each of the workload's properties. `violated` names the violated one, if the search
+/// knows it. A search ends at its first problem, which leaves the other properties unchecked.
 fn properties(test: &Test, checked: &Checked, violated: Option<String>) -> Verdicts {
     let Some((verdict, why)) = &checked.problem else {
         return test.all_properties(&verdicts::Verdict::Holds);

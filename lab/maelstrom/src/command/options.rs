@@ -143,7 +143,8 @@ pub(super) struct TestArgs {
     #[arg(long, value_name = "N", default_value_t = 1)]
     pub(super) test_count: u64,
 
-    /// How the programs run [default: stepped if the program asks for it, else virtual where that works, else real]
+    /// How the programs run [default: stepped if the program asks for it, else virtual where that works, else
+    /// real]
     #[arg(long, value_name = "MODE")]
     mode: Option<Mode>,
 
@@ -197,8 +198,8 @@ fn seconds(option: &str, value: f64, min: f64) -> Result<Duration, String> {
     check_range(option, value, min..=86_400.0).map(Duration::from_secs_f64)
 }
 
-/// Parses a consistency model that the checker implements exactly, because [`ProgramArgs`] cannot hold another. `ModelBounds` brackets any
-/// other model of Elle between a weaker and a stronger one.
+/// Parses a consistency model that the checker implements exactly, because [`ProgramArgs`] cannot hold
+/// another. `ModelBounds` brackets any other model of Elle between a weaker and a stronger one.
 fn model(name: &str) -> Result<Model, String> {
     let ModelBounds { weaker, stronger, .. } = ModelBounds::named(name)?;
     weaker.filter(|it| *it == stronger).ok_or_else(|| format!("only `test` takes this model; try {stronger}"))
@@ -236,7 +237,8 @@ impl ProgramArgs {
             models: self.consistency_models.clone(),
         };
         let workload = self.workload.with_models(options, models);
-        // A bare name is a file in this folder if there is one, as for Maelstrom, and is looked up in PATH otherwise.
+        // A bare name is a file in this folder if there is one, as for Maelstrom, and is looked up in PATH
+        // otherwise.
         let program =
             path::absolute(&self.bin).ok().filter(|path| path.is_file()).unwrap_or_else(|| self.bin.clone());
         let command = [program.into()].into_iter().chain(self.arguments.iter().cloned()).collect();
@@ -271,8 +273,8 @@ impl ProgramArgs {
 }
 
 impl TestArgs {
-    /// Parses `--consistency-models` again from its raw text, because the field in `ProgramArgs` keeps only the stronger bound of each
-    /// model.
+    /// Parses `--consistency-models` again from its raw text, because the field in `ProgramArgs` keeps only
+    /// the stronger bound of each model.
     pub(super) fn with_models(self, matches: &ArgMatches) -> TestArgs {
         let names = matches.subcommand().and_then(|(_, test)| test.get_raw("consistency_models"));
         let models = names.into_iter().flatten().filter_map(|name| ModelBounds::named(name.to_str()?).ok());

@@ -1,8 +1,9 @@
 //! The simulated clients of a Maelstrom test. Each has one request at a time, and never sends it again.
 //!
-//! With n nodes, client i < n only sends `init` and the workload's setup to node i, so its index is also that of its node. The other
-//! clients make the requests of the plan, the test's schedule of requests and faults, and then the final reads. As in Jepsen, a client
-//! takes a new `process` number after a call with an unknown outcome.
+//! With n nodes, client i < n only sends `init` and the workload's setup to node i, so its index is also that
+//! of its node. The other clients make the requests of the plan, the test's schedule of requests and faults,
+//! and then the final reads. As in Jepsen, a client takes a new `process` number after a call with an unknown
+//! outcome.
 //!
 //! A `Broken` error ends the test, because a node has exited or violated the protocol.
 use std::{borrow::Cow, collections::BTreeSet, time::Duration};
@@ -23,7 +24,8 @@ use crate::{
     workloads::Session,
 };
 
-/// The time that a node has for `init`, and for the workload's setup. On macOS the first start of a new program can take over 10 s.
+/// The time that a node has for `init`, and for the workload's setup. On macOS the first start of a new
+/// program can take over 10 s.
 const SETUP_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Maelstrom's clients go on with their final polls for 10 s.
@@ -38,9 +40,11 @@ pub(super) struct Client {
     /// The requests to which a node has sent a reply.
     pub(super) answered: BTreeSet<u64>,
     pending: Option<Pending>,
-    /// Jepsen's process number in the history. It is unrelated to the engine's `processes`, which run the nodes.
+    /// Jepsen's process number in the history. It is unrelated to the engine's `processes`, which run the
+    /// nodes.
     process: u64,
-    /// The workload's state for this client, which turns planned operations into requests and may add follow-up requests.
+    /// The workload's state for this client, which turns planned operations into requests and may add
+    /// follow-up requests.
     session: Box<dyn Session>,
 }
 
@@ -76,13 +80,15 @@ impl Engine<'_> {
         let names = &self.test.nodes;
         let packet =
             self.setup_packet(node, &json!({"type": "init", "node_id": names[node], "node_ids": names}));
-        // This packet bypasses `post`, which puts other packets on the network, so it is counted and logged here.
+        // This packet bypasses `post`, which puts other packets on the network, so it is counted and logged
+        // here.
         self.run.traffic.clients += 1;
         self.log_send(&packet);
         self.deliver_or_hold(node, packet)
     }
 
-    /// Builds the packet of a setup request (`init`, or the workload's, such as `topology`), and starts its timeout.
+    /// Builds the packet of a setup request (`init`, or the workload's, such as `topology`), and starts its
+    /// timeout.
     fn setup_packet(&mut self, node: usize, request: &Value) -> Packet {
         let kind = request["type"].as_str().unwrap_or_default().to_owned();
         self.clients[node].pending = Some(Pending::Setup(kind, Duration::ZERO));
@@ -107,13 +113,15 @@ impl Engine<'_> {
         }
     }
 
-    /// Has the preferred client, or the next free one, make a request of the plan. If all are busy, the request is skipped.
+    /// Has the preferred client, or the next free one, make a request of the plan. If all are busy, the
+    /// request is skipped.
     pub(super) fn request(&mut self, at: u64, preferred: usize, operation: &Value) {
         let nodes = self.test.nodes.len();
         let clients = self.test.clients;
         let mut candidates = (0..clients).map(|step| (preferred + step) % clients);
         let Some(client) = candidates.find(|client| self.clients[nodes + client].is_free()) else { return };
-        // The run records the items of the plan that were carried out, so that shrinking can find those behind a violation.
+        // The run records the items of the plan that were carried out, so that shrinking can find those
+        // behind a violation.
         let (plan_item, first_call) = (self.run.played.len(), self.run.calls.len());
         self.run.first_call_of_request.push((plan_item, first_call));
         self.run.played.push(Planned { at, action: Action::Request(client, operation.clone()) });
@@ -179,7 +187,8 @@ impl Engine<'_> {
         self.post(packet);
     }
 
-    /// Gives a request the client's next `msg_id`, records it in the trace, and returns the packet without sending it.
+    /// Gives a request the client's next `msg_id`, records it in the trace, and returns the packet without
+    /// sending it.
     fn request_packet(&mut self, index: usize, request: &Value) -> Packet {
         let id = self.next_packet();
         let client = &mut self.clients[index];
@@ -196,7 +205,8 @@ impl Engine<'_> {
         Packet { id, from: Endpoint::Client(index), to, message, caller: Some(caller) }
     }
 
-    /// Handles a reply that reaches a client. It completes a call of the workload, or advances the setup of a node.
+    /// Handles a reply that reaches a client. It completes a call of the workload, or advances the setup of a
+    /// node.
     pub(super) fn on_reply(&mut self, index: usize, packet: &Packet) -> Result<(), Broken> {
         self.log_receive(packet);
         let caller = self.caller(index);
@@ -238,8 +248,9 @@ impl Engine<'_> {
                     }
                     None => {
                         self.processes[index].is_ready = true;
-                        // Maelstrom's schema for the reply to `topology` allows no fields besides the standard ones, hence the empty
-                        // list. A breach becomes a warning. The reply to `init` has no schema.
+                        // Maelstrom's schema for the reply to `topology` allows no fields besides the
+                        // standard ones, hence the empty list. A breach becomes a warning. The reply to
+                        // `init` has no schema.
                         if kind != "init"
                             && let Some((_, why)) =
                                 schema_violation(&serde_json::from_str(body).unwrap_or_default(), &[])
@@ -250,7 +261,8 @@ impl Engine<'_> {
                 }
             }
         }
-        // `held_senders` says whose messages must wait while a node starts. If this reply ends its `init`, they can now be delivered.
+        // `held_senders` says whose messages must wait while a node starts. If this reply ends its `init`,
+        // they can now be delivered.
         if self.processes.get(index).is_some_and(|process| process.held_senders != Senders::None) {
             self.release_held_messages(index)?;
         }
@@ -260,8 +272,8 @@ impl Engine<'_> {
         Ok(())
     }
 
-    /// Handles the timeout of request `id`, if the client still waits for it. A call's outcome stays unknown, and an unanswered setup
-    /// ends the run.
+    /// Handles the timeout of request `id`, if the client still waits for it. A call's outcome stays unknown,
+    /// and an unanswered setup ends the run.
     pub(super) fn on_timeout(&mut self, index: usize, id: u64) -> Result<(), Broken> {
         let client = &mut self.clients[index];
         match client.pending.as_ref().filter(|_| client.sent == id) {
@@ -271,7 +283,8 @@ impl Engine<'_> {
                 self.run.calls[call].ended = self.next_timestamp();
                 self.trace_gave_up(index);
             }
-            // `pauses` counts the faults that keep the node paused, and `held` has the messages that wait for it.
+            // `pauses` counts the faults that keep the node paused, and `held` has the messages that wait for
+            // it.
             Some(Pending::Setup(kind, until)) if *until <= self.now && self.processes[index].pauses == 0 => {
                 let held = if self.processes[index].held.is_empty() {
                     ""
@@ -306,7 +319,8 @@ impl Engine<'_> {
         Caller { client: client_id(index), number: client.sent, via: node_id(client.node) }
     }
 
-    /// Returns the time, or a nanosecond after the previous stamp. Checkers would take equal times for concurrent events.
+    /// Returns the time, or a nanosecond after the previous stamp. Checkers would take equal times for
+    /// concurrent events.
     fn next_timestamp(&mut self) -> Duration {
         self.latest_timestamp = self.now.max(self.latest_timestamp + Duration::from_nanos(1));
         self.latest_timestamp

@@ -1,7 +1,8 @@
 //! Starts, kills and pauses the node programs of a Maelstrom test, as its faults begin and end.
 //!
-//! Faults may overlap, so each node counts its kills and pauses, and resumes only when the last one ends. `self.host` controls the
-//! programs themselves. The error `Broken` means that a program cannot be tested any further, for example because it has exited.
+//! Faults may overlap, so each node counts its kills and pauses, and resumes only when the last one ends.
+//! `self.host` controls the programs themselves. The error `Broken` means that a program cannot be tested any
+//! further, for example because it has exited.
 use std::{mem, time::Duration};
 
 use synod_lab_programs::Launch;
@@ -27,8 +28,8 @@ impl<'a> Engine<'a> {
             records: process.records.clone(),
             step_timeout: self.test.step_timeout,
         };
-        // A node may take a seeded time to start up, and is paused until `Event::Starts`. The messages of faster nodes thus wait for it,
-        // behind `init`.
+        // A node may take a seeded time to start up, and is paused until `Event::Starts`. The messages of
+        // faster nodes thus wait for it, behind `init`.
         let startup_time = self.timing.start(self.test.seed, node, process.boot_count);
         process.pauses += u32::from(startup_time.is_some());
         let is_paused = process.pauses > 0;
@@ -45,7 +46,8 @@ impl<'a> Engine<'a> {
         let names = &self.test.nodes;
         // `injected` converts the fault to the form that traces store.
         self.announce(FaultEvent::Began(fault.injected(names.len())), fault.describe(names));
-        // The network reads this list to apply the faults of links, such as partitions, so those need no case below.
+        // The network reads this list to apply the faults of links, such as partitions, so those need no case
+        // below.
         self.network.faults.push(fault);
         for &node in fault.nodes() {
             let process = &mut self.processes[node];
@@ -105,7 +107,8 @@ impl<'a> Engine<'a> {
         for packet in self.take_held(node) {
             self.drop_packet(&packet, synod_protocol::Loss::Down);
         }
-        // If the node had not answered `init` and the workload's setup, their client stops waiting. The next boot sends `init` again.
+        // If the node had not answered `init` and the workload's setup, their client stops waiting. The next
+        // boot sends `init` again.
         self.abandon_setup(node);
         self.trace(Place::Node(node_id(node)), StepKind::Crashed { records: 0 });
     }
@@ -117,7 +120,8 @@ impl<'a> Engine<'a> {
             return Ok(());
         }
         self.host.pause(node, false);
-        // The pause must not count against the time for `init`, and a timer that came due during it must fire now.
+        // The pause must not count against the time for `init`, and a timer that came due during it must fire
+        // now.
         self.restart_setup_timeout(node);
         self.schedule_wake(node);
         self.take_held(node).into_iter().try_for_each(|packet| self.deliver_or_hold(node, packet))
@@ -129,7 +133,8 @@ impl<'a> Engine<'a> {
         self.take_held(node).into_iter().try_for_each(|packet| self.deliver_or_hold(node, packet))
     }
 
-    /// Removes and returns the messages that were held back while the node was paused or had not answered `init`.
+    /// Removes and returns the messages that were held back while the node was paused or had not answered
+    /// `init`.
     fn take_held(&mut self, node: usize) -> Vec<Packet> {
         let held = mem::take(&mut self.processes[node].held);
         self.stored_message_bytes -= held.iter().map(Packet::size).sum::<u64>();

@@ -1,10 +1,13 @@
-//! Carries the messages of a Maelstrom test between the nodes, the clients, and the built-in services such as `lin-kv`.
+//! Carries the messages of a Maelstrom test between the nodes, the clients, and the built-in services such as
+//! `lin-kv`.
 //!
-//! `on_arrival` delivers a packet, and `wake` fires a node's timer. Both run one `step` of the node's program. `on_output` parses the
-//! lines that the program prints, `send` records them in the trace, and `post` schedules their arrival. A program that exits, floods the
-//! network or prints an invalid line causes the error `Broken`.
+//! `on_arrival` delivers a packet, and `wake` fires a node's timer. Both run one `step` of the node's
+//! program. `on_output` parses the lines that the program prints, `send` records them in the trace, and
+//! `post` schedules their arrival. A program that exits, floods the network or prints an invalid line causes
+//! the error `Broken`.
 //!
-//! `ReservedFields` parses the fields of a body that Maelstrom's protocol defines, such as `type` (as `kind`) and `in_reply_to`.
+//! `ReservedFields` parses the fields of a body that Maelstrom's protocol defines, such as `type` (as `kind`)
+//! and `in_reply_to`.
 use std::{
     hash::Hasher,
     io::{Write, stderr},
@@ -40,7 +43,8 @@ pub(super) enum Endpoint {
     Client(usize),
 }
 
-/// A message in flight. `from` is who sent it, which need not be its `src`: a node may pass on a client's request unchanged.
+/// A message in flight. `from` is who sent it, which need not be its `src`: a node may pass on a client's
+/// request unchanged.
 #[derive(Clone, Debug)]
 pub(super) struct Packet {
     pub(super) id: PacketId,
@@ -82,12 +86,14 @@ impl Engine<'_> {
         // An index beyond the nodes names a service.
         let Some(process) = self.processes.get(to) else { return self.serve(to, &packet) };
         match packet.from {
-            // Faults may overlap, so a process counts those that keep it down (`active_kills`) or paused (`pauses`).
+            // Faults may overlap, so a process counts those that keep it down (`active_kills`) or paused
+            // (`pauses`).
             _ if process.active_kills > 0 => self.drop_packet(&packet, Loss::Down),
             Endpoint::Server(from) if self.network.is_cut(from, to) => {
                 self.drop_packet(&packet, Loss::Partitioned)
             }
-            // Client `i` sends node `i` its `init` and its topology. Until that setup is done, the node is down for all other clients.
+            // Client `i` sends node `i` its `init` and its topology. Until that setup is done, the node is
+            // down for all other clients.
             Endpoint::Client(client) if client != to && !process.is_ready => {
                 self.drop_packet(&packet, Loss::Down)
             }
@@ -141,8 +147,8 @@ impl Engine<'_> {
         }
     }
 
-    /// Runs one step of a node, and applies its writes, its timer and its messages. `input` has the line for the program and its form for
-    /// the trace, and is `None` for a timer.
+    /// Runs one step of a node, and applies its writes, its timer and its messages. `input` has the line for
+    /// the program and its form for the trace, and is `None` for a timer.
     fn step(
         &mut self,
         node: usize,
@@ -191,8 +197,8 @@ impl Engine<'_> {
         parsed.map_err(|why| self.broken(node, why))
     }
 
-    /// Parses a line that a node printed, and resolves its receiver. Returns `None` for a blank line, and for the hello with which a
-    /// program offers to report its own timers and steps (the stepped mode).
+    /// Parses a line that a node printed, and resolves its receiver. Returns `None` for a blank line, and for
+    /// the hello with which a program offers to report its own timers and steps (the stepped mode).
     fn parse_line(&mut self, node: usize, line: &str) -> Result<Option<(Endpoint, Message)>, Stopped> {
         let bad = |why: String| Stopped::BadLine { line: line.to_owned(), why };
         let activity = self.activity();
@@ -222,7 +228,8 @@ impl Engine<'_> {
             |field| bad(format!("has a `{field}` that is not a node, client or service of this test"));
         self.endpoint(&message.src).ok_or_else(|| unknown("src"))?;
         let to = self.endpoint(&message.dest).ok_or_else(|| unknown("dest"))?;
-        // Maelstrom would refuse a reply with further top-level fields. The run notes the first such reply, and still sends it.
+        // Maelstrom would refuse a reply with further top-level fields. The run notes the first such reply,
+        // and still sends it.
         if matches!(to, Endpoint::Client(_))
             && self.run.schema_violation.is_none()
             && !Message::has_plain_envelope(line)
@@ -276,13 +283,15 @@ impl Engine<'_> {
             let (place, caller) = if let Endpoint::Client(client) = to {
                 let in_reply_to = ReservedFields::of(&message.body).in_reply_to;
                 let protocol_error = match in_reply_to.as_u64() {
-                    // A second reply is reported only before any fault, since a fault can make a forwarded request arrive twice.
+                    // A second reply is reported only before any fault, since a fault can make a forwarded
+                    // request arrive twice.
                     Some(in_reply_to) => (!self.clients[client].answered.insert(in_reply_to)
                         && self.run.faults.is_empty())
                     .then_some("a request got a second reply"),
                     None => (!in_reply_to.is_null()).then_some("`in_reply_to` must be an integer"),
                 };
-                // Maelstrom's clients would only ignore such a reply, so the run notes the first one and goes on.
+                // Maelstrom's clients would only ignore such a reply, so the run notes the first one and goes
+                // on.
                 if let Some(why) = protocol_error {
                     self.run
                         .ignored_reply
@@ -332,7 +341,8 @@ impl Engine<'_> {
         // The matrix covers only nodes, so a message from or to a service is counted separately.
         *traffic.links.get_mut(from).and_then(|row| row.get_mut(to)).unwrap_or(&mut traffic.services) += 1;
         self.allow_replies_during_init(from, to);
-        // There is one delay for each copy that arrives: none if the packet is lost, and several if it is duplicated.
+        // There is one delay for each copy that arrives: none if the packet is lost, and several if it is
+        // duplicated.
         let delays = self.network.delays(from, to);
         let Some((first, others)) = delays.split_first() else {
             return self.drop_packet(&packet, Loss::Lost);
@@ -344,8 +354,8 @@ impl Engine<'_> {
         self.deliver_after(*first, packet);
     }
 
-    /// Lets replies reach a node that sends a message while it handles `init`, because it may need them for its `init_ok`. Until then,
-    /// `held_senders` makes the messages of peers and services wait.
+    /// Lets replies reach a node that sends a message while it handles `init`, because it may need them for
+    /// its `init_ok`. Until then, `held_senders` makes the messages of peers and services wait.
     fn allow_replies_during_init(&mut self, node: usize, receiver: usize) {
         let is_peer = receiver < self.processes.len();
         let Some(process) = self.processes.get_mut(node).filter(|it| it.held_senders != Senders::None) else {
@@ -372,7 +382,8 @@ impl Engine<'_> {
             Endpoint::Server(server) => server,
             Endpoint::Client(client) => self.test.nodes.len() + Services::NAMES.len() + client,
         };
-        // The arrival time includes the sender's jitter, which keeps its messages in order. `delay` adds the network's latency.
+        // The arrival time includes the sender's jitter, which keeps its messages in order. `delay` adds the
+        // network's latency.
         let arrival = self.timing.arrival(self.test.seed, sender, self.now, &mut self.last_departure[sender]);
         self.schedule(arrival + delay, Event::Arrives(Box::new(packet)));
     }

@@ -1,6 +1,8 @@
-//! A run in which a script decides which messages arrive and whose timers fire. The grader of the any-language course labs uses it.
+//! A run in which a script decides which messages arrive and whose timers fire. The grader of the
+//! any-language course labs uses it.
 //!
-//! A normal run follows a plan of timed requests and faults instead. A node breaks the run if it exits or violates the protocol.
+//! A normal run follows a plan of timed requests and faults instead. A node breaks the run if it exits or
+//! violates the protocol.
 use std::{fs, io, path::Path, sync::Arc, time::Duration};
 
 use serde_json::Value;
@@ -31,7 +33,8 @@ pub struct Scripted<'a> {
 }
 
 impl Test {
-    /// Starts the first `up` nodes, runs the script, and checks the calls. The files are those of [`Test::play`], without a plan.
+    /// Starts the first `up` nodes, runs the script, and checks the calls. The files are those of
+    /// [`Test::play`], without a plan.
     ///
     /// # Errors
     /// Fails if a file cannot be written.
@@ -85,7 +88,8 @@ impl<'a> Scripted<'a> {
         self.engine.run.faults.push((self.engine.now, what));
     }
 
-    /// Lets time pass, and returns the messages between nodes that are due. Only the timers of `awake` fire, overdue ones included.
+    /// Lets time pass, and returns the messages between nodes that are due. Only the timers of `awake` fire,
+    /// overdue ones included.
     pub fn pass(&mut self, time: Duration, awake: &[usize]) -> Vec<Held> {
         let until = self.engine.now + time;
         let mut held = Vec::new();

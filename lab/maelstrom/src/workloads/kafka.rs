@@ -1,7 +1,9 @@
-//! Maelstrom's `kafka` workload: clients append to logs, poll them from an offset, and commit what they have read.
+//! Maelstrom's `kafka` workload: clients append to logs, poll them from an offset, and commit what they have
+//! read.
 //!
-//! `assign` and `drain` are instructions to the client, which `Consumer` turns into real requests. To drain is to poll logs to their ends
-//! after all faults are healed. The engine calls `follow_up` after each reply, and `retry` periodically after the final polls.
+//! `assign` and `drain` are instructions to the client, which `Consumer` turns into real requests. To drain
+//! is to poll logs to their ends after all faults are healed. The engine calls `follow_up` after each reply,
+//! and `retry` periodically after the final polls.
 mod check;
 
 use std::collections::{HashMap, HashSet};
@@ -13,7 +15,8 @@ use crate::{Call, Findings, Test};
 
 /// One of the final polls names at most this many logs.
 const LOGS_PER_POLL: usize = 16;
-/// A node may answer from an old state, so a final poll that lacks acknowledged messages is repeated at once up to this many times.
+/// A node may answer from an old state, so a final poll that lacks acknowledged messages is repeated at once
+/// up to this many times.
 const RETRIES: usize = 50;
 
 pub(super) struct Kafka(pub(super) Options);
@@ -58,7 +61,8 @@ impl Workload for Kafka {
         true
     }
 
-    /// The clients share out all logs, and read them from the start to the highest acknowledged offset, or further.
+    /// The clients share out all logs, and read them from the start to the highest acknowledged offset, or
+    /// further.
     fn final_read(&self, client: usize, clients: usize, calls: &[Call]) -> Option<Value> {
         let mut seen = HashSet::new();
         let all_keys =
@@ -104,7 +108,8 @@ struct Consumer {
 
 impl Consumer {
     /// Makes these logs the ones that the client polls.
-    /// As Maelstrom's client does, this one keeps its own offsets, and reads other logs from 0 whatever is committed.
+    /// As Maelstrom's client does, this one keeps its own offsets, and reads other logs from 0 whatever is
+    /// committed.
     fn assign(&mut self, keys: &[String]) {
         self.offsets.retain(|key, _| keys.contains(key));
         for key in keys {
@@ -159,14 +164,15 @@ impl Session for Consumer {
         }
     }
 
-    /// Drains the logs whose ends are still unread. It needs no immediate retries, because the engine calls it again.
+    /// Drains the logs whose ends are still unread. It needs no immediate retries, because the engine calls
+    /// it again.
     fn retry(&mut self) -> Option<Value> {
         let retries_per_batch = 0;
         self.drain(self.unread_ends.keys().cloned().collect(), retries_per_batch)
     }
 
-    /// Advances the offsets past what a poll returned. A normal poll is followed by a commit. A final poll is followed by another, until
-    /// the current batch of logs yields nothing new, and then by the next batch.
+    /// Advances the offsets past what a poll returned. A normal poll is followed by a commit. A final poll is
+    /// followed by another, until the current batch of logs yields nothing new, and then by the next batch.
     fn follow_up(&mut self, call: &Call) -> Option<Value> {
         if call.kind() != "poll" {
             return None;

@@ -1,4 +1,5 @@
-//! The keys that a workload is using. A key that was used `max_uses` times is replaced, which keeps replies short and searches small.
+//! The keys that a workload is using. A key that was used `max_uses` times is replaced, which keeps replies
+//! short and searches small.
 use crate::Random;
 
 pub(super) struct Keys {

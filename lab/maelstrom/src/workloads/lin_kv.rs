@@ -1,4 +1,5 @@
-//! Maelstrom's workload `lin-kv`: generates random reads, writes and compare-and-sets, and checks that their history is linearizable.
+//! Maelstrom's workload `lin-kv`: generates random reads, writes and compare-and-sets, and checks that their
+//! history is linearizable.
 use std::time::Duration;
 
 use serde_json::{Value, json};
@@ -49,10 +50,11 @@ impl Workload for LinKv {
         Some(if kind == "read" { &["value"] } else { &[] })
     }
 
-    /// Adds the result to `findings`. An entry in `unknown` makes the test inconclusive, whereas one in `notes` changes no verdict.
+    /// Adds the result to `findings`. An entry in `unknown` makes the test inconclusive, whereas one in
+    /// `notes` changes no verdict.
     fn check(&self, calls: &[Call], findings: &mut Findings) {
-        // Maelstrom ignores a failed `cas`, and so does the first pass. The second also checks the values that such calls observed, and
-        // its failure is only a warning.
+        // Maelstrom ignores a failed `cas`, and so does the first pass. The second also checks the values
+        // that such calls observed, and its failure is only a warning.
         for with_failed_cas in [false, true] {
             let mut call_indices = Vec::new();
             let mut operations = Vec::new();
@@ -87,7 +89,8 @@ impl Workload for LinKv {
     }
 }
 
-/// Converts a call to an operation for the checker, or returns `None` if its outcome does not constrain the key's value.
+/// Converts a call to an operation for the checker, or returns `None` if its outcome does not constrain the
+/// key's value.
 fn operation(call: &Call, with_failed_cas: bool) -> Option<Operation> {
     let request = &call.request;
     let reply = || call.body();

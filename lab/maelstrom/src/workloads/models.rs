@@ -1,12 +1,12 @@
 //! Maps the names that `--consistency-models` accepts to the isolation levels that Synod can check.
 //!
-//! Maelstrom takes these names from Elle, Jepsen's transaction checker, and those with `PL-` are Adya's. Synod brackets each model that it
-//! does not implement between two that it does. For example, `read-atomic` is violated if read committed is, and holds if snapshot
-//! isolation does.
+//! Maelstrom takes these names from Elle, Jepsen's transaction checker, and those with `PL-` are Adya's.
+//! Synod brackets each model that it does not implement between two that it does. For example, `read-atomic`
+//! is violated if read committed is, and holds if snapshot isolation does.
 use synod_linearizability::transactions::Model;
 
-/// Each row has Elle's names, a weaker model that they imply (or none), and a stronger model that implies them. Without predicate reads,
-/// repeatable read equals serializable.
+/// Each row has Elle's names, a weaker model that they imply (or none), and a stronger model that implies
+/// them. Without predicate reads, repeatable read equals serializable.
 const BOUNDS_BY_NAME: [(&str, &str, &str); 9] = [
     ("PL-1", "read-uncommitted", "read-uncommitted"),
     ("PL-2", "read-committed", "read-committed"),

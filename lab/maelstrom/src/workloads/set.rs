@@ -1,7 +1,7 @@
 //! `broadcast` and `g-set`: every value that was acknowledged or read is in every final read.
 //!
-//! Final reads come after all faults are healed. Calls are named by their index. `violate` fails the test, `warn` reports an error that
-//! Maelstrom would let pass, and `unknown` says why there is no verdict.
+//! Final reads come after all faults are healed. Calls are named by their index. `violate` fails the test,
+//! `warn` reports an error that Maelstrom would let pass, and `unknown` says why there is no verdict.
 use std::{collections::HashMap, time::Duration};
 
 use serde_json::{Value, json};
@@ -122,7 +122,8 @@ impl Workload for Set {
     }
 }
 
-/// A value's stable latency runs from the moment when it was known to the start of the last read that lacks it.
+/// A value's stable latency runs from the moment when it was known to the start of the last read that lacks
+/// it.
 fn check_elements(elements: &[Element], calls: &[Call], findings: &mut Findings) {
     let mut latencies = Vec::new();
     for &Element { value, known_by, last_absent, .. } in elements {

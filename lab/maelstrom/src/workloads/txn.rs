@@ -1,8 +1,8 @@
-//! The Maelstrom workloads `txn-list-append` and `txn-rw-register`: draws random transactions, and checks their history against the given
-//! consistency models.
+//! The Maelstrom workloads `txn-list-append` and `txn-rw-register`: draws random transactions, and checks
+//! their history against the given consistency models.
 //!
-//! The checker knows only lists, so a register's write becomes an append, and its value a list of one. A reason in `findings.unknown`
-//! means that the test cannot be declared valid.
+//! The checker knows only lists, so a register's write becomes an append, and its value a list of one. A
+//! reason in `findings.unknown` means that the test cannot be declared valid.
 use serde_json::{Value, json};
 use synod_linearizability::transactions::{
     Anomaly, Operation, Transaction, TransactionHistory, Verdict, check_within,
@@ -96,7 +96,8 @@ impl Workload for Txn {
         // `synod lin` can check the history again in this format.
         findings.for_lin = Some(history.to_jsonl());
         let report = check_within(&history, &search_limits());
-        // The checker may lack the requested model itself. That model is violated if a weaker one is, and holds if a stronger one does.
+        // The checker may lack the requested model itself. That model is violated if a weaker one is, and
+        // holds if a stronger one does.
         for ModelBounds { name: model, weaker, stronger } in &self.models {
             let weaker_violation = weaker.map(|it| report.verdict(it)).filter(Verdict::is_violated);
             let is_weaker_violated = weaker_violation.is_some();
@@ -111,7 +112,8 @@ impl Workload for Txn {
                         anomaly.map_or(&[][..], |it| &it.transactions[..it.transactions.len().min(MAX_LISTED)]);
                     findings.violate(&kind, shown, &|| anomaly.map_or_else(|| kinds[0].name(), explain));
                 }
-                // Only the search over registers can give up. For lists, this verdict means that no read showed some appends' order.
+                // Only the search over registers can give up. For lists, this verdict means that no read
+                // showed some appends' order.
                 Verdict::NoAnomalyFound if !self.has_lists => {
                     findings
                         .unknown
@@ -130,7 +132,8 @@ impl Txn {
         if self.has_lists { "append" } else { "w" }
     }
 
-    /// Converts a call from JSON to the checker's types (`checker_value`). Returns `None` if the reply does not repeat the request.
+    /// Converts a call from JSON to the checker's types (`checker_value`). Returns `None` if the reply does
+    /// not repeat the request.
     fn transaction(&self, call: &Call) -> Option<Transaction> {
         let requested = call.request["txn"].as_array()?;
         let body = call.body();
@@ -166,8 +169,8 @@ impl Txn {
     }
 }
 
-/// Treats a read of 0 as a read of a missing key, with a warning, unless some transaction writes 0. A map in Go returns 0 for a missing
-/// key, and Maelstrom lets that pass.
+/// Treats a read of 0 as a read of a missing key, with a warning, unless some transaction writes 0. A map in
+/// Go returns 0 for a missing key, and Maelstrom lets that pass.
 fn read_zeros_as_null(transactions: &mut [Transaction], findings: &mut Findings) {
     let zero = checker_value(&json!(0));
     let writes_zero =
@@ -188,7 +191,8 @@ fn read_zeros_as_null(transactions: &mut [Transaction], findings: &mut Findings)
     }
 }
 
-/// Reports two cases that the weak models would pass: no transaction reads another's write, or one misses its own.
+/// Reports two cases that the weak models would pass: no transaction reads another's write, or one misses its
+/// own.
 fn check_reads(transactions: &[Transaction], findings: &mut Findings) {
     let mut has_seen_another = false;
     for (index, Transaction { operations, .. }) in transactions.iter().enumerate() {
@@ -198,7 +202,8 @@ fn check_reads(transactions: &[Transaction], findings: &mut Findings) {
                 Operation::Append { key: written, value } if written == key => Some(value),
                 _ => None,
             });
-            // The read shows a foreign write if it returns anything besides this transaction's latest own write.
+            // The read shows a foreign write if it returns anything besides this transaction's latest own
+            // write.
             has_seen_another |= found.len() > usize::from(own_write.is_some())
                 || found.last().is_some_and(|it| Some(it) != own_write);
             if own_write.is_some() && found.is_empty() {

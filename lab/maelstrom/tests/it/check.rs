@@ -1,8 +1,9 @@
 //! Tests of the model checker for Maelstrom nodes, on stepped programs that are functions in this file.
 //!
-//! A stepped program maps a state and one input to a new state, messages, timers and durable records. The budget limits the requests,
-//! timers and faults on one path. A result's `path` is the counterexample, and its `ending` has the recovery and final reads after it.
-//! The verdict `Invalid` means a violated property, `Broken` a program that exits or breaks the protocol, and `Unknown` no conclusion.
+//! A stepped program maps a state and one input to a new state, messages, timers and durable records. The
+//! budget limits the requests, timers and faults on one path. A result's `path` is the counterexample, and
+//! its `ending` has the recovery and final reads after it. The verdict `Invalid` means a violated property,
+//! `Broken` a program that exits or breaks the protocol, and `Unknown` no conclusion.
 use std::cell::Cell;
 
 use insta::assert_snapshot;
@@ -51,8 +52,8 @@ impl NodeStep {
     }
 }
 
-/// Model-checks `program` in place of a child process. The checker passes the node's state in the input's field `synod`, and takes the
-/// next state from the step's `done`.
+/// Model-checks `program` in place of a child process. The checker passes the node's state in the input's
+/// field `synod`, and takes the next state from the step's `done`.
 fn check_with_bounds(workload: Name, nodes: usize, bounds: Bounds, program: fn(&mut NodeStep)) -> Checked {
     // An `Exchange` stands for a running process: a function from one input to the step's outputs.
     let start_process = |_is_search_process| {
@@ -110,8 +111,8 @@ fn insert_sorted(set: &mut Value, value: &Value) {
     *set = values.into();
 }
 
-/// Ports the broadcast example of the Python and Go libraries. On each timer it resends the values that a peer has not acknowledged
-/// (`owed`).
+/// Ports the broadcast example of the Python and Go libraries. On each timer it resends the values that a
+/// peer has not acknowledged (`owed`).
 fn gossip(node: &mut NodeStep) {
     let kind = node.kind();
     let src = node.input["src"].as_str().unwrap().to_owned();
@@ -158,7 +159,8 @@ fn gossip(node: &mut NodeStep) {
     }
 }
 
-/// The counts are of states, transitions and distinct steps of the program. `scripts/any-language` pins the same for Python and Go.
+/// The counts are of states, transitions and distinct steps of the program. `scripts/any-language` pins the
+/// same for Python and Go.
 #[test]
 #[ignore = "slow"]
 fn gossip_survives_a_loss_and_a_crash() {
@@ -206,7 +208,8 @@ fn a_node_that_sends_once_fails_only_if_a_message_is_lost() {
     "#);
 }
 
-/// Serves the workloads other than broadcast from a local log of writes. Nothing is replicated, so two such servers disagree.
+/// Serves the workloads other than broadcast from a local log of writes. Nothing is replicated, so two such
+/// servers disagree.
 fn isolated_server(node: &mut NodeStep) {
     if node.kind() == "init" {
         node.state = node.input["synod"]["records"].clone();

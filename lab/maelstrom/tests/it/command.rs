@@ -182,7 +182,8 @@ fn a_program_that_cannot_start_gets_a_remedy() {
     }
 }
 
-/// Returns the one sentence about the failed node. Requires its last input and the end of its stderr, and that its child has ended too.
+/// Returns the one sentence about the failed node. Requires its last input and the end of its stderr, and
+/// that its child has ended too.
 #[track_caller]
 fn node_failure(name: &str, options: &str, script: &str) -> String {
     let folder = empty_folder(name);
@@ -261,8 +262,8 @@ fn silence_loops_and_floods_end_the_test_in_virtual_time() {
 #[test]
 fn real_time_kills_and_pauses_processes() {
     let folder = empty_folder("real");
-    // A plan's times are in microseconds, and a fault is paired with its end. This plan pauses n0 for 100 ms, sends it a request
-    // meanwhile, and restarts n1. The history's times are in nanoseconds.
+    // A plan's times are in microseconds, and a fault is paired with its end. This plan pauses n0 for 100 ms,
+    // sends it a request meanwhile, and restarts n1. The history's times are in nanoseconds.
     let request = r#""action":{"request":[0,{"type":"generate"}]}"#;
     let items = format!(
         r#"{{"at":0,"action":{{"fault":[{{"pause":[0]}},100000]}}}},{{"at":1000,{request}}},{{"at":1,"action":{{"fault":[{{"kill":[1]}},2]}}}}"#

@@ -1,11 +1,13 @@
 //! Tests of the Maelstrom runner's event loop under faults, late replies and floods.
 //!
-//! A node is a closure, and a timer reaches it as a `tick`. `new_test(workload, n)` has n nodes and 2n clients, and client i talks to
-//! node i modulo n. `request_at` and `fault_between` take milliseconds, and build the items of a plan, whose own times are microseconds.
-//! With one node, the first client is named `c2`, because `c1` sends `init`.
+//! A node is a closure, and a timer reaches it as a `tick`. `new_test(workload, n)` has n nodes and 2n
+//! clients, and client i talks to node i modulo n. `request_at` and `fault_between` take milliseconds, and
+//! build the items of a plan, whose own times are microseconds. With one node, the first client is named
+//! `c2`, because `c1` sends `init`.
 //!
-//! The nodes run `echo`, which returns each request's payload, or `forward_broadcast`, which forwards each new value once to its
-//! neighbours. Faults name nodes by their index from 0. `wake_in` sets a node's timer in milliseconds, and a client times out after 5 s.
+//! The nodes run `echo`, which returns each request's payload, or `forward_broadcast`, which forwards each
+//! new value once to its neighbours. Faults name nodes by their index from 0. `wake_in` sets a node's timer
+//! in milliseconds, and a client times out after 5 s.
 use std::{cell::RefCell, rc::Rc, time::Duration};
 
 use insta::assert_snapshot;
@@ -31,7 +33,8 @@ fn outcomes(result: &CheckedRun) -> Vec<Outcome> {
     result.run.calls.iter().map(|call| call.outcome).collect()
 }
 
-/// Each node sends one message to each peer during the fault. Returns the messages that arrived, like "01" for n0 to n1.
+/// Each node sends one message to each peer during the fault. Returns the messages that arrived, like "01"
+/// for n0 to n1.
 fn delivered_pings(nodes: usize, during: Fault) -> String {
     let mut items: Vec<Planned> = (0..nodes).map(|client| echo_request_at(10, client)).collect();
     items.push(fault_between(1, 100, during));
@@ -160,7 +163,8 @@ fn a_snapshot_replaces_the_records_before_it() {
     let mut items: Vec<Planned> = (0..3).map(|at| echo_request_at(at, 0)).collect();
     items.extend([fault_between(5, 6, Fault::Kill(vec![0])), echo_request_at(10, 0)]);
     let result = run_plan(&new_test(Name::Echo, 1), &Plan { items, end: 20 * MS }, |node| {
-        // The nth request since the boot writes the nth record to disk. The reply lists the records with which the node booted.
+        // The nth request since the boot writes the nth record to disk. The reply lists the records with
+        // which the node booted.
         let record = ["1", r#"{"synod_snapshot":2}"#, "3"][node.increment("n") as usize - 1];
         node.output.records.push(record.into());
         node.reply(json!({"echo": node.records.join(" ")}));

@@ -1,8 +1,8 @@
 //! With `waits_for_init`, the Maelstrom runner holds back the messages to a node until it has sent `init_ok`.
 //!
-//! The nodes are Rust stand-ins for external programs, and run in virtual time. `new_test(workload, n)` has n of them. With
-//! `Timing::Fixed` they start together, and with `Timing::Seeded` at random times. A `Plan` lists the requests and faults of a run, and
-//! `Run::broken` describes a node that failed.
+//! The nodes are Rust stand-ins for external programs, and run in virtual time. `new_test(workload, n)` has n
+//! of them. With `Timing::Fixed` they start together, and with `Timing::Seeded` at random times. A `Plan`
+//! lists the requests and faults of a run, and `Run::broken` describes a node that failed.
 use std::time::Duration;
 
 use serde_json::{Value, json};
@@ -20,8 +20,9 @@ use crate::{
 /// As a destination, this stands for the other one of the two nodes.
 const PEER: &str = "peer";
 
-/// A node that answers `init` after 100 ms, and then pings its peer every 10 ms. With `reads_from`, it first sends a read to that service
-/// or peer, and waits for the reply. It exits if a ping arrives before it is ready, unless it has asked its peer.
+/// A node that answers `init` after 100 ms, and then pings its peer every 10 ms. With `reads_from`, it first
+/// sends a read to that service or peer, and waits for the reply. It exits if a ping arrives before it is
+/// ready, unless it has asked its peer.
 #[derive(Default)]
 struct SlowStarter {
     reads_from: Option<&'static str>,
@@ -98,8 +99,8 @@ fn messages_that_waited_arrive_in_their_order() {
     let mut test = new_test(Name::Broadcast, 3);
     test.timing = Timing::Seeded;
     test.waits_for_init = true;
-    // The closure handles each message of each node. A node sends its peers two numbered greetings, and counts those of each sender in
-    // its `state`. By the final read, it must have both from every peer.
+    // The closure handles each message of each node. A node sends its peers two numbered greetings, and
+    // counts those of each sender in its `state`. By the final read, it must have both from every peer.
     let result = run_plan(&test, &Plan { items: Vec::new(), end: MS }, |node| match &*node.kind() {
         "topology" => {
             for (peer, number) in node.peers.clone().iter().flat_map(|peer| [(peer, 1), (peer, 2)]) {

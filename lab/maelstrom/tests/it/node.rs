@@ -1,7 +1,7 @@
 //! Helpers that run a Maelstrom test on in-process nodes, and assert on its verdict.
 //!
-//! A node is a handler closure over a `Node`. A `Test` has the options, a `Plan` the timed requests and faults, and a `CheckedRun` the
-//! history with its verdict. Warnings are called `doubts` there.
+//! A node is a handler closure over a `Node`. A `Test` has the options, a `Plan` the timed requests and
+//! faults, and a `CheckedRun` the history with its verdict. Warnings are called `doubts` there.
 use std::{
     fs,
     path::{Path, PathBuf},
@@ -19,7 +19,8 @@ use synod_lab_maelstrom::{
 /// One millisecond, in the microseconds of a plan: the list of a test's timed requests and faults.
 pub(crate) const MS: u64 = 1000;
 
-/// A node from its start to its crash. The harness answers `init`, and passes all other inputs to the test's handler.
+/// A node from its start to its crash. The harness answers `init`, and passes all other inputs to the test's
+/// handler.
 #[derive(Default)]
 pub(crate) struct Node {
     pub(crate) id: String,
@@ -75,7 +76,8 @@ impl Node {
     }
 }
 
-/// Returns a JSON value as a mutable array. A `null`, such as an unset field of a node's state, first becomes an empty array.
+/// Returns a JSON value as a mutable array. A `null`, such as an unset field of a node's state, first becomes
+/// an empty array.
 pub(crate) fn list_mut(value: &mut Value) -> &mut Vec<Value> {
     if value.is_null() {
         *value = json!([]);
@@ -85,7 +87,8 @@ pub(crate) fn list_mut(value: &mut Value) -> &mut Vec<Value> {
 
 type Handler = Rc<dyn Fn(&mut Node)>;
 
-/// Runs a handler closure in place of a node's process. A step without an input line means that the timer has fired.
+/// Runs a handler closure in place of a node's process. A step without an input line means that the timer has
+/// fired.
 struct HandlerProgram(Node, Handler);
 
 impl Program for HandlerProgram {
@@ -121,7 +124,8 @@ impl Program for HandlerProgram {
     }
 }
 
-/// Returns the function that the runner calls to start or restart a node. Only the durable records survive a restart.
+/// Returns the function that the runner calls to start or restart a node. Only the durable records survive a
+/// restart.
 fn launcher(handler: Handler) -> impl Fn(&Launch) -> Result<Box<dyn Program>, Stopped> {
     move |launch| {
         let node = Node { records: launch.records.clone(), ..Node::default() };
@@ -198,7 +202,8 @@ pub(crate) fn empty_folder(name: &str) -> PathBuf {
     folder
 }
 
-/// Requires a valid run without a warning. A failure also prints `run.broken`, which says why the run could not go on.
+/// Requires a valid run without a warning. A failure also prints `run.broken`, which says why the run could
+/// not go on.
 #[track_caller]
 pub(crate) fn assert_valid(result: &CheckedRun) {
     let is_clean = result.verdict == Verdict::Valid && result.findings.doubts.is_empty();

@@ -1,5 +1,6 @@
-//! Tests of the services that Maelstrom offers to nodes: the linearizable, sequentially consistent and last-write-wins stores, and the
-//! timestamp oracle. Each test passes JSON requests straight to `Services::serve`, without a network.
+//! Tests of the services that Maelstrom offers to nodes: the linearizable, sequentially consistent and
+//! last-write-wins stores, and the timestamp oracle. Each test passes JSON requests straight to
+//! `Services::serve`, without a network.
 use serde_json::{Value, json};
 use synod_lab_maelstrom::Services;
 

@@ -1,9 +1,11 @@
 //! For each Maelstrom workload but `kafka`, a correct node is valid and planted bugs are found.
 //!
-//! A node is a closure that handles one message, and `node.increment(name)` counts in its state. `new_test(workload, nodes)` makes
-//! requests for 4 s, and any final reads 10 s later. `request_at(ms, client, body)` builds an item of a fixed plan. Of the error codes,
-//! only `TIMEOUT`, `CRASH` and `USER_DEFINED` leave open whether a request took effect.
-//! `node.send` takes a JSON body, and `node.print` takes the body as raw text. `MS` is a millisecond in a plan's unit of time.
+//! A node is a closure that handles one message, and `node.increment(name)` counts in its state.
+//! `new_test(workload, nodes)` makes requests for 4 s, and any final reads 10 s later.
+//! `request_at(ms, client, body)` builds an item of a fixed plan. Of the error codes, only `TIMEOUT`, `CRASH`
+//! and `USER_DEFINED` leave open whether a request took effect.
+//! `node.send` takes a JSON body, and `node.print` takes the body as raw text. `MS` is a millisecond in a
+//! plan's unit of time.
 use std::time::Duration;
 
 use insta::assert_snapshot;
@@ -152,7 +154,8 @@ fn ids_of_more_than_64_bits_are_not_rounded() {
     assert_invalid(&run_random_plan(&new_test(Name::UniqueIds, 1), wide_ids(100)), "duplicate id");
 }
 
-/// Forwards each new value once to its neighbours, as in Maelstrom's tutorial. The state maps values to themselves.
+/// Forwards each new value once to its neighbours, as in Maelstrom's tutorial. The state maps values to
+/// themselves.
 pub(crate) fn forward_broadcast(node: &mut Node) {
     match &*node.kind() {
         "topology" => {
@@ -182,7 +185,8 @@ pub(crate) fn forward_broadcast(node: &mut Node) {
     }
 }
 
-/// Keeps a set of `[id, value]`, and sends all of it to all peers every second. Reads get `field` with `read_result` of the values.
+/// Keeps a set of `[id, value]`, and sends all of it to all peers every second. Reads get `field` with
+/// `read_result` of the values.
 fn gossiping_replica(field: &'static str, read_result: fn(Vec<Value>) -> Value) -> impl Fn(&mut Node) + Copy {
     move |node| {
         match &*node.kind() {
@@ -325,7 +329,8 @@ fn a_counter_may_have_any_of_the_deltas_with_an_unknown_outcome() {
         };
         run_plan(&new_test(Name::PnCounter, 1), &plan, node).findings.violations.is_empty()
     };
-    // The 1 was acknowledged and the 2 refused, so the sum is 1, plus up to four times 4, and perhaps minus 5.
+    // The 1 was acknowledged and the 2 refused, so the sum is 1, plus up to four times 4, and perhaps
+    // minus 5.
     assert_eq!((-6..24).filter(is_possible).collect::<Vec<_>>(), [-4, 0, 1, 4, 5, 8, 9, 12, 13, 17]);
 }
 
@@ -376,7 +381,8 @@ fn only_a_write_with_an_unknown_outcome_may_take_effect() {
     );
 }
 
-/// Runs a transaction on the node's own state. Each operation is `[kind, key, value]`, and a read fills in its value.
+/// Runs a transaction on the node's own state. Each operation is `[kind, key, value]`, and a read fills in
+/// its value.
 fn transact(node: &mut Node) -> Value {
     let mut operations = node.body["txn"].clone();
     for operation in list_mut(&mut operations) {

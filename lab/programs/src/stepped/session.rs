@@ -1,5 +1,6 @@
-//! `Session` exchanges lines with a stepped program: a child process that handles one JSON input at a time, and ends its output with
-//! `done`. The program sets timers and writes durable records by messages to the address `synod`:
+//! `Session` exchanges lines with a stepped program: a child process that handles one JSON input at a time,
+//! and ends its output with `done`. The program sets timers and writes durable records by messages to the
+//! address `synod`:
 //!
 //! ```text
 //! stdin    {"src":"synod","dest":"n0","body":{"type":"timer","name":"gossip"},"synod":{"now":137000000}}
@@ -26,7 +27,8 @@ const MAX_TIMER_MS: f64 = 1e12;
 /// A running program that speaks the stepped protocol.
 #[derive(Debug)]
 pub struct Session {
-    /// The program's output. This field is dropped before `process`, which unblocks the reading thread if the channel is full.
+    /// The program's output. This field is dropped before `process`, which unblocks the reading thread if the
+    /// channel is full.
     printed: Receiver<Printed>,
     process: Process,
     step_timeout: Duration,
@@ -70,8 +72,8 @@ impl Session {
         Ok(Session { printed, process, step_timeout: launch.step_timeout, has_greeted: false })
     }
 
-    /// Sends the program `message`, which is a JSON object, and waits for its `done`. `extra` has fields such as `"now":0`, which are
-    /// added to the message under the key `synod`.
+    /// Sends the program `message`, which is a JSON object, and waits for its `done`. `extra` has fields such
+    /// as `"now":0`, which are added to the message under the key `synod`.
     ///
     /// # Errors
     /// Fails if the program ends, takes too long, floods its output or breaks the protocol.
@@ -82,7 +84,8 @@ impl Session {
         let began = Instant::now();
         let mut step = Step::default();
         let mut bytes = 0;
-        // One step may print at most `MOST_LINES` lines and `MOST_BYTES` bytes. More output counts as a flood.
+        // One step may print at most `MOST_LINES` lines and `MOST_BYTES` bytes. More output counts as a
+        // flood.
         for _ in 0..MOST_LINES {
             let line = match self.printed.recv_timeout(self.step_timeout.saturating_sub(began.elapsed())) {
                 Ok(Printed::Line(line)) if bytes + line.len() <= MOST_BYTES => line,
@@ -151,7 +154,8 @@ pub fn is_snapshot(record: &str) -> bool {
     record.starts_with(SNAPSHOT)
 }
 
-/// Returns the JSON array that a program gets with `init`: its last snapshot, if it has one, and the records after that.
+/// Returns the JSON array that a program gets with `init`: its last snapshot, if it has one, and the records
+/// after that.
 pub fn live_records(records: &[String]) -> String {
     let live = &records[records.iter().rposition(|record| is_snapshot(record)).unwrap_or(0)..];
     let values = live.iter().map(|record| {

@@ -1,7 +1,8 @@
 //! The state of a traced program, and its steps. The modules below add the methods for one job each.
 //!
-//! The driver runs an unchanged program in virtual time: it intercepts system calls with ptrace and seccomp, and runs one thread at a
-//! time. A thread that would block is parked. A step delivers at most one line of input, and ends when all threads are parked.
+//! The driver runs an unchanged program in virtual time: it intercepts system calls with ptrace and seccomp,
+//! and runs one thread at a time. A thread that would block is parked. A step delivers at most one line of
+//! input, and ends when all threads are parked.
 use std::{
     collections::{BTreeMap, VecDeque},
     io,
@@ -51,7 +52,8 @@ struct TracedProgram {
     /// Whether a parked thread may have a signal to handle.
     signals_sent: bool,
     timers: Vec<timerfd::Timer>,
-    /// The program's clock, in nanoseconds since 1970. Reading the clock advances it, so it can be slightly ahead of the test's.
+    /// The program's clock, in nanoseconds since 1970. Reading the clock advances it, so it can be slightly
+    /// ahead of the test's.
     now: u64,
     random: Random,
     /// Keeps the tracer on one core during a step, which makes switches to the traced thread faster.
@@ -158,7 +160,8 @@ impl Program for TracedProgram {
         self.pin = pin::Pin::to_current_cpu();
         let result = self.run_until_idle();
         self.pin = None;
-        // If the watchdog killed the program, that reason takes precedence over the tracing error that followed.
+        // If the watchdog killed the program, that reason takes precedence over the tracing error that
+        // followed.
         let result = self.group.end_step().and(result.map_err(Stopped::from));
         if result.is_err() || self.exit_reason.is_some() {
             self.group.kill();
@@ -175,7 +178,8 @@ impl Program for TracedProgram {
             Some(_) => Some(now),
             None => self.earliest_deadline().map(|deadline| time::to_test(deadline).max(now)),
         };
-        // `wake` is the time at which the program next needs a step. A traced program has no durable `records`.
+        // `wake` is the time at which the program next needs a step. A traced program has no durable
+        // `records`.
         Ok(Output { lines, wake, records: Vec::new() })
     }
 }

@@ -1,8 +1,10 @@
-//! Tests of the ptrace driver, which runs unchanged programs in virtual time. Only the timeout for a program that hangs is in real time.
+//! Tests of the ptrace driver, which runs unchanged programs in virtual time. Only the timeout for a program
+//! that hangs is in real time.
 //!
-//! `script(text)` launches a shell, and `role(name)` a small program of `roles.rs`, as `"$ME" --play NAME` does in a script.
-//! `run.advance_to(ms)` advances the clock, which starts at 1,700,000,000 s. `run_to_end` returns each printed line as `MILLISECOND
-//! TEXT`, and then how the program ended. `TWO_PROCESS_SCRIPT` is a script whose two processes print their real ids and then wait.
+//! `script(text)` launches a shell, and `role(name)` a small program of `roles.rs`, as `"$ME" --play NAME`
+//! does in a script. `run.advance_to(ms)` advances the clock, which starts at 1,700,000,000 s. `run_to_end`
+//! returns each printed line as `MILLISECOND TEXT`, and then how the program ended. `TWO_PROCESS_SCRIPT` is a
+//! script whose two processes print their real ids and then wait.
 use std::{env, fs, io::ErrorKind, thread, time::Duration};
 
 use insta::assert_snapshot;
@@ -19,8 +21,8 @@ macro_rules! named {
     ($($test:ident,)*) => { &[$((stringify!($test), $test)),*] };
 }
 
-/// The tests that `main` runs. This executable is also the traced program, so it has its own `main` instead of `#[test]` functions. The
-/// compiler warns about a test that is missing here.
+/// The tests that `main` runs. This executable is also the traced program, so it has its own `main` instead
+/// of `#[test]` functions. The compiler warns about a test that is missing here.
 pub(crate) const ALL: &[(&str, fn())] = named![
     one_seed_gives_one_run_also_from_parallel_threads,
     the_first_step_boots_the_program_at_its_time,
@@ -45,8 +47,9 @@ pub(crate) const ALL: &[(&str, fn())] = named![
 
 const CLEAN_EXIT: &str = "exited with code 0";
 
-/// Sends three lines to a program that answers each from four threads, and returns the answers with their times. An answer reads
-/// `input and thread | random bytes | order of a HashSet | process id | parent id and clock`.
+/// Sends three lines to a program that answers each from four threads, and returns the answers with their
+/// times. An answer reads `input and thread | random bytes | order of a HashSet | process id | parent id and
+/// clock`.
 fn answers_of_threads(seed: u64) -> Vec<(Duration, String)> {
     // Two programs take turns, as the nodes of a test do.
     let mut runs = [TracedRun::new(&Launch { seed, ..role("threads") }), TracedRun::new(&role("threads"))];
@@ -64,7 +67,8 @@ fn is_alive(id: &str) -> bool {
     fs::read_to_string(format!("/proc/{id}/stat")).is_ok_and(|stat| !stat.contains(") Z "))
 }
 
-/// Runs a role that hangs after a second of virtual time. A loaded machine may need more than a short limit for the start.
+/// Runs a role that hangs after a second of virtual time. A loaded machine may need more than a short limit
+/// for the start.
 fn stop_reason_of_hang(name: &str) -> String {
     let hangs = [200, 2000, 20_000].into_iter().find_map(|millis| {
         let mut run = TracedRun::new(&Launch { step_timeout: Duration::from_millis(millis), ..role(name) });
@@ -95,7 +99,8 @@ fn the_first_step_boots_the_program_at_its_time() {
     assert_eq!(output.wake.map(|wake| wake.as_secs()), Some(62));
 }
 
-/// The program prints its clock and its number of CPUs. It then waits for stdin twice in each way, for up to 1 s, and prints the result.
+/// The program prints its clock and its number of CPUs. It then waits for stdin twice in each way, for up to
+/// 1 s, and prints the result.
 fn event_loops_wake_for_input_and_for_timeouts() {
     let mut run = TracedRun::new(&role("waits"));
     for millis in [1500, 3000, 4500] {
@@ -112,8 +117,8 @@ fn a_timerfd_counts_its_expirations() {
     assert_eq!(run_to_end(&role("timerfd")), ["100 1", "200 1", "550 3", "600 1", "is idle"]);
 }
 
-/// At intervals of 100 ms, one thread writes 7 to an eventfd, and then more than a buffer's worth to a socket and to a pipe. The other
-/// thread prints the 7, and whether it has read the same bytes.
+/// At intervals of 100 ms, one thread writes 7 to an eventfd, and then more than a buffer's worth to a socket
+/// and to a pipe. The other thread prints the 7, and whether it has read the same bytes.
 fn threads_block_on_eventfds_sockets_and_pipes() {
     assert_eq!(
         run_to_end(&role("channels")),
@@ -143,7 +148,8 @@ fn a_line_counts_when_it_is_whole() {
     );
 }
 
-/// The role `parent` starts a shell that prints `child` after 2 s and exits with 3. The role then prints that output and exit code.
+/// The role `parent` starts a shell that prints `child` after 2 s and exits with 3. The role then prints that
+/// output and exit code.
 fn scripts_start_children_and_wait_for_them() {
     let text = "echo $(dirname /a/b); (sleep 2; echo late) & sleep 1; echo early; wait; \"$ME\" --play parent; exit 5";
     let expected = ["0 /a", "1000 early", "2000 late", "4000 child Some(3)", "exited with code 5"];
@@ -224,7 +230,8 @@ fn no_process_outlives_its_driver() {
     assert!(!ids.iter().any(|(_, id)| is_alive(id)));
 }
 
-/// The role `tracer` runs `TWO_PROCESS_SCRIPT` under the driver, and logs the two process ids followed by `started`.
+/// The role `tracer` runs `TWO_PROCESS_SCRIPT` under the driver, and logs the two process ids followed by
+/// `started`.
 fn no_process_outlives_a_killed_tracer() {
     let mut tracer = Program::new(env::current_exe().unwrap()).args(["--play", "tracer"]).start();
     assert!(tracer.says("started"));

@@ -1,7 +1,9 @@
-//! Tests of the ptrace driver. This executable runs the tests, and is also their launcher and the programs that they trace.
+//! Tests of the ptrace driver. This executable runs the tests, and is also their launcher and the programs
+//! that they trace.
 //!
-//! The driver starts this executable again as its launcher. In that process, `launch_if_asked` sets up tracing and never returns.
-//! With `--play ROLE`, the executable acts as one of the small programs that the tests trace.
+//! The driver starts this executable again as its launcher. In that process, `launch_if_asked` sets up
+//! tracing and never returns. With `--play ROLE`, the executable acts as one of the small programs that the
+//! tests trace.
 use synod_lab_programs::traced;
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
@@ -35,7 +37,8 @@ fn main() {
         arguments.iter().find(|argument| !argument.starts_with('-') && argument.parse::<u32>().is_err());
     let has = |flag: &str| arguments.iter().any(|argument| argument == flag);
     for (index, (name, test)) in cases::ALL.iter().enumerate() {
-        // The first test is the quick tier's smoke test. This harness treats the others as Rust's treats ignored tests.
+        // The first test is the quick tier's smoke test. This harness treats the others as Rust's treats
+        // ignored tests.
         let is_slow = index > 0;
         if filter.is_some_and(|filter| !name.contains(filter)) || (has("--ignored") && !is_slow) {
             continue;

@@ -1,7 +1,7 @@
 //! The small programs that the tests of the ptrace driver run in virtual time.
 //!
-//! Each is a role of this test executable, which `--play ROLE` selects. It makes one kind of system call or misbehaves in one way, and
-//! `cases.rs` asserts on what it prints.
+//! Each is a role of this test executable, which `--play ROLE` selects. It makes one kind of system call or
+//! misbehaves in one way, and `cases.rs` asserts on what it prints.
 use std::{
     collections::HashSet,
     fs::File,

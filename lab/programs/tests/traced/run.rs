@@ -3,7 +3,8 @@ use std::{env, fs, path::PathBuf, time::Duration};
 
 use synod_lab_programs::{Launch, Program, Stopped, traced};
 
-/// Returns the settings that launch a shell script. `"$ME" --play NAME` in the script runs the same program as `role(NAME)`.
+/// Returns the settings that launch a shell script. `"$ME" --play NAME` in the script runs the same program
+/// as `role(NAME)`.
 pub(crate) fn script(text: &str) -> Launch {
     Launch {
         command: ["sh", "-c", text].map(Into::into).into(),
@@ -71,7 +72,8 @@ impl TracedRun {
     }
 }
 
-/// Runs a program without input to its end. Returns its timeline, and the reason for the end as the last line.
+/// Runs a program without input to its end. Returns its timeline, and the reason for the end as the last
+/// line.
 pub(crate) fn run_to_end(launch: &Launch) -> Vec<String> {
     let mut run = TracedRun::new(launch);
     let end = run.advance_to(100_000_000).map_or_else(|stopped| stopped.to_string(), |()| "is idle".into());

@@ -1,16 +1,16 @@
 //! Groups operations that are consecutive in every linearization.
 //!
-//! A *version* is a distinct value of the register, and is *unique* if only one write can have produced it. Its `witness` is an operation
-//! that observed it. A *swap* is a compare-and-set or an append, and an *open* operation never got a response. `Impossible::core` reports
-//! operations that have no linearization.
+//! A *version* is a distinct value of the register, and is *unique* if only one write can have produced it.
+//! Its `witness` is an operation that observed it. A *swap* is a compare-and-set or an append, and an *open*
+//! operation never got a response. `Impossible::core` reports operations that have no linearization.
 use super::{
     Impossible,
     versions::{Effect, INITIAL, NONE, Versions},
 };
 use crate::fast::Operations;
 
-/// One operation, or several that no other write can separate: the write of a unique version, its reads, the swap or append that replaced
-/// it, the reads of that version, and so on.
+/// One operation, or several that no other write can separate: the write of a unique version, its reads, the
+/// swap or append that replaced it, the reads of that version, and so on.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Block {
     /// Its operations are `Chains::order[start..end]`, in their order.
@@ -19,7 +19,8 @@ pub(super) struct Block {
     /// The first return in it, and the last call, counted from 1; the initial value was written at 0.
     pub(super) first_return: u64,
     pub(super) last_call: u64,
-    /// The version that it needs to find, or `NONE` for any; and the version that it leaves, or `NONE` if no operation sees that.
+    /// The version that it needs to find, or `NONE` for any; and the version that it leaves, or `NONE` if no
+    /// operation sees that.
     pub(super) finds: u32,
     pub(super) leaves: u32,
     /// Whether it only reads.
@@ -45,7 +46,8 @@ pub(super) struct Chains<'a> {
     pub(super) misses: Vec<Miss>,
     /// Unanswered writes that no operation saw. Only a failed swap can show that they took effect.
     pub(super) unseen: Vec<u32>,
-    /// Whether some unanswered swap may have succeeded although no operation saw its value. Such swaps are left out.
+    /// Whether some unanswered swap may have succeeded although no operation saw its value. Such swaps are
+    /// left out.
     pub(super) has_unseen_swaps: bool,
     /// Whether something was left out that may explain a read.
     pub(super) is_incomplete: bool,
@@ -151,7 +153,8 @@ impl<'a> Chains<'a> {
         Ok(())
     }
 
-    /// Adds all operations that must follow the write of this version: its readers, what replaced it, and so on.
+    /// Adds all operations that must follow the write of this version: its readers, what replaced it, and so
+    /// on.
     fn follow(&mut self, mut version: u32, links: &Links) {
         while self.is_unique(version) {
             self.block_of[version as usize] = self.blocks.len() as u32;
@@ -165,8 +168,9 @@ impl<'a> Chains<'a> {
         }
     }
 
-    /// Makes a block of the operations from `start` on, if they can have taken effect in their order. `finds` is the version that its
-    /// first operation needs. `initial` is `INITIAL` for the block of the initial value, and otherwise `NONE`.
+    /// Makes a block of the operations from `start` on, if they can have taken effect in their order. `finds`
+    /// is the version that its first operation needs. `initial` is `INITIAL` for the block of the initial
+    /// value, and otherwise `NONE`.
     fn close(
         &mut self,
         operations: Operations<'_>,

@@ -1,7 +1,7 @@
 //! The model of a key for the search over blocks.
 //!
-//! A *block* is a group of operations that are consecutive in every linearization, such as a write and its reads. The search treats it as
-//! one `Change`. A *version* is a number that stands for a value of the key.
+//! A *block* is a group of operations that are consecutive in every linearization, such as a write and its
+//! reads. The search treats it as one `Change`. A *version* is a number that stands for a value of the key.
 use crate::Model;
 
 /// A key that holds one of the versions that some operation may look for, or any other one.

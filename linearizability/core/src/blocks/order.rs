@@ -1,8 +1,8 @@
 //! Expands an order of blocks into an order of operations.
 //!
-//! A *version* numbers a value of the key. A `Miss` is a failed compare-and-set (swap) with the version that it expected, or `NONE` if
-//! the key never held that. The search over blocks leaves out the *loose* misses, so this module inserts them afterwards. `overtaken`
-//! finds a violation of real-time order.
+//! A *version* numbers a value of the key. A `Miss` is a failed compare-and-set (swap) with the version that
+//! it expected, or `NONE` if the key never held that. The search over blocks leaves out the *loose* misses,
+//! so this module inserts them afterwards. `overtaken` finds a violation of real-time order.
 use super::{
     Blocks,
     chains::Miss,
@@ -75,7 +75,8 @@ impl Replay {
         Replay { versions, moments }
     }
 
-    /// Returns an index at which the failed swap respects real time and finds a version other than the expected one.
+    /// Returns an index at which the failed swap respects real time and finds a version other than the
+    /// expected one.
     fn position_for(&self, blocks: &Blocks<'_>, operations: &[u32], miss: Miss) -> Option<usize> {
         let swap = blocks.operations.get(miss.operation);
         let first = self.moments.partition_point(|&moment| moment < swap.call);

@@ -19,7 +19,8 @@ fn plain<'a>(model: &'a KeyValue, history: &History, object: &Object) -> Box<dyn
     Problem::new(&intervals, Transitions::new(model, classes)).search(Sequence::EarliestReturn)
 }
 
-/// Checks a history of one key with both searches. Returns the verdict, if there is one, and whether blocks decided it.
+/// Checks a history of one key with both searches. Returns the verdict, if there is one, and whether blocks
+/// decided it.
 fn cross_check(history: &History) -> (Option<bool>, bool) {
     let objects = objects::split(history);
     let [object] = &objects[..] else { return (None, false) };

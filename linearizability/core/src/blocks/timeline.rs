@@ -1,12 +1,12 @@
 //! Places blocks on a timeline, as operations that each take effect at one moment.
 //!
-//! If one operation of a block returned before another was called, no other write can take effect between these two moments. That interval
-//! is the block's *zone*. Everything else comes before or after it, so the zone shrinks to a moment. Each other block takes effect between
-//! its last call and its first return.
+//! If one operation of a block returned before another was called, no other write can take effect between
+//! these two moments. That interval is the block's *zone*. Everything else comes before or after it, so the
+//! zone shrinks to a moment. Each other block takes effect between its last call and its first return.
 //!
-//! A *version* numbers a value of the key. A `Miss` is a failed compare-and-set (swap): it is *loose* if it can be inserted after the
-//! search, and *tight* if the search must place it. Blocks count time from 1, because the initial value is written at 0; hence the `+ 1`
-//! on the times of operations.
+//! A *version* numbers a value of the key. A `Miss` is a failed compare-and-set (swap): it is *loose* if it
+//! can be inserted after the search, and *tight* if the search must place it. Blocks count time from 1,
+//! because the initial value is written at 0; hence the `+ 1` on the times of operations.
 use super::{
     Impossible,
     chains::{Block, Chains, Miss},
@@ -50,8 +50,8 @@ struct Placed {
 }
 
 impl Timeline {
-    /// Failed swaps that do not fit in every order get a place on the timeline only if `wants_tight`. Otherwise they count as
-    /// loose, and may turn out not to fit into the order that is found.
+    /// Failed swaps that do not fit in every order get a place on the timeline only if `wants_tight`.
+    /// Otherwise they count as loose, and may turn out not to fit into the order that is found.
     pub(super) fn new(
         operations: Operations<'_>,
         chains: &Chains<'_>,
@@ -95,7 +95,8 @@ fn placed(
     tight: &[Miss],
 ) -> Result<Vec<Placed>, Impossible> {
     let misses_by_time = MissIntervals::new(operations, tight);
-    // A block that begins early is split into `Part::First` and `Part::Rest`, because a tight miss may fall between the two.
+    // A block that begins early is split into `Part::First` and `Part::Rest`, because a tight miss may fall
+    // between the two.
     let begins_early = |block: &Block| {
         let call = operations.get(chains.order[block.start as usize]).call + 1;
         block.first_return > 0
@@ -181,8 +182,8 @@ fn with_suffix_minimum(mut pairs: Vec<(u64, u64)>) -> Vec<(u64, u64)> {
     pairs
 }
 
-/// For each version, the state of the key while it holds that. Only versions that something outside their blocks may look for
-/// have a state of their own.
+/// For each version, the state of the key while it holds that. Only versions that something outside their
+/// blocks may look for have a state of their own.
 struct States {
     of_version: Vec<u32>,
 }
@@ -251,8 +252,8 @@ impl Zones {
         self.0.get(index).map(|&number| (number, block(number)))
     }
 
-    /// Returns when an operation without a zone can take effect, given its call and return, or `None` if it never can. Moments are counted
-    /// in halves, so that each zone shrinks to a unique moment.
+    /// Returns when an operation without a zone can take effect, given its call and return, or `None` if it
+    /// never can. Moments are counted in halves, so that each zone shrinks to a unique moment.
     fn around(&self, chains: &Chains<'_>, call: u64, returned: Option<u64>) -> Option<(u64, Option<u64>)> {
         let earliest = match self.first_until(chains, call) {
             Some((_, zone)) if zone.first_return < call => zone.last_call,
@@ -279,7 +280,8 @@ impl Zones {
     }
 }
 
-/// The earliest of the first returns of all blocks that write and whose last call is later than a given moment.
+/// The earliest of the first returns of all blocks that write and whose last call is later than a given
+/// moment.
 struct Overwritten(Vec<(u64, u64)>);
 
 impl Overwritten {
@@ -297,7 +299,8 @@ impl Overwritten {
     }
 }
 
-/// Returns whether a failed swap fits every order of the blocks, because at some moment the key certainly holds another value.
+/// Returns whether a failed swap fits every order of the blocks, because at some moment the key certainly
+/// holds another value.
 fn fits_anywhere(
     operations: Operations<'_>,
     chains: &Chains<'_>,
@@ -324,7 +327,8 @@ fn fits_anywhere(
             return Err(Impossible::core(zone.operations(chains).chain([miss.operation])));
         }
         if is_within {
-            // The swap can only find another version of the same block, if any, whatever the order of the blocks.
+            // The swap can only find another version of the same block, if any, whatever the order of the
+            // blocks.
             return Ok(true);
         }
     }

@@ -1,10 +1,11 @@
 //! Finds the possible writers of each value that an operation saw.
 //!
-//! A *version* is a state of a key: a written value, or a version with a string appended. A string that was read is split into its appends
-//! from the end, as far as the split is unique.
+//! A *version* is a state of a key: a written value, or a version with a string appended. A string that was
+//! read is split into its appends from the end, as far as the split is unique.
 //!
-//! A *swap* is a compare-and-set, or an append whose preceding version is known. `Impossible::core` reports operations that have no
-//! linearization, and `Impossible::Unclear` leaves an ambiguous history to the general search.
+//! A *swap* is a compare-and-set, or an append whose preceding version is known. `Impossible::core` reports
+//! operations that have no linearization, and `Impossible::Unclear` leaves an ambiguous history to the
+//! general search.
 use super::Impossible;
 use crate::{
     Value,
@@ -22,12 +23,14 @@ pub(super) const INITIAL: u32 = 0;
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Version {
-    /// How many operations can have written it, and the first of them. The initial value counts as written, by no operation.
+    /// How many operations can have written it, and the first of them. The initial value counts as written,
+    /// by no operation.
     pub(super) writers: u32,
     pub(super) writer: u32,
     /// An operation whose response shows that the key held this version, or may have.
     pub(super) witness: u32,
-    /// Whether the key certainly held this version. It is uncertain if only an unanswered swap saw it, which need not have taken effect.
+    /// Whether the key certainly held this version. It is uncertain if only an unanswered swap saw it, which
+    /// need not have taken effect.
     pub(super) is_certain: bool,
 }
 
@@ -92,8 +95,8 @@ impl Versions {
         }
     }
 
-    /// Returns these operations and all possible writers of the values that they saw. Without the writers, a read would have no
-    /// explanation.
+    /// Returns these operations and all possible writers of the values that they saw. Without the writers, a
+    /// read would have no explanation.
     pub(super) fn with_writers(&self, core: Vec<u32>) -> Vec<u32> {
         let mut is_included = vec![false; self.effects.len()];
         let mut is_needed = vec![false; self.list.len()];
@@ -122,8 +125,8 @@ impl Versions {
         (0..self.effects.len() as u32).filter(|&operation| is_included[operation as usize]).collect()
     }
 
-    /// Notes what swaps without a response saw. Such a swap may have taken effect if some operation saw the version that it writes, and
-    /// must have taken effect if nothing else can have written that version.
+    /// Notes what swaps without a response saw. Such a swap may have taken effect if some operation saw the
+    /// version that it writes, and must have taken effect if nothing else can have written that version.
     fn note_unanswered(&mut self, operations: Operations<'_>) -> Result<(), Impossible> {
         let unanswered = (0..).zip(&self.effects).filter_map(|(local, effect)| match *effect {
             Effect::Swap { from, to } if operations.get(local).is_open() => Some((to, from, local)),
@@ -280,7 +283,8 @@ impl<'a> VersionsBuilder<'a> {
         Ok(self.by_symbol.get(&value.0).copied())
     }
 
-    /// Strips appends from the end of a text until a written value remains. Gives each append a version, and returns that of the text.
+    /// Strips appends from the end of a text until a written value remains. Gives each append a version, and
+    /// returns that of the text.
     fn split_into_appends(&mut self, text: &'a str, witness: u32) -> Result<u32, Impossible> {
         let mut rest = text;
         let mut appends = Vec::new();
@@ -311,7 +315,8 @@ impl<'a> VersionsBuilder<'a> {
         Ok(version)
     }
 
-    /// Returns the version that was written as this text; or, if something was appended to it, as this number or as nothing.
+    /// Returns the version that was written as this text; or, if something was appended to it, as this number
+    /// or as nothing.
     fn written_as(&self, text: &str, was_appended_to: bool) -> Result<Option<u32>, Impossible> {
         let as_text = self.written_texts.get(text).copied();
         let mut other = None;

@@ -1,8 +1,9 @@
 //! Explains a violation of a user-defined model, at a small multiple of the cost of finding it.
 //!
-//! A counterexample can lose reads and whole objects, because they change nothing for the other operations. Every other operation must
-//! stay: without it, a correct response could look wrong. So a counterexample may be long, and the reason sums it up by the state that it
-//! leads to. `stuck` is the operation whose return the search could not get past.
+//! A counterexample can lose reads and whole objects, because they change nothing for the other operations.
+//! Every other operation must stay: without it, a correct response could look wrong. So a counterexample may
+//! be long, and the reason sums it up by the state that it leads to. `stuck` is the operation whose return
+//! the search could not get past.
 use super::Custom;
 use crate::{
     Model, Options, Violation,
@@ -12,8 +13,8 @@ use crate::{
     sort,
 };
 
-/// Shrinking may cost twice as much as the refutation, and this much more, so that short counterexamples become minimal. A search costs
-/// one unit for each operation and each step.
+/// Shrinking may cost twice as much as the refutation, and this much more, so that short counterexamples
+/// become minimal. A search costs one unit for each operation and each step.
 const BASE_BUDGET: u64 = 20_000;
 /// The most steps of a search that keeps each client's order across ties.
 const STEPS_IN_TURN: u64 = 100_000;
@@ -21,7 +22,8 @@ const STEPS_IN_TURN: u64 = 100_000;
 const RECENT: usize = 8;
 /// A model's contracts are tested on this many operations.
 const REPLAYED: usize = 20;
-/// A reason names this many states at most. The search keeps more, so a list that is not cut here is complete.
+/// A reason names this many states at most. The search keeps more, so a list that is not cut here is
+/// complete.
 const MAX_STATES: usize = 4;
 /// The most characters that an explanation prints of one state, request or response.
 const MAX_CHARS: usize = 120;
@@ -40,7 +42,8 @@ impl<M: Model<Op: Send + Sync, Output: Send + Sync, State: Send> + Sync> Custom<
         let mut kept = Vec::from_iter(refutation.core.iter().map(|&local| operations[local as usize]));
         let mut reads = self.reads(&kept);
         reads.retain(|read| *read != [stuck]);
-        // An operation that returns after `stuck` may fail only because the later calls are missing, so the blame must not move.
+        // An operation that returns after `stuck` may fail only because the later calls are missing, so the
+        // blame must not move.
         let still_fails = |rest: &[u32], budget: &mut u64| self.refute(rest, budget, options) == Some(stuck);
         shrink(&mut kept, &reads, steps, options, &still_fails);
         let reason = match kept.len() {
@@ -59,8 +62,8 @@ impl<M: Model<Op: Send + Sync, Output: Send + Sync, State: Send> + Sync> Custom<
         Violation::new(stuck as usize, None, reason, counterexample)
     }
 
-    /// Replays the first operations, and names a method of the model that breaks its contract. The search relies on these
-    /// contracts, so the violation may then be false.
+    /// Replays the first operations, and names a method of the model that breaks its contract. The search
+    /// relies on these contracts, so the violation may then be false.
     fn fault_of_model(&self, operations: &[u32]) -> Option<String> {
         let has_unanswered = operations.iter().any(|&number| self.calls[number as usize].returned.is_none());
         let mut state = self.model.initial();
@@ -90,7 +93,8 @@ impl<M: Model<Op: Send + Sync, Output: Send + Sync, State: Send> + Sync> Custom<
         None
     }
 
-    /// Returns the violation if `order_in_turn` finds no order, without the objects and reads that it does not need.
+    /// Returns the violation if `order_in_turn` finds no order, without the objects and reads that it does
+    /// not need.
     pub(super) fn violation_in_turn(&self, options: &Options) -> Violation {
         let still_fails = |rest: &[u32], budget: &mut u64| {
             let rest = FastSet::from_iter(rest);
@@ -118,7 +122,8 @@ impl<M: Model<Op: Send + Sync, Output: Send + Sync, State: Send> + Sync> Custom<
         Violation::new(stuck, None, reason, counterexample)
     }
 
-    /// Returns the operation that no order of these can get past, or `None` if they have an order, or the budget is too small to tell.
+    /// Returns the operation that no order of these can get past, or `None` if they have an order, or the
+    /// budget is too small to tell.
     fn refute(&self, operations: &[u32], budget: &mut u64, options: &Options) -> Option<u32> {
         let searches = searches(|| self.problem(operations));
         let share = *budget / searches.len() as u64;
@@ -144,8 +149,9 @@ impl<M: Model<Op: Send + Sync, Output: Send + Sync, State: Send> + Sync> Custom<
     }
 }
 
-/// Removes groups of operations from `kept` while the rest still fails: all groups at once, or else ever smaller batches of them.
-/// The refutation took `steps`. `still_fails` subtracts its own steps from the budget that it gets.
+/// Removes groups of operations from `kept` while the rest still fails: all groups at once, or else ever
+/// smaller batches of them. The refutation took `steps`. `still_fails` subtracts its own steps from the
+/// budget that it gets.
 fn shrink(
     kept: &mut Vec<u32>,
     groups: &[Vec<u32>],

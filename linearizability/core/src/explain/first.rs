@@ -1,11 +1,12 @@
 //! Finds the first wrong response.
 //!
-//! A check may find any of several contradictions. The user wants to know when an object went wrong: the response before which the history
-//! is linearizable, and after which it is not. A binary search finds it. Each probe checks the history as it was right after one response,
-//! with later responses pending and without later calls.
+//! A check may find any of several contradictions. The user wants to know when an object went wrong: the
+//! response before which the history is linearizable, and after which it is not. A binary search finds it.
+//! Each probe checks the history as it was right after one response, with later responses pending and without
+//! later calls.
 //!
-//! A response that says only that a write took effect is never the first wrong one, because the write could have taken effect just then. So
-//! a read is named, and not the write that it lacks.
+//! A response that says only that a write took effect is never the first wrong one, because the write could
+//! have taken effect just then. So a read is named, and not the write that it lacks.
 use crate::{
     History, Options, Violation,
     check::refute,
@@ -17,14 +18,16 @@ use crate::{
     refutation::Refutation,
 };
 
-/// One probe checks the history as it was after one response. It may take this many steps more than the verdict took. If it is not decided
-/// by then, the halving goes on among the later responses, and the reason says that an earlier one may be wrong.
+/// One probe checks the history as it was after one response. It may take this many steps more than the
+/// verdict took. If it is not decided by then, the halving goes on among the later responses, and the reason
+/// says that an earlier one may be wrong.
 const STEPS: u64 = 300_000;
 /// All probes together may take `EFFORT` steps, plus `VERDICTS` times the steps of the verdict.
 const EFFORT: u64 = 3_000_000;
 const VERDICTS: u64 = 4;
 
-/// The suffix of a reason if a probe was undecided, so that the blamed response may not be the first wrong one.
+/// The suffix of a reason if a probe was undecided, so that the blamed response may not be the first wrong
+/// one.
 const MAY_NOT_BE_FIRST: &str = "; an earlier result may be wrong, too: the search for one was cut short";
 
 /// When an operation was answered, and its number.
@@ -50,7 +53,8 @@ impl Contradiction {
     }
 }
 
-/// Finds and explains the first wrong response of a history. A check that took `steps` has `found` some violation on this object.
+/// Finds and explains the first wrong response of a history. A check that took `steps` has `found` some
+/// violation on this object.
 pub(crate) fn violation(
     history: &History,
     object: &Object,
@@ -81,7 +85,8 @@ pub(crate) fn violation(
         object = everything.iter().copied().filter(|&number| history.object(number) == name).collect();
         found = search.first(&object, earlier);
     }
-    // Explain the object as it was at the contradiction. If `mistake` finds a lost or unwritten value, that makes a better reason.
+    // Explain the object as it was at the contradiction. If `mistake` finds a lost or unwritten value, that
+    // makes a better reason.
     let mut violation = Prefix::new(history, &object, found.at).explained(&found, options);
     let wrong = violation.stuck;
     if let Some(mistake) = mistake(history, &object, wrong) {
@@ -123,7 +128,8 @@ impl Search<'_> {
         answered.map(|&number| (packed[number].returned, number))
     }
 
-    /// Finds the earliest contradiction among the operations on one object. `found` is a contradiction among them that is known.
+    /// Finds the earliest contradiction among the operations on one object. `found` is a contradiction among
+    /// them that is known.
     fn first(&mut self, object: &[usize], mut found: Contradiction) -> Contradiction {
         let mut moments = self.moments(object).filter(|moment| *moment <= found.at).collect::<Vec<_>>();
         moments.sort_unstable();
@@ -136,8 +142,9 @@ impl Search<'_> {
         let mut right = 0;
         let mut wrong = moments.len();
         let mut is_right_proved = true;
-        // The first wrong response is usually the last response of a small core, or, of a large core, the one at which the search got
-        // stuck. So the probes begin there, and move away in growing strides. Once a stride leaves the range, halving takes over.
+        // The first wrong response is usually the last response of a small core, or, of a large core, the one
+        // at which the search got stuck. So the probes begin there, and move away in growing strides. Once a
+        // stride leaves the range, halving takes over.
         let guess = if found.core.len() > MANY { needed(&[found.stuck]) } else { needed(&found.core) };
         let mut guess = guess.min(wrong - 1);
         let mut stride = 1_usize;

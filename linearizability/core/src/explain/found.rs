@@ -1,7 +1,8 @@
 //! Explains a wrong result by a value that it lacks, or that it should not have.
 //!
-//! An operation's `class` holds its function, its interned arguments and its answer. `class.put()` is the value that it stores, unless it
-//! was refused. A `Symbol` is an interned value, and `is_whole` marks a read of a whole set or log.
+//! An operation's `class` holds its function, its interned arguments and its answer. `class.put()` is the
+//! value that it stores, unless it was refused. A `Symbol` is an interned value, and `is_whole` marks a read
+//! of a whole set or log.
 use crate::{
     DataType, History, Value,
     fast::bank::WrongTotal,
@@ -11,8 +12,8 @@ use crate::{
     symbol::Symbol,
 };
 
-/// Says what is wrong with the response of an operation, if that shows without an order of the others. `object` has the numbers of all
-/// operations on the same object.
+/// Says what is wrong with the response of an operation, if that shows without an order of the others.
+/// `object` has the numbers of all operations on the same object.
 pub(crate) fn mistake(history: &History, object: &[usize], number: usize) -> Option<String> {
     if history.data_type() == DataType::Bank {
         let wrong =
@@ -79,7 +80,8 @@ impl Object<'_> {
         functions.into_iter().any(|function| function.counts() || is_text && function == Function::Append)
     }
 
-    /// Describes a value that a read of the whole object lacks, although it was stored earlier. Returns `None` if it may have been removed.
+    /// Describes a value that a read of the whole object lacks, although it was stored earlier. Returns
+    /// `None` if it may have been removed.
     fn lost(&self, reader: &Packed, found: &[Symbol]) -> Option<String> {
         if self.operations.iter().any(|operation| operation.class.function == Function::Remove) {
             return None;
@@ -92,7 +94,8 @@ impl Object<'_> {
         Some(format!("it lacks {value}, which line {} had {verb}", operation.line))
     }
 
-    /// Describes the possible origin of a value that no operation had stored by then. `it` stands for the value in the sentence.
+    /// Describes the possible origin of a value that no operation had stored by then. `it` stands for the
+    /// value in the sentence.
     fn origin(&self, key: Symbol, value: Symbol, it: &str) -> Option<String> {
         let verb = self.verb();
         let tried =

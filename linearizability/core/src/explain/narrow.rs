@@ -1,4 +1,5 @@
-//! Uses the data type to find a small contradiction, in cases where removing operations one by one would not get far.
+//! Uses the data type to find a small contradiction, in cases where removing operations one by one would not
+//! get far.
 //!
 //! `stuck` is the operation with the wrong response. Both use `local` indices, which count within the object.
 use super::{MANY, shrink::shrink};
@@ -75,8 +76,9 @@ const STEPS: u64 = 300_000;
 
 /// Returns the elements about which the operation `stuck` may be wrong, those with the oldest evidence first.
 ///
-/// A read can take effect right after the operations that had returned when it was called. So it is right about an element unless it
-/// differs from one of them that may have been the last to touch that element. Where these operations overlap, several may be the last.
+/// A read can take effect right after the operations that had returned when it was called. So it is right
+/// about an element unless it differs from one of them that may have been the last to touch that element.
+/// Where these operations overlap, several may be the last.
 fn suspects(operations: Operations<'_>, stuck: u32) -> Vec<Symbol> {
     let reader = operations.get(stuck);
     let Some(found) = elements(operations.history, reader) else { return vec![reader.class.arguments[0]] };
@@ -117,7 +119,8 @@ fn elements(history: &History, operation: &Packed) -> Option<FastSet<Symbol>> {
     Some(history.interner().arrays().symbols(node).into_iter().collect())
 }
 
-/// Names the element about which a read of the whole set is wrong. Any other operation names its element itself.
+/// Names the element about which a read of the whole set is wrong. Any other operation names its element
+/// itself.
 fn on_element(history: &History, reader: &Packed, element: Symbol) -> Option<String> {
     let value = history.interner().value(element)?;
     Some(match elements(history, reader)?.contains(&element) {

@@ -1,8 +1,9 @@
-//! Pairs of operations that undo each other: an `add` and a `remove` of one element, or an `acquire` and a `release` by one owner.
+//! Pairs of operations that undo each other: an `add` and a `remove` of one element, or an `acquire` and a
+//! `release` by one owner.
 //!
-//! If both succeeded and no other answered operation overlaps them or lies between them, then a linearization has only unanswered
-//! operations between the two. The object is the same before the first and after the second, so the linearization stays one if the pair is
-//! left out together with what comes between.
+//! If both succeeded and no other answered operation overlaps them or lies between them, then a linearization
+//! has only unanswered operations between the two. The object is the same before the first and after the
+//! second, so the linearization stays one if the pair is left out together with what comes between.
 use crate::{
     function::Function::{Acquire, Add, Release, Remove},
     history::{Answer, Packed},
@@ -10,7 +11,8 @@ use crate::{
 
 /// Finds such pairs among the operations on one lock or one element, which are given in call order.
 ///
-/// The last two changes are never in a pair. An earlier change could stand in for them, but the reader wants to see the one that was lost.
+/// The last two changes are never in a pair. An earlier change could stand in for them, but the reader wants
+/// to see the one that was lost.
 pub(super) fn undoing<'a>(kept: impl Iterator<Item = (u32, &'a Packed)>) -> Vec<Vec<u32>> {
     let answered = kept.filter(|(_, operation)| !operation.is_open()).collect::<Vec<_>>();
     let last_but_one =

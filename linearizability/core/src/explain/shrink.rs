@@ -1,19 +1,20 @@
 //! Reduces a history without a linearization to a few operations that show it.
 //!
-//! Shrinking must not create a contradiction, such as a read whose write was removed. So it removes operations only if every linearization
-//! of the whole history would give a linearization of the rest:
+//! Shrinking must not create a contradiction, such as a read whose write was removed. So it removes
+//! operations only if every linearization of the whole history would give a linearization of the rest:
 //!
 //! - an operation that only reads: it changes nothing for the others;
 //! - in a register, everything that writes or reads one value: what other reads saw was written by others;
 //! - in a queue, a stack or a priority queue, everything about one value: the others keep their order;
 //! - in a log or a set, the values that no remaining read saw;
 //! - in a lock, an acquisition with its release;
-//! - in a lock or an element of a set, two operations that undo each other while nothing else happens ([`pairs`]);
-//! - in a register, a prefix, if the rest is contradictory for *every* starting value, whichever of the open operations had taken effect by
-//!   then.
+//! - in a lock or an element of a set, two operations that undo each other while nothing else happens
+//!   ([`pairs`]);
+//! - in a register, a prefix, if the rest is contradictory for *every* starting value, whichever of the open
+//!   operations had taken effect by then.
 //!
-//! Each cut is checked: the rest must still have no linearization. The checks share a step limit, and stop at the timeout of the whole
-//! check, because an unexplained violation is still a violation.
+//! Each cut is checked: the rest must still have no linearization. The checks share a step limit, and stop at
+//! the timeout of the whole check, because an unexplained violation is still a violation.
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Attempted, FEW, MANY, SOMETHING_ELSE, STEPS, attempt, pairs, set, steps};
@@ -60,7 +61,8 @@ pub(super) fn shrink<'a>(
 
 /// The maximum number of steps for all checks together.
 const EFFORT: u64 = 3_000_000;
-/// If the object may have started with more values than this, its beginning is kept, because each value needs a check.
+/// If the object may have started with more values than this, its beginning is kept, because each value needs
+/// a check.
 const VALUES: usize = 40;
 /// The maximum number of checks when groups of operations are removed.
 const CHECKS: usize = 400;
@@ -79,7 +81,8 @@ struct Effort<'a> {
 }
 
 impl Effort<'_> {
-    /// Returns whether the budget allows a check of this many operations, assuming at least one step for each.
+    /// Returns whether the budget allows a check of this many operations, assuming at least one step for
+    /// each.
     fn allows(&mut self, operations: usize) -> bool {
         self.steps = self.steps.saturating_sub(operations as u64);
         self.steps > 0 && self.options.has_time()
@@ -91,8 +94,8 @@ impl Effort<'_> {
 pub(super) struct Cut<'a> {
     history: &'a History,
     object: &'a Object,
-    /// Where the beginning was cut off: operations that were called before this time are optional, and the object may have held anything.
-    /// 0: nothing was cut off.
+    /// Where the beginning was cut off: operations that were called before this time are optional, and the
+    /// object may have held anything. 0: nothing was cut off.
     pub(super) since: u64,
     pub(super) kept: Vec<u32>,
     effort: Effort<'a>,
@@ -107,13 +110,15 @@ impl Cut<'_> {
         self.history.data_type().is_register()
     }
 
-    /// Returns whether some operation adds to the current value, so that a value may come from several operations and be named by none.
+    /// Returns whether some operation adds to the current value, so that a value may come from several
+    /// operations and be named by none.
     fn counts(&self) -> bool {
         self.kept.iter().any(|&local| self.get(local).class.function.counts())
     }
 
-    /// Removes as many early operations as possible, and returns whether it removed any. It keeps the last 1, 2, 4, … returns until they
-    /// are refuted by themselves, and then finds the smallest such number by halving.
+    /// Removes as many early operations as possible, and returns whether it removed any. It keeps the last 1,
+    /// 2, 4, … returns until they are refuted by themselves, and then finds the smallest such number by
+    /// halving.
     fn remove_prefix(&mut self) -> bool {
         if !self.is_register() || self.counts() {
             return false;
@@ -149,7 +154,8 @@ impl Cut<'_> {
         self.kept.len() < whole.len()
     }
 
-    /// Removes each removable group that the contradiction does not need. It tries many groups at once first, then fewer and fewer.
+    /// Removes each removable group that the contradiction does not need. It tries many groups at once first,
+    /// then fewer and fewer.
     fn remove_groups(&mut self) {
         let mut checks = 0;
         while self.effort.allows(self.kept.len()) {
@@ -203,8 +209,9 @@ impl Cut<'_> {
         groups
     }
 
-    /// Pairs each acquisition of a lock with its release. If every client releases only what it has acquired, no other client got the lock
-    /// meanwhile, and so the others have an order without these two operations, too.
+    /// Pairs each acquisition of a lock with its release. If every client releases only what it has acquired,
+    /// no other client got the lock meanwhile, and so the others have an order without these two operations,
+    /// too.
     fn lock_pairs(&self) -> Vec<Vec<u32>> {
         let mut acquired = FastMap::default();
         let mut lock_pairs = Vec::new();
@@ -225,7 +232,8 @@ impl Cut<'_> {
         lock_pairs
     }
 
-    /// Groups the operations by the value that they put or find. Returns `None` if removing such a group could create a contradiction.
+    /// Groups the operations by the value that they put or find. Returns `None` if removing such a group
+    /// could create a contradiction.
     fn values(&self) -> Option<BTreeMap<Symbol, Vec<u32>>> {
         use DataType::{EtcdStore, FencedLock, Lock, ReentrantLock, VersionedKeyValue};
         let is_inseparable = matches!(
@@ -236,7 +244,8 @@ impl Cut<'_> {
             return None;
         }
         let appends = self.kept.iter().any(|&local| self.get(local).class.function == Function::Append);
-        // With appends, each text has to be searched for each value, which takes too long for many operations.
+        // With appends, each text has to be searched for each value, which takes too long for many
+        // operations.
         if appends && self.is_register() && self.kept.len() > MANY {
             return None;
         }
@@ -299,8 +308,8 @@ impl Cut<'_> {
         })
     }
 
-    /// Returns whether `kept` was shown to have no linearization within the budget. If `since` is above 0, that must hold for every value
-    /// that the register may have had then.
+    /// Returns whether `kept` was shown to have no linearization within the budget. If `since` is above 0,
+    /// that must hold for every value that the register may have had then.
     fn is_refuted(&mut self, since: u64, kept: &[u32]) -> bool {
         let object = self.object.only(kept);
         if since > 0 {
@@ -323,7 +332,8 @@ impl Cut<'_> {
         matches!(attempted, Attempted::Refuted { .. })
     }
 
-    /// Finds the return that a search of the kept operations cannot get past, and the states in which it gets there.
+    /// Finds the return that a search of the kept operations cannot get past, and the states in which it gets
+    /// there.
     pub(super) fn stuck(&self) -> Option<Stuck> {
         if !self.effort.options.has_time() {
             return None;
@@ -354,7 +364,8 @@ impl Cut<'_> {
         latest
     }
 
-    /// Lists the values that the register may have held at the cut: each value that is mentioned, no value, and one other value.
+    /// Lists the values that the register may have held at the cut: each value that is mentioned, no value,
+    /// and one other value.
     fn initials(&self, kept: &[u32]) -> Vec<Option<Value>> {
         let mut mentioned = BTreeSet::from([Symbol::NONE]);
         for &local in kept {

@@ -1,6 +1,7 @@
 //! Transfers do not change the total of a bank, so a read with another total is wrong in every order.
 //!
-//! One pass over the reads finds such a read. If all totals are right, nothing is proved, and a search decides.
+//! One pass over the reads finds such a read. If all totals are right, nothing is proved, and a search
+//! decides.
 use super::{Operations, Shortcut};
 use crate::{
     History, Value,
@@ -25,7 +26,8 @@ pub(crate) struct WrongTotal {
 }
 
 impl WrongTotal {
-    /// Finds the wrong total that was answered first. `object` has the numbers of the operations on one object of any type.
+    /// Finds the wrong total that was answered first. `object` has the numbers of the operations on one
+    /// object of any type.
     pub(crate) fn first(history: &History, object: impl Iterator<Item = usize> + Clone) -> Option<Self> {
         Self::among(history, object.map(|number| (number, &history.packed()[number])))
     }
@@ -56,7 +58,8 @@ impl WrongTotal {
     }
 }
 
-/// Returns the sum of the balances that an operation read. Returns `None` if it read none, or one is not a number.
+/// Returns the sum of the balances that an operation read. Returns `None` if it read none, or one is not a
+/// number.
 fn total(history: &History, operation: &Packed) -> Option<i128> {
     let Answer::Array(mut node) = operation.class.answer else { return None };
     let mut total = 0;

@@ -1,7 +1,7 @@
 //! The lifetime of each value in a container, from its put to its take.
 //!
-//! A *put* is an enqueue, push or insert, and a *take* is the matching removal. A *core* is a set of operations that has no
-//! linearization.
+//! A *put* is an enqueue, push or insert, and a *take* is the matching removal. A *core* is a set of
+//! operations that has no linearization.
 use super::{Operations, Shortcut};
 use crate::{distinct, function::Function, hash::FastMap, history::Answer, sort, symbol::Symbol};
 
@@ -10,8 +10,8 @@ pub(super) const NEVER: u64 = u64::MAX;
 
 /// A value that was certainly put in, or was taken out.
 ///
-/// Its times are tightened: the take cannot precede the call of the put, and the put precedes the return of the take. A value that was
-/// never taken counts as taken at the end of time.
+/// Its times are tightened: the take cannot precede the call of the put, and the put precedes the return of
+/// the take. A value that was never taken counts as taken at the end of time.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Lifetime {
     pub(super) value: Symbol,
@@ -40,7 +40,8 @@ pub(super) struct Lifetimes {
 }
 
 impl Lifetimes {
-    /// Returns a moment for each take that found nothing, with that take. Fails with a core if the container cannot have been empty.
+    /// Returns a moment for each take that found nothing, with that take. Fails with a core if the container
+    /// cannot have been empty.
     pub(super) fn empty_moments(&self) -> Result<Vec<(u64, u32)>, Vec<u32>> {
         let mut covered = Covered::default();
         self.values.iter().filter_map(Lifetime::presence).for_each(|span| covered.add(span));
@@ -52,7 +53,8 @@ impl Lifetimes {
         self.empties.iter().map(place).collect()
     }
 
-    /// Pairs each put with its take. Fails with `DoesNotApply` if a value was put twice, and with a core if a take is impossible.
+    /// Pairs each put with its take. Fails with `DoesNotApply` if a value was put twice, and with a core if a
+    /// take is impossible.
     pub(super) fn new(operations: Operations<'_>, put: Function, take: Function) -> Result<Self, Shortcut> {
         let mut lifetimes: Vec<Lifetime> = Vec::new();
         let mut numbers = FastMap::<u32, u32>::default();
@@ -158,7 +160,8 @@ impl Covered {
     }
 }
 
-/// Returns the operations on values that cover a span without a gap, for a core: a chain of overlapping lifetimes.
+/// Returns the operations on values that cover a span without a gap, for a core: a chain of overlapping
+/// lifetimes.
 pub(super) fn cover_of(lifetimes: impl Iterator<Item = Lifetime>, from: u64, to: u64) -> Vec<u32> {
     let mut present =
         lifetimes.filter_map(|lifetime| lifetime.presence().map(|span| (span, lifetime))).collect::<Vec<_>>();

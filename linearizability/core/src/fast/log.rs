@@ -1,9 +1,10 @@
 //! Checks a log without duplicate values. Its reads must be prefixes of one another.
 //!
-//! The longest read gives the order of all values that were read, and unread values follow them. It only remains to check that this order
-//! respects real time.
+//! The longest read gives the order of all values that were read, and unread values follow them. It only
+//! remains to check that this order respects real time.
 //!
-//! The arrays that reads returned are interned in a prefix tree, so a `node` stands for an array and `pop` gives its parent.
+//! The arrays that reads returned are interned in a prefix tree, so a `node` stands for an array and `pop`
+//! gives its parent.
 use super::{Operations, Shortcut};
 use crate::{
     distinct,

@@ -1,11 +1,12 @@
 //! Checks a priority queue without duplicate values, by removing the greatest value (Lee & Mathur 2025).
 //!
-//! The greatest value never blocks another. So a history is linearizable if and only if it is without that value, and its removal has a
-//! moment at which no smaller value is certainly inside: there, all of them can be outside at once, since what happens before that moment
-//! and what happens after it do not depend on each other. Hence each value, and each removal that found nothing, can be checked by itself.
+//! The greatest value never blocks another. So a history is linearizable if and only if it is without that
+//! value, and its removal has a moment at which no smaller value is certainly inside: there, all of them can
+//! be outside at once, since what happens before that moment and what happens after it do not depend on each
+//! other. Hence each value, and each removal that found nothing, can be checked by itself.
 //!
-//! A `Lifetime` has the call and return times of one value's *put* (insert) and *take* (delete-min). Its `presence` is the interval in
-//! which the value is certainly inside. `Covered` is a union of such intervals.
+//! A `Lifetime` has the call and return times of one value's *put* (insert) and *take* (delete-min). Its
+//! `presence` is the interval in which the value is certainly inside. `Covered` is a union of such intervals.
 use super::{
     Operations, Shortcut,
     lifetimes::{Covered, Lifetime, Lifetimes, NEVER, cover_of, refuted},
@@ -27,7 +28,8 @@ pub(super) fn try_decide(operations: Operations<'_>) -> Shortcut {
     unanswered::try_decide(lifetimes, deadlines, check_lifetimes)
 }
 
-/// Returns the deadline of each value: it must be out before a greater one is taken. The lifetimes are sorted by value.
+/// Returns the deadline of each value: it must be out before a greater one is taken. The lifetimes are sorted
+/// by value.
 fn deadlines(lifetimes: &[Lifetime]) -> Vec<Deadline> {
     let mut first = DeadlineTree::new(lifetimes.iter().map(|lifetime| lifetime.take_call));
     let mut deadlines = vec![Deadline::NEVER; lifetimes.len()];
@@ -50,8 +52,8 @@ fn check_lifetimes(lifetimes: &Lifetimes) -> Shortcut {
             return refuted(core);
         }
         let put = lifetime.put_return.min(taken);
-        // The order within one moment is: removals, smaller values first; then removals that find nothing; then insertions of values that
-        // stay.
+        // The order within one moment is: removals, smaller values first; then removals that find nothing;
+        // then insertions of values that stay.
         let phase = if put == taken { Phase::Take } else { Phase::Put };
         moments.push((put, phase, rank, lifetime.put));
         if let Some(take) = lifetime.take {

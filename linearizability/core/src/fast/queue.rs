@@ -1,11 +1,12 @@
-//! Checks a queue without duplicate values for bad patterns (Henzinger, Sezgin & Vafeiadis 2013; Bouajjani, Emmi, Enea & Hamza 2015).
+//! Checks a queue without duplicate values for bad patterns (Henzinger, Sezgin & Vafeiadis 2013; Bouajjani,
+//! Emmi, Enea & Hamza 2015).
 //!
 //! Apart from values that come from nowhere, come out twice, or come out before they went in, there are two
 //! ways to be wrong. *Order*: x went in before y, and y came out before x. *Empty*: a dequeue found nothing
 //! although at each moment of it some value was certainly inside.
 //!
-//! A `Lifetime` has the call and return times of one value's *put* (enqueue) and *take* (dequeue). A *gap* is a moment at which the queue
-//! can be empty, paired with the dequeue that found it so.
+//! A `Lifetime` has the call and return times of one value's *put* (enqueue) and *take* (dequeue). A *gap* is
+//! a moment at which the queue can be empty, paired with the dequeue that found it so.
 use super::{
     Operations, Shortcut,
     lifetimes::{Lifetime, Lifetimes, NEVER, refuted},
@@ -22,7 +23,8 @@ pub(super) fn try_decide(operations: Operations<'_>) -> Shortcut {
 
 /// Returns the deadline of each value: it must be out before any value that certainly went in later.
 fn deadlines(lifetimes: &[Lifetime]) -> Vec<Deadline> {
-    // For each call of a put, in ascending order: the earliest deadline set by the values that were put from then on.
+    // For each call of a put, in ascending order: the earliest deadline set by the values that were put from
+    // then on.
     let later = earliest_since(
         lifetimes.iter().map(|lifetime| (lifetime.put_call, Deadline::before(lifetime))).collect(),
     );
@@ -44,8 +46,8 @@ fn check_lifetimes(lifetimes: &Lifetimes) -> Shortcut {
     in_parts(lifetimes.values.clone(), gaps).map_or(Shortcut::DoesNotApply, Shortcut::Order)
 }
 
-/// Returns an order in which the queue is empty at every gap: values that can be dequeued by then come before the gap, and the others after
-/// it.
+/// Returns an order in which the queue is empty at every gap: values that can be dequeued by then come before
+/// the gap, and the others after it.
 fn in_parts(mut lifetimes: Vec<Lifetime>, mut gaps: Vec<(u64, u32)>) -> Option<Vec<u32>> {
     gaps.sort_unstable();
     lifetimes.sort_unstable_by_key(|lifetime| (lifetime.take_call, lifetime.put));

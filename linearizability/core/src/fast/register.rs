@@ -1,12 +1,13 @@
 //! Checks a register whose writes all write different values (Gibbons & Korach 1997, §4).
 //!
-//! A write and the reads that saw it are a *cluster*, and follow one another in any linearization. So cluster A
-//! must come before B when something in A returns before something in B is called: `A.first_return <
-//! B.last_call`. A linearization exists if and only if no two clusters must each come before the other.
+//! A write and the reads that saw it are a *cluster*, and follow one another in any linearization. So cluster
+//! A must come before B when something in A returns before something in B is called:
+//! `A.first_return < B.last_call`. A linearization exists if and only if no two clusters must each come
+//! before the other.
 //!
-//! Call the time between a cluster's first return and last call its zone: *forward* when the return comes first
-//! (the value is certainly there throughout), *backward* otherwise. Then the conflicts are two forward zones
-//! that overlap, and a backward zone within a forward one.
+//! Call the time between a cluster's first return and last call its zone: *forward* when the return comes
+//! first (the value is certainly there throughout), *backward* otherwise. Then the conflicts are two forward
+//! zones that overlap, and a backward zone within a forward one.
 use super::{Operations, Shortcut};
 use crate::{
     distinct,
@@ -38,8 +39,9 @@ pub(super) fn try_decide(operations: Operations<'_>) -> Shortcut {
     }
 }
 
-/// Returns the first operation of a register or a key that found a value that no operation writes: no search is needed for that. Keys with
-/// appends or increments are skipped, because these make values that no operation names.
+/// Returns the first operation of a register or a key that found a value that no operation writes: no search
+/// is needed for that. Keys with appends or increments are skipped, because these make values that no
+/// operation names.
 pub(super) fn unwritten(operations: Operations<'_>) -> Option<u32> {
     let mut written = FastSet::from_iter([operations.history.initial_symbol()]);
     for (_, operation) in operations.iter() {
@@ -165,8 +167,8 @@ impl<'a> Clusters<'a> {
         None
     }
 
-    /// Returns the sorted zones of all clusters but the first and the dropped ones. A forward zone is sorted by its start, and a backward
-    /// zone by its first moment outside all forward zones.
+    /// Returns the sorted zones of all clusters but the first and the dropped ones. A forward zone is sorted
+    /// by its start, and a backward zone by its first moment outside all forward zones.
     fn zones(&self) -> Vec<Zone> {
         let zone = |(number, cluster): (usize, &Cluster)| {
             let write = cluster.write?;
@@ -187,7 +189,8 @@ impl<'a> Clusters<'a> {
                 end_of_forward =
                     end_of_forward.max(self.clusters[zone.cluster as usize].last_call.unwrap_or(0));
             } else if zone.moment < end_of_forward {
-                // The backward zone begins within the forward zone, so it must take effect after it. If it ends too soon, they conflict.
+                // The backward zone begins within the forward zone, so it must take effect after it. If it
+                // ends too soon, they conflict.
                 zone.moment = end_of_forward;
                 moved = true;
             }
@@ -227,8 +230,8 @@ impl<'a> Clusters<'a> {
     }
 }
 
-/// Sorts by insertion. Clusters are in the order of their writes' calls, so a zone usually moves at most one position per client. Otherwise
-/// this falls back to an ordinary sort.
+/// Sorts by insertion. Clusters are in the order of their writes' calls, so a zone usually moves at most one
+/// position per client. Otherwise this falls back to an ordinary sort.
 fn sort_nearly_sorted<K: Ord>(zones: &mut [Zone], key: impl Fn(&Zone) -> K) {
     let mut steps = 16 * zones.len();
     for end in 1..zones.len() {

@@ -1,8 +1,9 @@
 //! Checks a set to which each element is added once, and which is read as a whole.
 //!
-//! Sorted by size, the reads divide the history into blocks: the additions that a read has and the previous read lacks, then the reads with
-//! that result. Each block precedes the next, and the order within a block is free. So a linearization exists unless an operation returned
-//! before an operation of an earlier block was called.
+//! Sorted by size, the reads divide the history into blocks: the additions that a read has and the previous
+//! read lacks, then the reads with that result. Each block precedes the next, and the order within a block is
+//! free. So a linearization exists unless an operation returned before an operation of an earlier block was
+//! called.
 use super::{Operations, Shortcut, lifetimes::refuted};
 use crate::{
     function::Function,
@@ -85,7 +86,8 @@ impl Set<'_> {
                 blocks.push(vec![read.local]);
             }
         }
-        // An addition that no read saw took effect after all reads if it was answered, and otherwise not at all.
+        // An addition that no read saw took effect after all reads if it was answered, and otherwise not at
+        // all.
         let is_late = |&local: &u32| {
             let operation = self.get(local);
             operation.class.function == Function::Add && !is_read[local as usize] && !operation.is_open()

@@ -1,19 +1,21 @@
-//! Checks a stack without duplicate values, by removing values (after Lee & Mathur 2025 and Abdulla et al. 2025).
+//! Checks a stack without duplicate values, by removing values (after Lee & Mathur 2025 and Abdulla et al.
+//! 2025).
 //!
-//! 1. If a push and its pop overlap, the two can stand side by side, whatever the stack holds: the value can be removed. From here on every
-//!    value has an open interval, from the return of its push to the call of its pop, throughout which it is inside.
-//! 2. At a moment within no such interval the stack can be empty: every value that is left was popped before it
-//!    or pushed after it, and the two parts do not depend on each other.
-//! 3. A part without such a moment is never empty, so some value lies at the bottom throughout: its push
-//!    can come before everything else in the part, and its pop after. If several values can, any of them will
-//!    do: taking a value out of a linearization and putting it around all the rest leaves one. If none can, the
+//! 1. If a push and its pop overlap, the two can stand side by side, whatever the stack holds: the value can
+//!    be removed. From here on every value has an open interval, from the return of its push to the call of
+//!    its pop, throughout which it is inside.
+//! 2. At a moment within no such interval the stack can be empty: every value that is left was popped before
+//!    it or pushed after it, and the two parts do not depend on each other.
+//! 3. A part without such a moment is never empty, so some value lies at the bottom throughout: its push can
+//!    come before everything else in the part, and its pop after. If several values can, any of them will do:
+//!    taking a value out of a linearization and putting it around all the rest leaves one. If none can, the
 //!    part is not linearizable.
 //!
 //! Splitting and finding the bottom are queries to a tree over the values, by the returns of their pushes: a
 //! part is a range of it.
 //!
-//! A `Lifetime` has the call and return times of one value's *put* (push) and *take* (pop). Its `presence` is the interval in which the
-//! value is certainly inside.
+//! A `Lifetime` has the call and return times of one value's *put* (push) and *take* (pop). Its `presence` is
+//! the interval in which the value is certainly inside.
 use super::{
     Operations, Shortcut,
     lifetimes::{Lifetime, Lifetimes, refuted},

@@ -1,8 +1,9 @@
 //! Compares the fast paths with the search, on histories that are too long for brute force.
 //!
-//! A fast path is a polynomial check for unique values. The result is a linearization (`Shortcut::Order`), a *core* of operations that
-//! has none, or `DoesNotApply`, which leaves the history to the search. The search ends with `Exhausted` if there is no linearization.
-//! `verdicts` counts the refuted, linearizable and undecided histories; its bounds ensure that both verdicts are exercised.
+//! A fast path is a polynomial check for unique values. The result is a linearization (`Shortcut::Order`), a
+//! *core* of operations that has none, or `DoesNotApply`, which leaves the history to the search. The search
+//! ends with `Exhausted` if there is no linearization. `verdicts` counts the refuted, linearizable and
+//! undecided histories; its bounds ensure that both verdicts are exercised.
 use super::{Shortcut, try_decide};
 use crate::{
     DataType, History, Op, Operation, Output,
@@ -20,7 +21,8 @@ fn search_outcome(history: &History, object: &Object) -> Outcome {
     object.task(history).problem(&AnyObject::of(history)).search(Sequence::EarliestReturn).run(20_000)
 }
 
-/// Picks two operations at random, and exchanges their responses if they are of one kind. That may break linearizability.
+/// Picks two operations at random, and exchanges their responses if they are of one kind. That may break
+/// linearizability.
 fn swap_responses(history: &History, random: &mut Random) -> History {
     let mut operations = history.operations().collect::<Vec<_>>();
     let mut pick = || random.below(operations.len() as u64) as usize;

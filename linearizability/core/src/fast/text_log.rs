@@ -1,10 +1,12 @@
 //! Checks keys whose only writes append strings, by treating them as logs.
 //!
-//! If no appended text begins with another one (a prefix code), then a text that was read can be taken apart in
-//! one way at most, and says which appends it saw, in which order. The rest is as for a [`log`](mod@super::log).
+//! If no appended text begins with another one (a prefix code), then a text that was read can be taken apart
+//! in one way at most, and says which appends it saw, in which order. The rest is as for a
+//! [`log`](mod@super::log).
 //!
-//! The result is a linearization (`Shortcut::Order`), a *core* of operations that has none, or `DoesNotApply`, which leaves the history
-//! to the search. An `Err` holds such a core. A `Chain` lists the appends in order, and how many of them each read saw.
+//! The result is a linearization (`Shortcut::Order`), a *core* of operations that has none, or
+//! `DoesNotApply`, which leaves the history to the search. An `Err` holds such a core. A `Chain` lists the
+//! appends in order, and how many of them each read saw.
 use super::{
     Operations, Shortcut,
     log::{self, Chain},
@@ -48,7 +50,8 @@ impl<'a> Texts<'a> {
                 }
                 (Function::Get | Function::Read, Answer::Value(value)) => {
                     let text = interner.text(value)?;
-                    // An absent key reads as null, so only an append of the empty text could explain this read.
+                    // An absent key reads as null, so only an append of the empty text could explain this
+                    // read.
                     if text.is_empty() && is_absent {
                         return None;
                     }

@@ -1,22 +1,26 @@
 //! Handles unanswered takes, each of which may have removed any value, or none.
 //!
-//! A value that was put in and never came out is still there, or such a take removed it. Two bounds decide most histories:
+//! A value that was put in and never came out is still there, or such a take removed it. Two bounds decide
+//! most histories:
 //!
-//! - If there is no order even when any number of values can be taken from the first of these calls on, there is none.
-//! - Some values *must* be out by some time, or others could not have come out. The most urgent ones get the takes that were called first.
-//!   If there are too few of them, that is a contradiction; if the history then has an order, it is linearizable.
+//! - If there is no order even when any number of values can be taken from the first of these calls on, there
+//!   is none.
+//! - Some values *must* be out by some time, or others could not have come out. The most urgent ones get the
+//!   takes that were called first. If there are too few of them, that is a contradiction; if the history then
+//!   has an order, it is linearizable.
 //!
 //! Between the two a search has to decide.
 //!
-//! A *put* adds a value to a queue, stack or priority queue, and a *take* removes one. A `Lifetime` has the call and return times of both
-//! for one value.
+//! A *put* adds a value to a queue, stack or priority queue, and a *take* removes one. A `Lifetime` has the
+//! call and return times of both for one value.
 use super::{
     Shortcut,
     lifetimes::{Lifetime, Lifetimes, NEVER, refuted},
 };
 use crate::distinct;
 
-/// The time by which a value must be removed, and the evidence: the put and the take of another value, or a take that found nothing.
+/// The time by which a value must be removed, and the evidence: the put and the take of another value, or a
+/// take that found nothing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Deadline {
     at: u64,
@@ -26,7 +30,8 @@ pub(super) struct Deadline {
 impl Deadline {
     pub(super) const NEVER: Deadline = Deadline { at: NEVER, because_of: [u32::MAX; 2] };
 
-    /// Returns the deadline for a value that must be out before this one is; `NEVER` if this one was never taken.
+    /// Returns the deadline for a value that must be out before this one is; `NEVER` if this one was never
+    /// taken.
     pub(super) fn before(lifetime: &Lifetime) -> Self {
         lifetime.take.map_or(Self::NEVER, |take| Deadline {
             at: lifetime.take_return,
@@ -35,7 +40,8 @@ impl Deadline {
     }
 }
 
-/// Sorts deadlines by their moments, and returns the earliest deadline of each suffix. The last entry is for the empty suffix.
+/// Sorts deadlines by their moments, and returns the earliest deadline of each suffix. The last entry is for
+/// the empty suffix.
 pub(super) fn earliest_since(mut deadlines: Vec<(u64, Deadline)>) -> Vec<(u64, Deadline)> {
     deadlines.sort_unstable();
     let mut earliest = Deadline::NEVER;
@@ -47,7 +53,8 @@ pub(super) fn earliest_since(mut deadlines: Vec<(u64, Deadline)>) -> Vec<(u64, D
     deadlines
 }
 
-/// Checks lifetimes when unanswered takes may have removed some values. `try_decide` checks lifetimes for which that is settled.
+/// Checks lifetimes when unanswered takes may have removed some values. `try_decide` checks lifetimes for
+/// which that is settled.
 pub(super) fn try_decide(
     lifetimes: Lifetimes,
     deadlines: impl Fn(&[Lifetime]) -> Vec<Deadline>,

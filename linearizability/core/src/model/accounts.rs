@@ -2,8 +2,9 @@
 use super::Object;
 use crate::{Op, Output, Value};
 
-/// Accounts with `transfer`, and `read` of all balances. The initial balances are given, or inferred from the reads. A transfer that only
-/// reports completion may overdraw an account. One that reports sufficient funds may not.
+/// Accounts with `transfer`, and `read` of all balances. The initial balances are given, or inferred from the
+/// reads. A transfer that only reports completion may overdraw an account. One that reports sufficient funds
+/// may not.
 #[derive(Clone, Debug)]
 pub struct Accounts {
     /// The initial balances, if they are known.
@@ -38,7 +39,8 @@ impl Object for Accounts {
         }
     }
 
-    /// Returns the next state if the operation can give the recorded `output`, which is `None` without a response.
+    /// Returns the next state if the operation can give the recorded `output`, which is `None` without a
+    /// response.
     fn answered(&self, state: &Self::State, op: &Op, output: Option<&Output>) -> Option<Self::State> {
         let (after, answer) = self.apply(state, op)?;
         match (op, output) {

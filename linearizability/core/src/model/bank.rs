@@ -43,7 +43,8 @@ impl Object for Bank {
         }
     }
 
-    /// Returns the next state if the operation can give the recorded `output`, which is `None` without a response.
+    /// Returns the next state if the operation can give the recorded `output`, which is `None` without a
+    /// response.
     fn answered(&self, state: &Vec<i64>, op: &Op, output: Option<&Output>) -> Option<Vec<i64>> {
         let (after, answer) = self.apply(state, op)?;
         // A transfer that took effect had sufficient funds.

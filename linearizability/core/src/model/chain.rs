@@ -9,8 +9,8 @@ use crate::{Value, hash::WordHasher};
 
 /// A sequence that grows and shrinks at one end; copies share what they have in common.
 ///
-/// A search keeps thousands of versions of a stack or a log. Each costs one node, and two versions are compared
-/// only down to the first node that they share.
+/// A search keeps thousands of versions of a stack or a log. Each costs one node, and two versions are
+/// compared only down to the first node that they share.
 #[derive(Clone, Default)]
 pub struct Chain(Option<Arc<Node>>);
 

@@ -21,7 +21,8 @@ impl Object for Counter {
         }
     }
 
-    /// Returns the next state if the operation can give the recorded `output`, which is `None` without a response.
+    /// Returns the next state if the operation can give the recorded `output`, which is `None` without a
+    /// response.
     fn answered(&self, state: &i64, op: &Op, output: Option<&Output>) -> Option<i64> {
         let (after, answer) = self.apply(state, op)?;
         is_valid_response(op, output, &answer, [*state, after]).then_some(after)

@@ -1,7 +1,7 @@
 //! The key–value API of etcd. One revision counts the changes of all keys, so the whole store is one object.
 //!
-//! `shown` extracts from a recorded response the revision that its request made, if any, and the entries that it reveals, each with its
-//! revision.
+//! `shown` extracts from a recorded response the revision that its request made, if any, and the entries that
+//! it reveals, each with its revision.
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
@@ -19,8 +19,9 @@ use crate::{
 
 /// A store that begins empty, at revision 1. A lease ends only when it is revoked.
 ///
-/// Each request that failed may have taken effect at any time since, and a run has hundreds of them. So the model knows what the responses
-/// of its history say of each revision, and allows no step that contradicts them. Such a step is part of no linearization.
+/// Each request that failed may have taken effect at any time since, and a run has hundreds of them. So the
+/// model knows what the responses of its history say of each revision, and allows no step that contradicts
+/// them. Such a step is part of no linearization.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Etcd {
     /// The revisions that requests with a response made.
@@ -70,7 +71,8 @@ pub(crate) struct Store {
     compacted: Option<i64>,
     pub(super) keys: Arc<Keys>,
     leases: BTreeSet<i64>,
-    /// For reads of the past, six values for each change: its revision, its key, and the four members that the key's entry had before.
+    /// For reads of the past, six values for each change: its revision, its key, and the four members that
+    /// the key's entry had before.
     changes: Chain,
 }
 
@@ -220,7 +222,8 @@ impl Object for Etcd {
         Some((store, output))
     }
 
-    /// Returns the next state if the operation can give the recorded `output`, which is `None` without a response.
+    /// Returns the next state if the operation can give the recorded `output`, which is `None` without a
+    /// response.
     fn answered(&self, store: &Store, op: &Op, output: Option<&Output>) -> Option<Store> {
         let mut store = store.clone();
         let request = request(op)?;

@@ -2,8 +2,8 @@
 use super::{Object, counter::is_valid_response};
 use crate::{Op, Output, Value};
 
-/// A register, a cas register, or one key of a store: `read`, `write`, `cas`, `get`, `put`, `append`, `delete`, `inc`, `fetch-add`,
-/// `get-and-set`.
+/// A register, a cas register, or one key of a store: `read`, `write`, `cas`, `get`, `put`, `append`,
+/// `delete`, `inc`, `fetch-add`, `get-and-set`.
 #[derive(Clone, Debug, Default)]
 pub struct KeyValue {
     /// The initial value.
@@ -33,7 +33,8 @@ impl Object for KeyValue {
         })
     }
 
-    /// Returns the next state if the operation can give the recorded `output`, which is `None` without a response.
+    /// Returns the next state if the operation can give the recorded `output`, which is `None` without a
+    /// response.
     fn answered(&self, state: &Option<Value>, op: &Op, output: Option<&Output>) -> Option<Option<Value>> {
         let (after, answer) = self.apply(state, op)?;
         if let Op::Inc(_) | Op::FetchAdd(_) = op {
@@ -63,7 +64,8 @@ impl Object for KeyValue {
     }
 }
 
-/// Returns the number that an increment adds to. A string may hold a number, and null is 0. Other values cannot be incremented.
+/// Returns the number that an increment adds to. A string may hold a number, and null is 0. Other values
+/// cannot be incremented.
 fn number(state: Option<&Value>) -> Option<i64> {
     match state {
         None => Some(0),

@@ -73,12 +73,14 @@ impl Object for ReentrantLock {
     }
 }
 
-/// A lock that returns an increasing fencing token, and that only its owner may release: `acquire`, `release`.
+/// A lock that returns an increasing fencing token, and that only its owner may release: `acquire`,
+/// `release`.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct FencedLock;
 
 impl Object for FencedLock {
-    /// The owner, and a lower bound for later tokens: the last token, or its least possible value if it was not recorded.
+    /// The owner, and a lower bound for later tokens: the last token, or its least possible value if it was
+    /// not recorded.
     type State = (Option<Value>, i64);
 
     fn initial(&self) -> Self::State {

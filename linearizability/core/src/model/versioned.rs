@@ -30,8 +30,9 @@ impl Object for Versioned {
         Some(((after, current + writes), output))
     }
 
-    /// Returns the next state if the operation can give the recorded `output`, which is `None` without a response. For a conditional put,
-    /// null leaves the outcome open, and a number is the version that made it fail.
+    /// Returns the next state if the operation can give the recorded `output`, which is `None` without a
+    /// response. For a conditional put, null leaves the outcome open, and a number is the version that made
+    /// it fail.
     fn answered(&self, state: &Self::State, op: &Op, output: Option<&Output>) -> Option<Self::State> {
         let (after, answer) = self.apply(state, op)?;
         let fits = match (op, output) {

@@ -1,8 +1,9 @@
-//! Computes the frontier of an object: every state to which some order of the operations before a moment leads.
+//! Computes the frontier of an object: every state to which some order of the operations before a moment
+//! leads.
 //!
-//! The online monitor keeps a *window* of recent operations whose order is not settled. Times are event numbers, and an operation is
-//! identified by the number of its call. An operation is *given up* if it will get no response, so it may take effect at any later time
-//! or never. A *swap* is a compare-and-set.
+//! The online monitor keeps a *window* of recent operations whose order is not settled. Times are event
+//! numbers, and an operation is identified by the number of its call. An operation is *given up* if it will
+//! get no response, so it may take effect at any later time or never. A *swap* is a compare-and-set.
 use super::watch::{End, Entry, Task};
 use crate::{
     Model, Op, Output, Value,
@@ -50,9 +51,10 @@ impl Model for Since<'_> {
 const MAX_ENDS: usize = 400;
 const STEPS: u64 = 50_000;
 
-/// Returns the object's possible positions at `until`; `None` if that would take too long to find out. No operation that was called before
-/// `until` may still be open. Of those that were given up, only the ones in `matters` are tried: the others can as well take effect
-/// afterwards. The steps of the searches are added to `work`.
+/// Returns the object's possible positions at `until`; `None` if that would take too long to find out. No
+/// operation that was called before `until` may still be open. Of those that were given up, only the ones in
+/// `matters` are tried: the others can as well take effect afterwards. The steps of the searches are added to
+/// `work`.
 pub(super) fn advanced(
     object: &AnyObject,
     window: &[Entry],
@@ -110,8 +112,8 @@ fn replayed(
     Some(end)
 }
 
-/// Returns whether `better` explains everything that `other` does, because it differs only in having used fewer of the operations that need
-/// not take effect.
+/// Returns whether `better` explains everything that `other` does, because it differs only in having used
+/// fewer of the operations that need not take effect.
 fn is_as_good(window: &[Entry], better: &Position, other: &Position) -> bool {
     let is_optional = |call: &u64| {
         let index = window.binary_search_by_key(call, |entry| entry.call);
@@ -134,8 +136,8 @@ pub(super) enum Difference {
     ToPositionsAt(u64),
 }
 
-/// Returns the unanswered calls whose effect may be observable: in a register or key, those whose value was read, swapped or appended to.
-/// The others need not be tried.
+/// Returns the unanswered calls whose effect may be observable: in a register or key, those whose value was
+/// read, swapped or appended to. The others need not be tried.
 pub(super) fn may_matter(
     object: &AnyObject,
     window: &[Entry],
@@ -153,7 +155,8 @@ pub(super) fn may_matter(
     let unanswered = before().filter(is_unanswered);
     let appends = || before().any(|entry| matches!(entry.op, Op::Append(_)));
     let counts = |entry: &Entry| matches!(entry.op, Op::Inc(_) | Op::FetchAdd(_));
-    // Values can show which calls matter only where writes overwrite the state. In these cases, every unanswered call is kept.
+    // Values can show which calls matter only where writes overwrite the state. In these cases, every
+    // unanswered call is kept.
     let is_any_needed = !object.is_overwritten()
         || before().any(counts)
         || before().any(|entry| deleted(entry, 1))
@@ -174,8 +177,8 @@ pub(super) fn may_matter(
     unanswered.filter(matters).map(|entry| entry.call).collect()
 }
 
-/// Returns whether the state at `until` may come from an answered append that no read has shown. That append may have extended the value
-/// of any unanswered write.
+/// Returns whether the state at `until` may come from an answered append that no read has shown. That append
+/// may have extended the value of any unanswered write.
 pub(super) fn may_end_with_append(window: &[Entry], until: u64) -> bool {
     let appends = window.iter().filter(|entry| entry.call < until && matches!(entry.op, Op::Append(_)));
     let Some(last) = appends.filter_map(Entry::returned).max() else { return false };
@@ -189,8 +192,8 @@ fn between(window: &[Entry], start: u64, end: u64) -> impl Iterator<Item = &Entr
     window.iter().filter(move |entry| start < entry.call && entry.returned().is_some_and(|at| at < end))
 }
 
-/// Returns whether a swap failed although the value that it expected may have been there. Then another value was there, which perhaps no
-/// response shows.
+/// Returns whether a swap failed although the value that it expected may have been there. Then another value
+/// was there, which perhaps no response shows.
 fn failed_despite_possible_match(
     object: &AnyObject,
     window: &[Entry],
@@ -215,7 +218,8 @@ fn failed_despite_possible_match(
         Op::Read | Op::Get => observed(entry) != Some(from),
         _ => false,
     };
-    // The expected value is certainly gone if another one shows after its last write and after the position, but before the swap.
+    // The expected value is certainly gone if another one shows after its last write and after the position,
+    // but before the swap.
     let is_gone = |position: &Position| {
         between(window, written_by.unwrap_or(0), swap.call)
             .any(|entry| shows_another_value(entry) && !position.taken.contains(&entry.call))
@@ -231,7 +235,8 @@ fn found_nothing(entry: &Entry) -> bool {
     }
 }
 
-/// Returns whether a delete answered that it removed this number of keys. A count of 1 shows that there was a value, but not which.
+/// Returns whether a delete answered that it removed this number of keys. A count of 1 shows that there was a
+/// value, but not which.
 fn deleted(entry: &Entry, count: i64) -> bool {
     entry.op == Op::Delete && entry.output() == Some(&Output::Value(count.into()))
 }

@@ -1,9 +1,10 @@
 //! Monitors one object: its possible positions, and the calls since then.
 //!
-//! The online monitor keeps a *window* of recent operations whose order is not settled. Times are event numbers, and an operation is
-//! identified by the number of its call. A *position* is a possible state of the object before the window, with the window's operations
-//! that it already includes. *Cutting* advances the positions and drops the settled operations. `matters` lists the unanswered calls
-//! whose effect may be observable.
+//! The online monitor keeps a *window* of recent operations whose order is not settled. Times are event
+//! numbers, and an operation is identified by the number of its call. A *position* is a possible state of the
+//! object before the window, with the window's operations that it already includes. *Cutting* advances the
+//! positions and drops the settled operations. `matters` lists the unanswered calls whose effect may be
+//! observable.
 use super::{
     Found,
     frontier::{Difference, Position, Since, advanced, may_end_with_append, may_matter},
@@ -67,7 +68,8 @@ pub(super) struct Watch {
     window: Vec<Entry>,
     /// The window is not cut before it has this many operations that ended.
     cut_threshold: usize,
-    /// The steps of the searches and the lengths of their windows, as far as the monitor's allowance has not covered them.
+    /// The steps of the searches and the lengths of their windows, as far as the monitor's allowance has not
+    /// covered them.
     pub(super) work: u64,
 }
 
@@ -103,7 +105,8 @@ impl Watch {
             self.work += self.window.len() as u64 + before.saturating_sub(left);
             match outcome {
                 Outcome::Found => {
-                    // The positions before this one are permanently refuted, unless their search ran out of steps.
+                    // The positions before this one are permanently refuted, unless their search ran out of
+                    // steps.
                     let mut number_of = 0..;
                     self.positions.retain(|_| number_of.next().is_none_or(|at| at >= number || is_open[at]));
                     // Move the successful position to the front. Only the undecided ones are left before it.
@@ -124,8 +127,8 @@ impl Watch {
         Found::Nothing(states)
     }
 
-    /// Searches from one position. It subtracts its steps from `left`, and adds the states in which a refuted search got stuck to
-    /// `states`.
+    /// Searches from one position. It subtracts its steps from `left`, and adds the states in which a refuted
+    /// search got stuck to `states`.
     fn check_window_from(
         &self,
         position: &Position,
@@ -160,8 +163,8 @@ impl Watch {
         may_matter(&self.object, &self.window, &self.positions, to)
     }
 
-    /// Checks the window by the polynomial path for containers, if there is one. The content of the position is put in by extra operations
-    /// before it.
+    /// Checks the window by the polynomial path for containers, if there is one. The content of the position
+    /// is put in by extra operations before it.
     fn check_by_fast_path(&self, position: &Position) -> Option<bool> {
         let content = self.object.ops_to_rebuild(&position.state)?;
         let before = content.len() as u64;
@@ -225,8 +228,9 @@ impl Watch {
         self.cut_threshold = SHORT;
     }
 
-    /// Returns the call with the fewest open operations that is neither very early nor late, and not after `limit`. Fewer open operations
-    /// mean fewer possible positions. An append that no read has shown multiplies them by the abandoned writes, so it is avoided first.
+    /// Returns the call with the fewest open operations that is neither very early nor late, and not after
+    /// `limit`. Fewer open operations mean fewer possible positions. An append that no read has shown
+    /// multiplies them by the abandoned writes, so it is avoided first.
     fn quietest(&self, limit: u64) -> u64 {
         // An abandoned operation may have been called long ago.
         let calls = self.window.iter().filter(|entry| !matches!(entry.end, End::GivenUp));
@@ -308,7 +312,8 @@ pub(super) struct Task {
 }
 
 impl Task {
-    /// Returns the operations that were called before `until`. Of those without a response, only the ones in `unanswered`.
+    /// Returns the operations that were called before `until`. Of those without a response, only the ones in
+    /// `unanswered`.
     pub(super) fn new(window: &[Entry], position: &Position, (until, unanswered): (u64, &[u64])) -> Self {
         let mut numbers = FastMap::<(&Op, Option<&Output>), u32>::default();
         let mut task = Task { intervals: Vec::new(), classes: Vec::new(), calls: Vec::new() };

@@ -7,8 +7,9 @@ pub(crate) fn block(size: usize) -> usize {
 
 /// Returns the size of a hash table that has `len` entries of `size` bytes, and room for `capacity`.
 ///
-/// Each bucket has a control byte, and an eighth of the buckets stays empty. A full table is copied into one of twice its size, and both
-/// exist for that time. So a table that is almost full counts three times, and a search stops before it grows beyond its bound.
+/// Each bucket has a control byte, and an eighth of the buckets stays empty. A full table is copied into one
+/// of twice its size, and both exist for that time. So a table that is almost full counts three times, and a
+/// search stops before it grows beyond its bound.
 pub(crate) fn table(len: usize, capacity: usize, size: usize) -> usize {
     let bytes = capacity * (size + 1) * 8 / 7;
     if len > capacity - capacity / 16 { 3 * bytes } else { bytes }
@@ -34,7 +35,8 @@ mod tests {
         }
     }
 
-    /// A bound is checked between slices of 1,000 steps. If the estimate jumped within a slice, the memory would be taken already.
+    /// A bound is checked between slices of 1,000 steps. If the estimate jumped within a slice, the memory
+    /// would be taken already.
     #[test]
     fn the_growth_of_a_table_is_counted_before_it_happens() {
         // A table of 2^17 buckets is full at this many entries.

@@ -1,6 +1,7 @@
 //! Sets of slots: one word while at most 64 operations are open at once, as many as needed beyond.
 //!
-//! A *slot* is a small number that the linearizability search lends to an operation between its call and its return.
+//! A *slot* is a small number that the linearizability search lends to an operation between its call and its
+//! return.
 use std::hash::Hash;
 
 pub(crate) trait Mask: Clone + Eq + Hash {

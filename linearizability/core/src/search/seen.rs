@@ -1,8 +1,8 @@
 //! The configurations that a search entered so far.
 //!
-//! This is the memo of the linearizability search. An unanswered operation may take effect at any time after its call, or never. Those
-//! with the same request are interchangeable, and form a *kind*. A visit that used fewer of each kind is *better*, because it has more
-//! choices left. `K` is a bit mask of open operations.
+//! This is the memo of the linearizability search. An unanswered operation may take effect at any time after
+//! its call, or never. Those with the same request are interchangeable, and form a *kind*. A visit that used
+//! fewer of each kind is *better*, because it has more choices left. `K` is a bit mask of open operations.
 use std::collections::hash_map::Entry;
 
 use crate::{
@@ -42,11 +42,11 @@ enum Configurations<K> {
     Alike(FastSet<Configuration<K>>),
     /// Stores with each configuration how many unanswered operations of each kind remain.
     Left { set: FastSet<(Configuration<K>, Box<[u32]>)>, bytes: usize },
-    /// For each, how many operations of each kind without a response took effect on the way. Only the least counts are kept: none has at
-    /// least as many of every kind as another.
+    /// For each, how many operations of each kind without a response took effect on the way. Only the least
+    /// counts are kept: none has at least as many of every kind as another.
     Fewest { counts: FastMap<Configuration<K>, Vec<Box<[u32]>>>, bytes: usize },
-    /// For each, the sets of operations without a response that took effect on the way: the first set, and the others. None is within
-    /// another.
+    /// For each, the sets of operations without a response that took effect on the way: the first set, and
+    /// the others. None is within another.
     Within { sets: FastMap<Configuration<K>, (u64, Vec<u64>)>, bytes: usize },
 }
 

@@ -1,9 +1,9 @@
 //! The order in which a search tries candidates, and the cases that its early stages skip.
 //!
-//! The search for a linearization may let each unanswered operation take effect or not, which is exponential. So it runs in *stages*:
-//! cheap approximations first, and the exact search only if they do not decide. A *configuration* is a node of the search, and `Memory`
-//! says what the memo records about unanswered operations: nothing (`Alike`), those that remain (`Left`), or the minimal sets used
-//! (`Fewest`).
+//! The search for a linearization may let each unanswered operation take effect or not, which is exponential.
+//! So it runs in *stages*: cheap approximations first, and the exact search only if they do not decide. A
+//! *configuration* is a node of the search, and `Memory` says what the memo records about unanswered
+//! operations: nothing (`Alike`), those that remain (`Left`), or the minimal sets used (`Fewest`).
 use crate::search::seen::Memory;
 
 /// Which candidate is tried first. No sequence is best for all histories.
@@ -11,28 +11,32 @@ use crate::search::seen::Memory;
 pub(crate) enum Sequence {
     /// The operation that returned first. One without a response is tried only if no other makes progress.
     EarliestReturn,
-    /// The operation that was called first, answered or not: most operations take effect soon after their calls.
+    /// The operation that was called first, answered or not: most operations take effect soon after their
+    /// calls.
     EarliestCall,
-    /// Like `EarliestReturn`, but nothing is left out at first. A search that continues after it found an order reaches every state in
-    /// which the object can be at the end.
+    /// Like `EarliestReturn`, but nothing is left out at first. A search that continues after it found an
+    /// order reaches every state in which the object can be at the end.
     Exhaustive,
 }
 
 /// The policy of a search for unanswered operations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Stage {
-    /// At most this many of them one after the other, and a configuration is not entered again with fewer of them used.
+    /// At most this many of them one after the other, and a configuration is not entered again with fewer of
+    /// them used.
     InARow(u32),
-    /// Each of them may take effect any number of times. The stage is given up if that keeps creating new states.
+    /// Each of them may take effect any number of times. The stage is given up if that keeps creating new
+    /// states.
     Unlimited,
-    /// Tries everything, in call order. An operation may be used up where it changes nothing, such as a transfer without funds. So few
-    /// remain at any time, and the memo stores those.
+    /// Tries everything, in call order. An operation may be used up where it changes nothing, such as a
+    /// transfer without funds. So few remain at any time, and the memo stores those.
     InTurn,
     /// Tries everything, but no configuration is entered again with more of them used.
     Everything,
 }
 
-/// Returns whether the unanswered operations are few enough for the search to try all their subsets from the start.
+/// Returns whether the unanswered operations are few enough for the search to try all their subsets from the
+/// start.
 pub(crate) fn are_few(unanswered: usize) -> bool {
     unanswered <= 20
 }
@@ -76,7 +80,8 @@ impl Stages {
         Stages { current: Stage::Everything, left, is_held_back: true, most_states: usize::MAX }
     }
 
-    /// Moves to the next stage, if the current one left anything out. The model has reached this many `states`.
+    /// Moves to the next stage, if the current one left anything out. The model has reached this many
+    /// `states`.
     pub(super) fn advance(&mut self, states: usize) -> Option<Stage> {
         let (&current, left) = self.left.split_first().filter(|_| self.is_held_back)?;
         // Repeating an increment or an append creates states without end, so this stage needs a cap.

@@ -1,7 +1,8 @@
 //! Sets up searches. The type of the model ends in [`Transitions`], so all of this is compiled once.
 //!
-//! A search looks for a linearization of one object. A `Sequence` says which candidate operation it tries first. `slot_count` is the
-//! largest number of answered operations that are open at once, and `kinds.operations()` counts the unanswered ones.
+//! A search looks for a linearization of one object. A `Sequence` says which candidate operation it tries
+//! first. `slot_count` is the largest number of answered operations that are open at once, and
+//! `kinds.operations()` counts the unanswered ones.
 use super::{
     Search, Sequence,
     later::Later,
@@ -32,9 +33,9 @@ impl<'a> Problem<'a> {
     }
 }
 
-/// Returns the searches to begin with. If every operation has a response, there is only one. Otherwise there are two: with many unanswered
-/// operations, the search by earliest call finds most orders, and the one by earliest return most contradictions; with few, the latter
-/// finds both.
+/// Returns the searches to begin with. If every operation has a response, there is only one. Otherwise there
+/// are two: with many unanswered operations, the search by earliest call finds most orders, and the one by
+/// earliest return most contradictions; with few, the latter finds both.
 pub(crate) fn searches<'a>(problem: impl Fn() -> Problem<'a> + Send + 'a) -> Vec<Box<dyn AnySearch + 'a>> {
     let first = problem();
     let (first_sequence, second_sequence) = match first.window.kinds.operations() {

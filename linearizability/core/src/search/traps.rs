@@ -1,8 +1,9 @@
-//! Plants two reductions that look sound and are not. The tests' histories must expose them, or the tests would not catch the same mistake
-//! in the real search.
+//! Plants two reductions that look sound and are not. The tests' histories must expose them, or the tests
+//! would not catch the same mistake in the real search.
 //!
-//! `Eager` says which operations the search linearizes without branching; only read-only ones are safe. `Representative` says which of
-//! several equal open operations it tries; only the one that returns first is safe. `Exhausted` means that it found no linearization.
+//! `Eager` says which operations the search linearizes without branching; only read-only ones are safe.
+//! `Representative` says which of several equal open operations it tries; only the one that returns first is
+//! safe. `Exhausted` means that it found no linearization.
 use crate::{
     Call, DataType, History, Op, Operation, Output,
     generate::{Random, Workload, operations},
@@ -49,13 +50,15 @@ fn a_search_that_is_eager_about_whatever_changes_nothing_here_is_caught() {
     assert!(false_rejections(4, 300, Eager::UnchangedHere, Representative::EarliestReturn) > 0);
 }
 
-/// Of two equal operations, the one that was called first may be the only one that can still take effect later.
+/// Of two equal operations, the one that was called first may be the only one that can still take effect
+/// later.
 #[test]
 fn a_search_that_prefers_the_earliest_call_is_caught() {
     assert!(false_rejections(10, 200, Eager::Reads, Representative::EarliestCall) > 0);
 }
 
-/// The first search to end decides, so each must agree with the plain algorithm, even with lost or wrong responses.
+/// The first search to end decides, so each must agree with the plain algorithm, even with lost or wrong
+/// responses.
 #[test]
 fn no_sequence_knows_better() {
     let mut found = 0;
@@ -78,7 +81,8 @@ fn no_sequence_knows_better() {
         };
         let calls = Vec::from_iter((0..).zip(operations.clone()).map(call));
         let expected = wgl::linearize(&KeyValue::default(), &calls).expect("each client calls once");
-        // Unanswered writes after the last response change no verdict, but this many make the search go through its stages.
+        // Unanswered writes after the last response change no verdict, but this many make the search go
+        // through its stages.
         let late_write = |client| Operation::called(client, 1_000_000, Op::Write(0.into()));
         operations.extend((100..125).filter(|_| seed % 2 == 0).map(late_write));
         let history = History::new(operations).expect("only an answer was changed");

@@ -1,9 +1,10 @@
 //! Searches many objects in turns, until all have an order or one is refuted.
 //!
-//! Turns get longer and longer, so that an object that is easily refuted is not kept waiting by a hard one, and the verdict does not
-//! depend on the order of the objects. An object that needs a third turn gets a second search, which tries candidates in another sequence:
-//! no sequence is best for all histories, and the first to come to an end decides. Within a turn objects and searches are spread over the
-//! cores; what one of them does never depends on another, and of two that end in the same turn the first counts.
+//! Turns get longer and longer, so that an object that is easily refuted is not kept waiting by a hard one,
+//! and the verdict does not depend on the order of the objects. An object that needs a third turn gets a
+//! second search, which tries candidates in another sequence: no sequence is best for all histories, and the
+//! first to come to an end decides. Within a turn objects and searches are spread over the cores; what one of
+//! them does never depends on another, and of two that end in the same turn the first counts.
 //!
 //! An *object* is an independent part of a history, such as one key, and its *order* is a linearization.
 use std::{
@@ -32,8 +33,8 @@ pub(crate) trait AnySearch: Send {
     fn furthest(&self) -> Option<u32> {
         self.stuck()
     }
-    /// Returns operations that have no linearization, if the search is exhausted. Returns `None` if they are all those that were called
-    /// before the stuck one returned.
+    /// Returns operations that have no linearization, if the search is exhausted. Returns `None` if they are
+    /// all those that were called before the stuck one returned.
     fn core(&self) -> Option<Vec<u32>> {
         None
     }
@@ -57,17 +58,19 @@ pub(crate) enum Progress<'a, R> {
 pub(crate) enum Decision<R> {
     /// An order for each object.
     Found(Vec<Vec<u32>>),
-    /// This object has no order. If several are refuted in the same turn, it is the one with the lowest number.
+    /// This object has no order. If several are refuted in the same turn, it is the one with the lowest
+    /// number.
     Refuted { object: usize, refutation: R },
-    /// A bound was reached. For each object that is not decided, `stuck` has the operation at which its first search stands, and `furthest`
-    /// the latest operation that any of its searches came to.
+    /// A bound was reached. For each object that is not decided, `stuck` has the operation at which its first
+    /// search stands, and `furthest` the latest operation that any of its searches came to.
     Unknown { why: Why, stuck: Vec<(usize, u32)>, furthest: Vec<(usize, u32)> },
 }
 
 /// The objects to check, with methods to start a search and to explain an exhausted one.
 pub(crate) trait Cases<'a>: Sync {
     type Refutation: Send;
-    /// A head start lets the first of two searches run alone for `STEPS_PER_OPERATION`, which saves work if the model is expensive.
+    /// A head start lets the first of two searches run alone for `STEPS_PER_OPERATION`, which saves work if
+    /// the model is expensive.
     const HAS_HEAD_START: bool = false;
 
     fn count(&self) -> usize;
@@ -83,7 +86,8 @@ pub(crate) trait Cases<'a>: Sync {
 
 /// Steps of the first turn; most objects need no second one.
 const FIRST_TURN: u64 = 5_000;
-/// Only a turn of more steps than this adds a second search, because a shorter one is over before a thread has started.
+/// Only a turn of more steps than this adds a second search, because a shorter one is over before a thread
+/// has started.
 const RIVALS_FROM: u64 = 20_000;
 /// A search that takes up to this many steps for each operation is making progress, and needs no rival.
 const STEPS_PER_OPERATION: u64 = 20;
@@ -122,7 +126,8 @@ impl<'a, C: Cases<'a>> Scheduler<'a, '_, C> {
                 Ok(used) => used,
                 Err(Halt::Bound(why)) => return self.unknown(why),
                 Err(Halt::Refuted(object)) => {
-                    // How far the other objects came in this turn depends on the timing of threads, so the turn counts once, and in full.
+                    // How far the other objects came in this turn depends on the timing of threads, so the
+                    // turn counts once, and in full.
                     *spent = spent.saturating_add(steps);
                     let progress = self.objects.into_iter().nth(object);
                     let progress = progress.and_then(|object| object.into_inner().expect(NOT_POISONED));
@@ -215,7 +220,8 @@ impl<'a, C: Cases<'a>> Scheduler<'a, '_, C> {
         }
     }
 
-    /// Continues the searches of an object. Returns the index and the outcome of the first that came to an end.
+    /// Continues the searches of an object. Returns the index and the outcome of the first that came to an
+    /// end.
     fn compete(
         &self,
         object: usize,
@@ -267,7 +273,8 @@ impl<'a, C: Cases<'a>> Scheduler<'a, '_, C> {
         }
     }
 
-    /// Continues one search for `steps` at most. Returns its outcome, if it ended, and the steps that it took.
+    /// Continues one search for `steps` at most. Returns its outcome, if it ended, and the steps that it
+    /// took.
     fn advance(
         &self,
         object: usize,
@@ -334,7 +341,8 @@ struct Turn<'t> {
 }
 
 impl Turn<'_> {
-    /// Returns whether nothing that this object does can matter any more: an earlier one is refuted, or a bound is reached.
+    /// Returns whether nothing that this object does can matter any more: an earlier one is refuted, or a
+    /// bound is reached.
     fn is_over(&self, object: usize) -> bool {
         match *self.halt.lock().expect(NOT_POISONED) {
             Some(Halt::Refuted(refuted)) => refuted < object,
@@ -343,7 +351,8 @@ impl Turn<'_> {
         }
     }
 
-    /// Records why the turn ends. A refutation wins over a bound, and a lower object over a higher one, whichever thread came first.
+    /// Records why the turn ends. A refutation wins over a bound, and a lower object over a higher one,
+    /// whichever thread came first.
     fn stop(&self, halt: Halt) {
         let mut known = self.halt.lock().expect(NOT_POISONED);
         let is_better = match (&*known, &halt) {

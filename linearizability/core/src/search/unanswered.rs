@@ -1,8 +1,8 @@
 //! Tracks the unanswered operations that can still take effect at one point of a search.
 //!
-//! An unanswered operation may take effect at any time after its call, or never. Those with the same request are interchangeable, and
-//! form a *kind*. The search calls `call` when it passes such a call, and `take` when it linearizes one. `take_back_call` and `put_back`
-//! undo these when it backtracks.
+//! An unanswered operation may take effect at any time after its call, or never. Those with the same request
+//! are interchangeable, and form a *kind*. The search calls `call` when it passes such a call, and `take`
+//! when it linearizes one. `take_back_call` and `put_back` undo these when it backtracks.
 
 /// Counts by kind: see [`Kinds`](super::window::Kinds).
 #[derive(Clone, Debug)]
@@ -88,7 +88,8 @@ impl Unanswered {
         self.used_up > 0
     }
 
-    /// Returns the available kinds, latest first, because operations usually take effect soon after their calls.
+    /// Returns the available kinds, latest first, because operations usually take effect soon after their
+    /// calls.
     pub(crate) fn kinds(&self) -> impl Iterator<Item = u32> {
         let words = self.left.iter().enumerate().rev();
         words.flat_map(|(index, &word)| {

@@ -23,8 +23,8 @@ pub(crate) enum Event {
 /// Operations are numbered as the intervals that the window was made from, which are in call order.
 #[derive(Clone, Debug)]
 pub(crate) struct Window {
-    /// The events in time order. At equal times calls come first, so that touching operations are concurrent. An operation without a
-    /// response has no return event.
+    /// The events in time order. At equal times calls come first, so that touching operations are concurrent.
+    /// An operation without a response has no return event.
     pub(crate) events: Vec<Event>,
     /// The slot of each operation that returned, and the kind of each unanswered one.
     pub(crate) slots: Vec<u32>,
@@ -39,8 +39,9 @@ pub(crate) struct Window {
 
 /// The operations without a response, by their classes.
 ///
-/// They stay open forever, so a slot for each would make the set of open operations as long as the history. Those of one class are
-/// interchangeable: it is enough to count how many of them were called, and how many took effect.
+/// They stay open forever, so a slot for each would make the set of open operations as long as the history.
+/// Those of one class are interchangeable: it is enough to count how many of them were called, and how many
+/// took effect.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Kinds {
     /// The operations of kind `k` begin at `starts[k]`, in call order.
@@ -58,8 +59,8 @@ impl Kinds {
         self.operations.len()
     }
 
-    /// Returns the set of the first operations of each kind, `counts` of them, if it fits a word. As those of a kind take effect in call
-    /// order, one set is within another if it has no more of any kind.
+    /// Returns the set of the first operations of each kind, `counts` of them, if it fits a word. As those of
+    /// a kind take effect in call order, one set is within another if it has no more of any kind.
     pub(crate) fn set(&self, counts: &[u32]) -> u64 {
         let of_kind = |(start, count): (&u32, &u32)| ((1 << count) - 1) << start;
         self.starts.iter().zip(counts).map(of_kind).sum()

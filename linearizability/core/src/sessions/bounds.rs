@@ -1,13 +1,14 @@
 //! The limits of a running check.
 //!
-//! The consistency checks build a precedence *relation* between operations, and store it in tables of vector clocks. Work on these tables
-//! is converted into search steps. Methods return `Some(why)` once the step, time or memory limit is reached; `met(0, 0)` asks without
-//! adding any cost.
+//! The consistency checks build a precedence *relation* between operations, and store it in tables of vector
+//! clocks. Work on these tables is converted into search steps. Methods return `Some(why)` once the step,
+//! time or memory limit is reached; `met(0, 0)` asks without adding any cost.
 use std::cell::Cell;
 
 use crate::{Options, Why};
 
-/// The limits, and the steps spent so far. All parts of a check share the step budget, including those that do not search.
+/// The limits, and the steps spent so far. All parts of a check share the step budget, including those that
+/// do not search.
 pub struct Bounds {
     pub(crate) options: Options,
     /// The most bytes that a relation has held.
@@ -24,7 +25,8 @@ impl Bounds {
         Bounds { options: options.started(), held: Cell::new(0), spent: Cell::new(0) }
     }
 
-    /// Notes that a relation holds this many bytes, and returns the first bound that is reached. A bound that is reached stays reached.
+    /// Notes that a relation holds this many bytes, and returns the first bound that is reached. A bound that
+    /// is reached stays reached.
     pub fn hold(&self, bytes: usize) -> Option<Why> {
         self.held.set(self.held.get().max(bytes));
         self.met(0, 0)
@@ -36,13 +38,15 @@ impl Bounds {
         self.met(0, 0)
     }
 
-    /// Like [`spend`](Bounds::spend), for a table with a row for each event and a column for each client, of numbers of 32 bits.
+    /// Like [`spend`](Bounds::spend), for a table with a row for each event and a column for each client, of
+    /// numbers of 32 bits.
     pub fn spend_table(&self, events: usize, clients: usize) -> Option<Why> {
         let entries = events.saturating_mul(clients);
         self.spend(entries).or_else(|| self.met(0, entries.saturating_mul(4)))
     }
 
-    /// Yields the items of a long loop until a bound is reached. It asks once for every 256 items, because reading the clock takes time.
+    /// Yields the items of a long loop until a bound is reached. It asks once for every 256 items, because
+    /// reading the clock takes time.
     pub(crate) fn in_time<T>(&self, items: impl Iterator<Item = T>) -> impl Iterator<Item = T> {
         let may_go_on = |(count, _): &(usize, T)| count % 256 < 255 || self.met(0, 0).is_none();
         items.enumerate().take_while(may_go_on).map(|(_, item)| item)

@@ -1,8 +1,9 @@
 //! Represents the predecessors of each event in a relation as vector clocks.
 //!
-//! An *event* is an operation that certainly took effect, and its `place` is its index among its client's events. `Facts` lists the
-//! events, with the write that each read saw. The relation says which events must precede which. Its node `facts.len()` is the
-//! *beginning*, which stands for the initial state. A `Proof` shows that no order exists.
+//! An *event* is an operation that certainly took effect, and its `place` is its index among its client's
+//! events. `Facts` lists the events, with the write that each read saw. The relation says which events must
+//! precede which. Its node `facts.len()` is the *beginning*, which stands for the initial state. A `Proof`
+//! shows that no order exists.
 use super::{
     contradiction::Proof,
     facts::{Facts, Source},
@@ -26,7 +27,8 @@ pub struct Clocks {
 }
 
 impl Clocks {
-    /// `order` respects the relation. If a bound is reached meanwhile, the counts are too low, and the caller must not rely on them.
+    /// `order` respects the relation. If a bound is reached meanwhile, the counts are too low, and the caller
+    /// must not rely on them.
     pub fn new(relation: &Relation<'_>, order: &[u32]) -> Self {
         let clients = relation.facts.clients();
         let mut clocks = Clocks { clients, counts: vec![0; relation.facts.events.len() * clients] };

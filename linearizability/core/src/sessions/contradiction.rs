@@ -1,12 +1,12 @@
 //! Reduces a cycle to a few operations, and a sentence that says why they contradict each other.
 //!
-//! An operation may be removed together with all operations that read its value. Each remaining read keeps its write, and no further write
-//! has to be visible to it. So the cut cannot create a violation.
+//! An operation may be removed together with all operations that read its value. Each remaining read keeps
+//! its write, and no further write has to be visible to it. So the cut cannot create a violation.
 //!
-//! The cycle lies in the relation of which events (operations that took effect) must precede which. Its *beginning* stands for the
-//! initial state. A `Demand` is an edge that a read forces: by `Visible` or `Missed`, a write that precedes the read must precede the
-//! write that was read; by `Overwritten`, the read must precede a later write. `bounds.met(0, 0)` returns the limit that is already
-//! reached, if any.
+//! The cycle lies in the relation of which events (operations that took effect) must precede which. Its
+//! *beginning* stands for the initial state. A `Demand` is an edge that a read forces: by `Visible` or
+//! `Missed`, a write that precedes the read must precede the write that was read; by `Overwritten`, the read
+//! must precede a later write. `bounds.met(0, 0)` returns the limit that is already reached, if any.
 use std::collections::BTreeSet;
 
 use super::{
@@ -122,8 +122,8 @@ fn with_what_they_need(relation: &Relation<'_>, mut events: BTreeSet<u32>) -> BT
     events
 }
 
-/// Turns a proof into a verdict about as few events as possible; `refute` finds a proof for fewer events, if there is one. The verdict is
-/// `Unknown` if a bound is reached before that is done.
+/// Turns a proof into a verdict about as few events as possible; `refute` finds a proof for fewer events, if
+/// there is one. The verdict is `Unknown` if a bound is reached before that is done.
 pub fn contradiction(
     history: &History,
     facts: &Facts,

@@ -1,7 +1,8 @@
-//! Extracts the certain facts from a history of registers: the writer of each value, and the write that each read saw.
+//! Extracts the certain facts from a history of registers: the writer of each value, and the write that each
+//! read saw.
 //!
-//! An event's *place* is its index among its client's events. An operation's `class` holds its function, its interned arguments and its
-//! answer. A `Symbol` is an interned value.
+//! An event's *place* is its index among its client's events. An operation's `class` holds its function, its
+//! interned arguments and its answer. A `Symbol` is an interned value.
 use super::order::{Time, in_session_order};
 use crate::{
     History,
@@ -126,8 +127,8 @@ impl Facts {
         readers
     }
 
-    /// Returns the facts about these events alone, given in ascending order. Reads whose write is missing are left out, and so are events
-    /// without a response that no other event shows to have taken effect.
+    /// Returns the facts about these events alone, given in ascending order. Reads whose write is missing are
+    /// left out, and so are events without a response that no other event shows to have taken effect.
     pub(crate) fn only(&self, kept: &[u32]) -> Facts {
         let mut is_kept = vec![false; self.events.len()];
         kept.iter().for_each(|&event| is_kept[event as usize] = true);
@@ -165,8 +166,8 @@ impl Facts {
         Facts::new(events.collect(), self.time)
     }
 
-    /// Returns, for each event, the first event of each other client that was called after it returned, unless that follows from the next
-    /// event of its own client. Empty if real time does not count.
+    /// Returns, for each event, the first event of each other client that was called after it returned,
+    /// unless that follows from the next event of its own client. Empty if real time does not count.
     pub(crate) fn later_in_time(&self) -> Vec<Vec<u32>> {
         if self.time == Time::Ignored {
             return Vec::new();
@@ -297,7 +298,8 @@ impl<'a> FactsBuilder<'a> {
         FactsBuilder { packed, order, writers, joint, unclear: None }
     }
 
-    /// Returns the source of the value that `number` read, or why that is unclear. A writer has its number in the history here.
+    /// Returns the source of the value that `number` read, or why that is unclear. A writer has its number in
+    /// the history here.
     fn source(&self, number: u32, value: Symbol) -> Result<Source, Unclear> {
         let key = self.packed[number as usize].key.0;
         if let Some(&why) = self.joint.get(&key) {

@@ -4,8 +4,8 @@ use crate::{
     verify::{gives_the_answers, is_complete},
 };
 
-/// Checks that `order` explains all responses and respects the order of each client. It takes linear time, and shares no code with the
-/// search but the model.
+/// Checks that `order` explains all responses and respects the order of each client. It takes linear time,
+/// and shares no code with the search but the model.
 pub fn verify_sequential(history: &History, order: &[usize]) -> Result<(), OrderError> {
     is_complete(history, order)?;
     keeps_sessions(history, order)?;
@@ -41,8 +41,8 @@ pub(crate) fn in_session_order(history: &History) -> Vec<u32> {
     order
 }
 
-/// Returns a sort key that puts the operations of one client in order. Of two operations at the same moment the first in the file was
-/// first, but one without a response is its client's last.
+/// Returns a sort key that puts the operations of one client in order. Of two operations at the same moment
+/// the first in the file was first, but one without a response is its client's last.
 fn session_key(history: &History, number: u32) -> (u64, u64, bool, u32) {
     let packed = &history.packed()[number as usize];
     (packed.call, packed.returned, packed.is_open(), number)

@@ -1,10 +1,11 @@
 //! The precedence relation: session order, reads-from, real time if it counts, and what is derived from them.
 //!
-//! A node is an event, or the beginning, which comes before all of them. There is an order that respects the whole relation if and only if
-//! it has no cycle.
+//! A node is an event, or the beginning, which comes before all of them. There is an order that respects the
+//! whole relation if and only if it has no cycle.
 //!
-//! An *event* is an operation that certainly took effect; `Facts` lists them, with the write that each read saw. Derived pairs are
-//! numbered as they are added, so a bound `known` selects the relation as it was at an earlier point.
+//! An *event* is an operation that certainly took effect; `Facts` lists them, with the write that each read
+//! saw. Derived pairs are numbered as they are added, so a bound `known` selects the relation as it was at an
+//! earlier point.
 use std::collections::VecDeque;
 
 use super::{
@@ -16,7 +17,8 @@ pub struct Relation<'f> {
     pub facts: &'f Facts,
     pub bounds: &'f Bounds,
     readers: Vec<Vec<u32>>,
-    /// For each event, the first events of other clients that were called after it returned; empty if real time does not count.
+    /// For each event, the first events of other clients that were called after it returned; empty if real
+    /// time does not count.
     later: Vec<Vec<u32>>,
     pub derived: Vec<Derived>,
     /// For each node the numbers of the derived pairs that begin there.
@@ -38,10 +40,11 @@ pub struct Derived {
 pub enum Rule {
     /// The reader reads `to`, and `from` must be visible to it.
     Visible,
-    /// The reader reads `to`, and the first `known` derived pairs, with the given relation, put `from` before the reader.
+    /// The reader reads `to`, and the first `known` derived pairs, with the given relation, put `from` before
+    /// the reader.
     Missed { known: u32 },
-    /// `from` is the reader, and `to` writes the same key. The first `known` derived pairs, with the given relation, put `to`
-    /// behind the write that was read.
+    /// `from` is the reader, and `to` writes the same key. The first `known` derived pairs, with the given
+    /// relation, put `to` behind the write that was read.
     Overwritten { known: u32 },
 }
 
@@ -123,7 +126,8 @@ impl<'f> Relation<'f> {
         self.derived.len() as u32
     }
 
-    /// Returns all events in an order that respects the relation, or the nodes that are on a cycle or behind one.
+    /// Returns all events in an order that respects the relation, or the nodes that are on a cycle or behind
+    /// one.
     pub(crate) fn order(&self) -> Result<Vec<u32>, Vec<u32>> {
         let nodes = self.facts.events.len() + 1;
         let mut waits_for = vec![0_u32; nodes];
@@ -167,7 +171,8 @@ impl<'f> Relation<'f> {
         Err(cycles.min_by_key(Vec::len).expect("a component has cycles"))
     }
 
-    /// Marks the nodes of one strongly connected component. Each node that is `left` must follow another one of them.
+    /// Marks the nodes of one strongly connected component. Each node that is `left` must follow another one
+    /// of them.
     fn one_component(&self, left: &[u32]) -> Vec<bool> {
         let nodes = self.facts.events.len() + 1;
         let mut is_left = vec![false; nodes];
@@ -207,7 +212,8 @@ impl<'f> Relation<'f> {
         // Each node has two indices: reached in session order, and reached otherwise.
         let index_of = |node: u32, link: Link| node as usize * 2 + usize::from(link == Link::Session);
         let mut visits = vec![Visit { cost: u32::MAX, before: START, step: None }; self.outgoing.len() * 2];
-        // This is a 0-1 breadth-first search. An entry is (cost, index, node, link by which the node was reached).
+        // This is a 0-1 breadth-first search. An entry is (cost, index, node, link by which the node was
+        // reached).
         let mut queue = VecDeque::from([(0, START, from, Link::Beginning)]);
         while let Some((cost, current, node, link)) = queue.pop_front() {
             if current != START && cost > visits[current].cost {

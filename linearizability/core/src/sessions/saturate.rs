@@ -1,12 +1,13 @@
 //! Derives the constraints on every sequential order that are cheap to find.
 //!
-//! If `r` reads key `x` from `w`, then no other write `v` of `x` comes between them: if `v` comes before `r`, it comes before `w`; if it
-//! comes after `w`, it comes after `r`. This is applied until nothing new follows (Gibbons & Korach 1997; Biswas & Enea 2019, §5). A cycle
-//! refutes the history. The absence of one proves nothing, because the problem is NP-complete, but the relation leaves a search little to
-//! choose.
+//! If `r` reads key `x` from `w`, then no other write `v` of `x` comes between them: if `v` comes before `r`,
+//! it comes before `w`; if it comes after `w`, it comes after `r`. This is applied until nothing new follows
+//! (Gibbons & Korach 1997; Biswas & Enea 2019, §5). A cycle refutes the history. The absence of one proves
+//! nothing, because the problem is NP-complete, but the relation leaves a search little to choose.
 //!
-//! An *event* is an operation that certainly took effect, and its `place` is its index among its client's events. `Facts` lists the
-//! events, with the write that each read saw. `bounds.met(0, 0)` returns the limit that is already reached, if any.
+//! An *event* is an operation that certainly took effect, and its `place` is its index among its client's
+//! events. `Facts` lists the events, with the write that each read saw. `bounds.met(0, 0)` returns the limit
+//! that is already reached, if any.
 use super::{
     bounds::Bounds,
     clocks::{Clocks, causal_order, two_rows},
@@ -26,8 +27,8 @@ pub(super) struct Constraints<'a> {
     pub(super) saturated: &'a Saturated,
 }
 
-/// This order says which events must come before (`clocks`) and after (`first`) each event. `ranks` is each event's number of predecessors
-/// minus its number of successors, so sorting by it gives a topological order.
+/// This order says which events must come before (`clocks`) and after (`first`) each event. `ranks` is each
+/// event's number of predecessors minus its number of successors, so sorting by it gives a topological order.
 pub(super) struct Saturated {
     pub(super) clocks: Clocks,
     pub(super) first: FirstAfter,
@@ -47,7 +48,8 @@ impl Stop {
     }
 }
 
-/// Derives what must come before each event. Each round is paid for before it begins, so a round that is too large is never begun.
+/// Derives what must come before each event. Each round is paid for before it begins, so a round that is too
+/// large is never begun.
 pub(super) fn saturate(facts: &Facts, bounds: &Bounds) -> Result<Saturated, Stop> {
     let within = |met: Option<Why>| met.map_or(Ok(()), |why| Err(Stop::Bound(why)));
     let mut relation = Relation::new(facts, bounds);
@@ -55,7 +57,8 @@ pub(super) fn saturate(facts: &Facts, bounds: &Bounds) -> Result<Saturated, Stop
     let mut rounds = 0;
     let (clocks, first) = loop {
         let before = relation.known();
-        // A round joins two rows for each event and each derived pair, and a row has an entry for each client.
+        // A round joins two rows for each event and each derived pair, and a row has an entry for each
+        // client.
         within(bounds.spend((4 * facts.events.len() + before as usize).saturating_mul(facts.clients())))?;
         let clocks = Clocks::new(&relation, &order);
         within(bounds.met(0, 0))?;

@@ -1,15 +1,17 @@
-//! Checks sequential consistency: one order of all operations on all objects that respects each client's order.
+//! Checks sequential consistency: one order of all operations on all objects that respects each client's
+//! order.
 //!
-//! It is not local: two objects may each have an order, and together none (the store buffer of every textbook). So
-//! all objects that share clients are searched together. In order of cost:
+//! It is not local: two objects may each have an order, and together none (the store buffer of every
+//! textbook). So all objects that share clients are searched together. In order of cost:
 //!
 //! 1. where each read's write is known, `saturate` refutes most of what can be refuted;
 //! 2. there, an `Ordering` of the writes decides the rest;
 //! 3. elsewhere, a `Search` over the clients' positions decides. Both respect the bounds.
 //!
-//! `Facts` say which write each read of a register saw; `unclear` is set if that is ambiguous somewhere. With `Time::Kept` the order must
-//! also respect real time. `near` is an order to try first, or empty. A *part* is a group of clients and objects that shares none with
-//! the rest. `bounds.met(0, 0)` returns the limit that is already reached, if any.
+//! `Facts` say which write each read of a register saw; `unclear` is set if that is ambiguous somewhere. With
+//! `Time::Kept` the order must also respect real time. `near` is an order to try first, or empty. A *part* is
+//! a group of clients and objects that shares none with the rest. `bounds.met(0, 0)` returns the limit that
+//! is already reached, if any.
 use super::{
     Judgement,
     bounds::Bounds,
@@ -54,8 +56,8 @@ fn wrong_total(history: &History) -> Option<Judgement> {
     Some(Judgement::violated(reason, wrong.witness.into_iter().chain([wrong.read]).collect()))
 }
 
-/// Searches for a linearization that respects each client's order, even where the timestamps do not show it. The search starts near an
-/// order that respects only real time.
+/// Searches for a linearization that respects each client's order, even where the timestamps do not show it.
+/// The search starts near an order that respects only real time.
 pub(crate) fn judge_in_time(history: &History, near: &[usize], options: &Options) -> Judgement {
     let facts = facts::of(history, Time::Kept);
     judge_with(history, facts.as_ref(), Time::Kept, near, &Bounds::new(options))
@@ -142,7 +144,8 @@ pub(crate) struct CustomOp {
     pub(crate) class: u32,
 }
 
-/// Returns an order of these operations that respects real time and the order of each client, or the bound that was reached.
+/// Returns an order of these operations that respects real time and the order of each client, or the bound
+/// that was reached.
 pub(crate) fn search_in_time<'a>(
     operations: &[CustomOp],
     near: &[usize],
@@ -191,7 +194,8 @@ fn search_parts<'a>(
         steps += search.steps();
         orders.push(search.order());
     }
-    // `merged` maps each order's local indices to the history. These orders need no mapping, so it gets the identity.
+    // `merged` maps each order's local indices to the history. These orders need no mapping, so it gets the
+    // identity.
     let numbers = layout.clients.iter().flatten().map(|call| call.number + 1);
     let all = (0..numbers.max().unwrap_or(0)).collect::<Vec<u32>>();
     Decision::Order(objects::merged(&vec![&all[..]; orders.len()], &orders, call))

@@ -2,11 +2,13 @@
 //!
 //! An element of a set is a lock with one owner: `add` acquires it, and `remove` releases it.
 //!
-//! Operations without a response take effect only right before an answered one that needs them, and only as many as it needs. That loses no
-//! order: every change of the holder passes through the free lock, so any further unanswered operations can take effect later.
+//! Operations without a response take effect only right before an answered one that needs them, and only as
+//! many as it needs. That loses no order: every change of the holder passes through the free lock, so any
+//! further unanswered operations can take effect later.
 //!
-//! A *configuration* is one possible state of the lock, with the operations that are linearized so far. The *frontier* is the set of all
-//! possible ones at an event. A *fence* is an increasing fencing token. An open operation is named by its index in `Calls::open`.
+//! A *configuration* is one possible state of the lock, with the operations that are linearized so far. The
+//! *frontier* is the set of all possible ones at an event. A *fence* is an increasing fencing token. An open
+//! operation is named by its index in `Calls::open`.
 use std::sync::Arc;
 
 /// The effect or observation of an answered operation on a lock. Owners are numbered from 0.
@@ -17,7 +19,8 @@ pub(super) enum Action {
     /// Takes a lock that is free, or the owner's already.
     Reenter(u32),
     Release(u32),
-    /// Leaves the lock held, or free, whatever it was: an `add` or a `remove` that does not say whether it changed anything.
+    /// Leaves the lock held, or free, whatever it was: an `add` or a `remove` that does not say whether it
+    /// changed anything.
     Force(bool),
     /// Finds the lock held, but not by the named owner.
     Held {
@@ -61,14 +64,16 @@ impl Configuration {
             && self.used.iter().zip(&*other.used).all(|(mine, theirs)| mine <= theirs)
     }
 
-    /// Returns whether the two differ only in what they have used up: operations without a response, and fences. Each unanswered
-    /// acquisition raises the fence, so configurations that had to have equal fences would hardly ever be merged.
+    /// Returns whether the two differ only in what they have used up: operations without a response, and
+    /// fences. Each unanswered acquisition raises the fence, so configurations that had to have equal fences
+    /// would hardly ever be merged.
     fn is_like(&self, other: &Self) -> bool {
         self.done == other.done && self.state.holder == other.state.holder
     }
 }
 
-/// Numbers the acquisitions of an owner, or with `acquires` false its releases. Unanswered operations of one kind are interchangeable.
+/// Numbers the acquisitions of an owner, or with `acquires` false its releases. Unanswered operations of one
+/// kind are interchangeable.
 fn kind(owner: u32, acquires: bool) -> usize {
     2 * owner as usize + usize::from(acquires)
 }
@@ -146,7 +151,8 @@ impl Trails {
     }
 }
 
-/// The policy for configurations that differ only in their fences, and in the operations without a response that they used.
+/// The policy for configurations that differ only in their fences, and in the operations without a response
+/// that they used.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Keep {
     /// At most this many, those that used the fewest. An order that is found is valid.
@@ -180,7 +186,8 @@ impl Stepper {
         frontier.iter_mut().for_each(|at| self.read_eagerly(at, calls, calls.open.len() - 1));
     }
 
-    /// Processes the return of the open operation at this index. Returns `None` if there are too many configurations.
+    /// Processes the return of the open operation at this index. Returns `None` if there are too many
+    /// configurations.
     pub(super) fn returned(
         &mut self,
         frontier: &mut Vec<Configuration>,
@@ -191,7 +198,8 @@ impl Stepper {
         let mut waiting = frontier.extract_if(.., |at| !is_done(at, index)).collect::<Vec<_>>();
         let mut next = Vec::new();
         let mut expanded = 0;
-        // Those with the fewest operations come first, so all paths to a configuration are merged before it is expanded.
+        // Those with the fewest operations come first, so all paths to a configuration are merged before it
+        // is expanded.
         while let Some(first) = (0..waiting.len()).min_by_key(|&number| waiting[number].done.count_ones()) {
             let from = waiting.swap_remove(first);
             let left = || calls.open.iter().enumerate().filter(|(index, _)| !is_done(&from, *index));
@@ -233,13 +241,15 @@ impl Stepper {
             self.read_eagerly(&mut at, calls, 0);
             next.push(at);
         } else if let Some((holder, times)) = at.state.holder {
-            // The action is impossible while this holder has the lock, so let its unanswered releases free the lock first.
+            // The action is impossible while this holder has the lock, so let its unanswered releases free
+            // the lock first.
             if let Some(mut free) = self.with_unanswered(&at, calls, kind(holder, false), times) {
                 free.state.holder = None;
                 self.linearize(free, calls, index, next);
             }
         } else {
-            // The action is impossible on the free lock, so try an unanswered acquisition by each owner first.
+            // The action is impossible on the free lock, so try an unanswered acquisition by each owner
+            // first.
             for owner in 0..calls.unanswered.len() as u32 / 2 {
                 let state = self.acquired(at.state, owner);
                 if self.step(state, action).is_some()
@@ -251,7 +261,8 @@ impl Stepper {
         }
     }
 
-    /// Uses up `count` operations without a response, if this many of that kind are left. The caller changes the state.
+    /// Uses up `count` operations without a response, if this many of that kind are left. The caller changes
+    /// the state.
     fn with_unanswered(
         &mut self,
         at: &Configuration,
@@ -302,7 +313,8 @@ impl Stepper {
         }
     }
 
-    /// Adds a configuration unless a known one subsumes it. Among those that are alike, `keep` decides which stay.
+    /// Adds a configuration unless a known one subsumes it. Among those that are alike, `keep` decides which
+    /// stay.
     fn insert(&mut self, known: &mut Vec<Configuration>, new: Configuration) {
         self.steps += 1 + known.len() as u64 / 32;
         if known.iter().any(|old| old.subsumes(&new)) {

@@ -1,12 +1,14 @@
 //! Checks locks by a sweep over the events with a [frontier](super::frontier).
 //!
-//! The choices of unanswered operations multiply. So the first sweep keeps only the cheapest path to each configuration, which finds most
-//! orders. If it fails, the second sweep counts an unanswered operation as used only if all paths have used it. That over-approximates, so
-//! its refutation is valid, and it refutes most other histories. The remaining histories get sweeps that keep more and more paths.
+//! The choices of unanswered operations multiply. So the first sweep keeps only the cheapest path to each
+//! configuration, which finds most orders. If it fails, the second sweep counts an unanswered operation as
+//! used only if all paths have used it. That over-approximates, so its refutation is valid, and it refutes
+//! most other histories. The remaining histories get sweeps that keep more and more paths.
 //!
-//! An *event* is a call or a return. A *configuration* is a possible state with the operations that are linearized so far, and the
-//! *frontier* is the set of them. `Stepper` advances a frontier, and its `trails` record the order behind each configuration. A *fence*
-//! is a fencing token, which must increase with each acquisition.
+//! An *event* is a call or a return. A *configuration* is a possible state with the operations that are
+//! linearized so far, and the *frontier* is the set of them. `Stepper` advances a frontier, and its `trails`
+//! record the order behind each configuration. A *fence* is a fencing token, which must increase with each
+//! acquisition.
 use std::collections::BTreeSet;
 
 use super::{
@@ -101,7 +103,8 @@ impl<'a> Sweep<'a> {
         Some(())
     }
 
-    /// Returns the first acquisition whose fence was given before, or is below one that had been given when it was called.
+    /// Returns the first acquisition whose fence was given before, or is below one that had been given when
+    /// it was called.
     fn wrong_fence(&self) -> Option<u32> {
         let mut given = BTreeSet::new();
         let mut too_low = BTreeSet::new();

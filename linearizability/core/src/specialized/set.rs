@@ -1,13 +1,15 @@
-//! Checks sets that are read as a whole, by a sweep over the events with a [frontier](super::frontier) for each element.
+//! Checks sets that are read as a whole, by a sweep over the events with a [frontier](super::frontier) for
+//! each element.
 //!
-//! Only the reads of the whole set connect the elements. Once each of these reads has its moment, every element can be checked by itself.
-//! So the sweep branches only over these moments. A branch that another one subsumes is dropped, and soon after a read has returned there
-//! is one branch again.
+//! Only the reads of the whole set connect the elements. Once each of these reads has its moment, every
+//! element can be checked by itself. So the sweep branches only over these moments. A branch that another one
+//! subsumes is dropped, and soon after a read has returned there is one branch again.
 //!
-//! An *event* is a call or a return. A *configuration* is a possible state with the operations that are linearized so far, and the
-//! *frontier* is the set of them. `Stepper` advances a frontier, and its `trails` record the order behind each configuration. Each
-//! element is modelled as a lock with the one owner 0, which is held while the element is present. `trails.now` is (event, rank within
-//! it), by which the elements' orders are merged at the end.
+//! An *event* is a call or a return. A *configuration* is a possible state with the operations that are
+//! linearized so far, and the *frontier* is the set of them. `Stepper` advances a frontier, and its `trails`
+//! record the order behind each configuration. Each element is modelled as a lock with the one owner 0, which
+//! is held while the element is present. `trails.now` is (event, rank within it), by which the elements'
+//! orders are merged at the end.
 use std::collections::BTreeMap;
 
 use super::{
@@ -100,7 +102,8 @@ impl<'a> Sweep<'a> {
             elements,
             reads: Vec::new(),
             branches: vec![Branch::default()],
-            // Keep every configuration, so that the sweep is exact. `false` says that these locks have no fencing tokens.
+            // Keep every configuration, so that the sweep is exact. `false` says that these locks have no
+            // fencing tokens.
             stepper: Stepper::new(Keep::Cheapest(usize::MAX), false),
             furthest: 0,
         }
@@ -145,7 +148,8 @@ impl<'a> Sweep<'a> {
 
     fn answer(&mut self, operation: u32) -> Option<()> {
         self.furthest = operation;
-        // If no call came since the last return, a read that can take effect now could take effect then, and has its branch already.
+        // If no call came since the last return, a read that can take effect now could take effect then, and
+        // has its branch already.
         if matches!(self.events[self.event - 1], Event::Call(_)) {
             self.branch()?;
         }
@@ -180,7 +184,8 @@ impl<'a> Sweep<'a> {
         Some(())
     }
 
-    /// Adds the branch in which the read at this index follows branch `from` now, if that is possible and new.
+    /// Adds the branch in which the read at this index follows branch `from` now, if that is possible and
+    /// new.
     fn read(&mut self, from: usize, index: usize) -> Option<()> {
         let Read { operation, found: Some(ref found) } = self.reads[index] else { return Some(()) };
         let mut branch = self.branches[from].clone();

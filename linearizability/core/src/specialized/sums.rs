@@ -1,17 +1,18 @@
 //! Checks counters and banks by a search from read to read. A counter is a bank with one account.
 //!
-//! A read reveals the whole state, and changes commute. So between two reads it matters *which* changes took effect, and hardly in which
-//! order: they must add up to the difference of the reads. That is a subset sum, which makes these types NP-complete, but a small one while
-//! few operations are open or unanswered.
+//! A read reveals the whole state, and changes commute. So between two reads it matters *which* changes took
+//! effect, and hardly in which order: they must add up to the difference of the reads. That is a subset sum,
+//! which makes these types NP-complete, but a small one while few operations are open or unanswered.
 //!
-//! [`ledger`] has the operations as sums, [`walk`] searches and defines the terms, [`subset`] finds the changes, and [`cut`] puts them in
-//! order.
+//! [`ledger`] has the operations as sums, [`walk`] searches and defines the terms, [`subset`] finds the
+//! changes, and [`cut`] puts them in order.
 //!
-//! To refute a history, a walk has to try all of its past. So when the walk stalls, the last operations are also checked by themselves,
-//! from a read on, as if no unanswered operation had taken effect before. If they have no order, the whole has none.
+//! To refute a history, a walk has to try all of its past. So when the walk stalls, the last operations are
+//! also checked by themselves, from a read on, as if no unanswered operation had taken effect before. If they
+//! have no order, the whole has none.
 //!
-//! The *walk* is this search, and an *excerpt* is such a run of last operations. Each further excerpt is twice as long, and waits for a
-//! stall that is four times as long.
+//! The *walk* is this search, and an *excerpt* is such a run of last operations. Each further excerpt is
+//! twice as long, and waits for a stall that is four times as long.
 mod cut;
 mod ledger;
 mod subset;
@@ -21,7 +22,8 @@ use self::{ledger::Ledger, walk::Walk};
 use super::{End, Specialist};
 use crate::{Options, fast::Operations};
 
-/// The first excerpt is checked after this many steps without progress, and begins this many operations before the furthest one.
+/// The first excerpt is checked after this many steps without progress, and begins this many operations
+/// before the furthest one.
 const STALL: u64 = 20_000;
 const EXCERPT: u32 = 16;
 
@@ -81,7 +83,8 @@ impl Specialist for Sums {
     }
 }
 
-/// Returns the answered operations of a short excerpt that ends with `last` and has no order, whatever came before it.
+/// Returns the answered operations of a short excerpt that ends with `last` and has no order, whatever came
+/// before it.
 pub(crate) fn refuted_excerpt(operations: Operations<'_>, last: u32, options: &Options) -> Option<Vec<u32>> {
     let whole = Ledger::of(operations)?;
     if let Some((_, earlier)) = whole.out_of_range(&operations.events()).filter(|(read, _)| *read == last) {

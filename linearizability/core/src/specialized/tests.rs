@@ -1,8 +1,9 @@
-//! Compares each specialist with brute force and with the general search. `check` would not call them for such short histories.
+//! Compares each specialist with brute force and with the general search. `check` would not call them for
+//! such short histories.
 //!
-//! A *specialist* is a linearizability search for one data type, which takes over when the general search stalls. `furthest` is the
-//! operation at which it stopped. `refuted_excerpt` looks for a short contradiction in a counter or bank, so it must find none in a
-//! linearizable history.
+//! A *specialist* is a linearizability search for one data type, which takes over when the general search
+//! stalls. `furthest` is the operation at which it stopped. `refuted_excerpt` looks for a short contradiction
+//! in a counter or bank, so it must find none in a linearizable history.
 use super::{End, specialist, sums::refuted_excerpt};
 use crate::{
     DataType, History, HistoryBuilder, Op, Operation, Options, Output, Value,
@@ -38,7 +39,8 @@ fn random_op(data_type: DataType, variant: u64, random: &mut Random) -> Op {
     }
 }
 
-/// Returns a history in which a quarter of the calls has no response, and a few responses come from a state of the past.
+/// Returns a history in which a quarter of the calls has no response, and a few responses come from a state
+/// of the past.
 fn random_history(data_type: DataType, length: u64, random: &mut Random) -> History {
     // Variant 0 allows decrements of a counter, and leaves a bank's initial balances unknown.
     let variant = random.below(3);

@@ -1,8 +1,9 @@
 //! Moments at which clients are answered and call again, and a clock on which such a moment has a length.
 //!
-//! Equal timestamps count as concurrent, which would lose the order of a client's own operations. So such a moment is *stretched* into
-//! several ticks. A `Span` is an operation's client, call time and return time; `span.turn` is a sort key that keeps each client's order.
-//! A parameter `positions` gives each operation's position in a candidate linearization.
+//! Equal timestamps count as concurrent, which would lose the order of a client's own operations. So such a
+//! moment is *stretched* into several ticks. A `Span` is an operation's client, call time and return time;
+//! `span.turn` is a sort key that keeps each client's order. A parameter `positions` gives each operation's
+//! position in a candidate linearization.
 use crate::{
     distinct,
     generate::Random,
@@ -29,7 +30,8 @@ struct Moment {
     is_shared: bool,
 }
 
-/// The order of the turns at a moment that several clients share. At other moments, the client's turns come one after the other.
+/// The order of the turns at a moment that several clients share. At other moments, the client's turns come
+/// one after the other.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Plan {
     /// The first turns of all clients come together, then their second ones, and so on.
@@ -85,9 +87,11 @@ impl Moments {
         self.moments.iter().any(|moment| moment.is_shared)
     }
 
-    /// Returns a new call and return for each operation, or none if there is no room for that before the end of time.
+    /// Returns a new call and return for each operation, or none if there is no room for that before the end
+    /// of time.
     pub(super) fn stretched(&self, plans: &[Plan]) -> Option<(Vec<(u64, u64)>, Clock)> {
-        // Each call and return gets a position within its moment. An operation spans the whole moment, unless a turn narrows it.
+        // Each call and return gets a position within its moment. An operation spans the whole moment, unless
+        // a turn narrows it.
         let mut positions = vec![(0, u64::MAX); self.spans.len()];
         let mut lengths = Vec::new();
         for (moment, plan) in self.moments.iter().zip(plans) {
@@ -118,8 +122,9 @@ impl Moments {
             .collect()
     }
 
-    /// Returns a plan for a moment that is as near to an order as possible. If the order has a client's next call before its response, both
-    /// get one position: that of the call, in the second attempt that of the response, then the middle, and in later attempts a random one.
+    /// Returns a plan for a moment that is as near to an order as possible. If the order has a client's next
+    /// call before its response, both get one position: that of the call, in the second attempt that of the
+    /// response, then the middle, and in later attempts a random one.
     pub(super) fn near(&self, moment: usize, positions: &[u64], attempt: u32) -> Plan {
         let Moment { at, turns, .. } = &self.moments[moment];
         let mut random = Random::new(at ^ u64::from(attempt) << 48);
@@ -127,7 +132,8 @@ impl Moments {
         let mut keys = Vec::with_capacity(turns.len());
         for (number, turn) in turns.iter().enumerate() {
             let answered = positions[turn.answered];
-            // An operation that is missing from the order did not take effect, so its call can come right after the response.
+            // An operation that is missing from the order did not take effect, so its call can come right
+            // after the response.
             let called = Some(positions[turn.called]).filter(|&index| index < u64::MAX).unwrap_or(answered);
             // Keys are doubled positions, so that the sum of two positions is their midpoint.
             let key = match attempt {

@@ -19,7 +19,8 @@ pub(super) struct Accounts {
     at_first: Option<BTreeSet<Name>>,
 }
 
-/// Numbers come before texts. In JSON, the keys of a map are texts, also where accounts are numbers or keywords.
+/// Numbers come before texts. In JSON, the keys of a map are texts, also where accounts are numbers or
+/// keywords.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 struct Name(Value);
 
@@ -99,7 +100,8 @@ impl Accounts {
     }
 }
 
-/// Returns the balances of numbered accounts in a map such as `{0 100, 1 0}`, if a text is one that has all of them.
+/// Returns the balances of numbered accounts in a map such as `{0 100, 1 0}`, if a text is one that has all
+/// of them.
 pub(crate) fn numbered(text: &str, accounts: usize) -> Option<Vec<i64>> {
     let Edn::Map(entries) = map(text)? else { return None };
     let mut balances = vec![None; accounts];
@@ -118,7 +120,8 @@ fn map(text: &str) -> Option<Edn> {
     reader.next_form().ok().flatten()
 }
 
-/// Sets a bank's initial balances from `--initial`: one balance for all accounts, or a map. Without it, they are inferred from the reads.
+/// Sets a bank's initial balances from `--initial`: one balance for all accounts, or a map. Without it, they
+/// are inferred from the reads.
 pub(super) fn start(accounts: &Accounts, builder: HistoryBuilder) -> Result<HistoryBuilder, HistoryError> {
     let builder = builder.name_accounts(accounts.names());
     let bad = |reason: String| HistoryError::Start { reason };

@@ -1,4 +1,5 @@
-//! Recognises the values about which the user is asked: words that may stand for no value, and other spellings of a number.
+//! Recognises the values about which the user is asked: words that may stand for no value, and other
+//! spellings of a number.
 use std::fmt::Display;
 
 use super::edn::brief;
@@ -7,7 +8,8 @@ use crate::{HistoryError, Output, Value};
 /// Stands for no value where an operation needs one, as in a swap that expects a missing key.
 pub(crate) const NO_VALUE: &str = "⟨no value⟩";
 
-/// Returns the values that differ from this one only in their type: `"5"` and `5.0` for 5, and the other way round.
+/// Returns the values that differ from this one only in their type: `"5"` and `5.0` for 5, and the other way
+/// round.
 pub(crate) fn twins(value: &Value) -> Vec<Value> {
     match value {
         Value::Number(number) => vec![format!("{number}").into(), format!("{number}.0").into()],

@@ -1,4 +1,5 @@
-//! Brings the starts and ends of a table onto one scale, if they have different units or are times of day without a date.
+//! Brings the starts and ends of a table onto one scale, if they have different units or are times of day
+//! without a date.
 use super::{
     columns::{Column, Header},
     date,
@@ -10,7 +11,8 @@ use crate::HistoryError;
 
 /// Converts starts and ends to the greater of their units.
 ///
-/// Both are cut to the coarser resolution. Otherwise an end of 5 ms, which may be 5.9, would precede a start of 5,200 µs.
+/// Both are cut to the coarser resolution. Otherwise an end of 5 ms, which may be 5.9, would precede a start
+/// of 5,200 µs.
 pub(super) fn unify_units(header: &mut Header, rows: &mut [Record]) {
     let with_unit = |column| header.index_of(column).and_then(|index| Some((index, header.units[index]?)));
     let [Some(start), Some(end)] = [Column::Start, Column::End].map(with_unit) else { return };

@@ -1,4 +1,5 @@
-//! Recognises the columns of a table of operations, such as a CSV file, by their common names. Names of times may say their unit: `start_ms`.
+//! Recognises the columns of a table of operations, such as a CSV file, by their common names. Names of times
+//! may say their unit: `start_ms`.
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Column {
@@ -205,8 +206,8 @@ impl Column {
         matches!(self, Column::Start | Column::End | Column::Latency | Column::Time)
     }
 
-    /// Returns whether this column shows that an object is an operation, or a part of one. Other lines of a log name clients and errors,
-    /// too, and say how long something took.
+    /// Returns whether this column shows that an object is an operation, or a part of one. Other lines of a
+    /// log name clients and errors, too, and say how long something took.
     pub(super) fn is_of_operation(self) -> bool {
         use Column::{End, From, Key, Op, Output, Start, To, Type, Value};
         matches!(self, Op | Key | Value | From | To | Start | End | Output | Type)
@@ -249,7 +250,8 @@ impl Meaning {
         COLUMNS.map(|(column, _)| column.role()).join(", ") + ", type, time"
     }
 
-    /// Interprets a name. An exact synonym ranks highest, then a time with a unit (2), one without (1), and a nested member (0).
+    /// Interprets a name. An exact synonym ranks highest, then a time with a unit (2), one without (1), and a
+    /// nested member (0).
     pub(super) fn of(name: &str) -> Option<Meaning> {
         match Column::ranked(name) {
             Some((column, index)) => {

@@ -1,8 +1,8 @@
-//! Parses tables as spreadsheets and scripts write them (RFC 4180), with commas, semicolons, tabs or blanks, or as databases and Markdown draw
-//! them, with bars.
+//! Parses tables as spreadsheets and scripts write them (RFC 4180), with commas, semicolons, tabs or blanks,
+//! or as databases and Markdown draw them, with bars.
 //!
-//! A title may stand above the header, columns may have no name, and rows may end with a separator: spreadsheets and libraries write all
-//! of that.
+//! A title may stand above the header, columns may have no name, and rows may end with a separator:
+//! spreadsheets and libraries write all of that.
 use super::{columns::Column, edn::brief, legend::Legend, sheet::Cell};
 use crate::{HistoryError, function::Function};
 
@@ -27,7 +27,8 @@ pub(super) type Record = (usize, Vec<Cell>);
 const LINES: usize = 20;
 
 impl<'a> Csv<'a> {
-    /// Parses a text as a table. Its header is the first line with several known names, or else the first line that is not a comment.
+    /// Parses a text as a table. Its header is the first line with several known names, or else the first
+    /// line that is not a comment.
     pub(super) fn of(text: &'a str, legend: &Legend) -> Option<Csv<'a>> {
         if text.trim_start().starts_with(['{', '[']) {
             return None;
@@ -68,7 +69,8 @@ impl<'a> Csv<'a> {
         self.named(self.rows.clone().record().ok().flatten().unwrap_or_default().1)
     }
 
-    /// Names the cells of a row, and strips the blanks that only align them. A column without a name is called `column-1`, and so on.
+    /// Names the cells of a row, and strips the blanks that only align them. A column without a name is
+    /// called `column-1`, and so on.
     pub(super) fn named(&self, mut cells: Vec<Cell>) -> Vec<Cell> {
         cells.resize(self.names.len(), Cell::default());
         // A program that pads its cells also pads the name of the operation.
@@ -163,7 +165,8 @@ fn is_padded(cell: &Cell) -> bool {
     !cell.is_quoted && cell.text.as_deref().is_some_and(|text| text != text.trim())
 }
 
-/// Returns whether a row is no data, but a line under the header, or the count of rows that a database writes below them.
+/// Returns whether a row is no data, but a line under the header, or the count of rows that a database writes
+/// below them.
 fn is_decoration(cells: &[Cell]) -> bool {
     let is_line = |cell: &str| cell.chars().all(|letter| "-=+:".contains(letter));
     let is_count =

@@ -20,8 +20,8 @@ pub(super) struct Date {
 const SECOND: i64 = 1_000_000_000;
 const DAY: i64 = 86_400;
 
-/// Reads a date with a time of day, a fraction of up to nine digits, and an offset or none. `Err` says what is wrong with a text that
-/// looks like a date; `None` is for all others.
+/// Reads a date with a time of day, a fraction of up to nine digits, and an offset or none. `Err` says what
+/// is wrong with a text that looks like a date; `None` is for all others.
 pub(super) fn parse(text: &str) -> Option<Result<Date, &'static str>> {
     let (year, rest) = number(text, 4)?;
     let (month, rest) = number(rest.strip_prefix('-')?, 2)?;

@@ -1,7 +1,8 @@
 //! Resolves the meaning of columns that only the whole table reveals.
 //!
-//! Each row of the table is one operation of a history. `is_acknowledgement`, `is_failure`, `is_not_found` and `is_nothing` recognise
-//! words such as `ok`, `timeout`, `NoSuchKey` and `null`. `is_blank` accepts an empty, zero or false cell.
+//! Each row of the table is one operation of a history. `is_acknowledgement`, `is_failure`, `is_not_found`
+//! and `is_nothing` recognise words such as `ok`, `timeout`, `NoSuchKey` and `null`. `is_blank` accepts an
+//! empty, zero or false cell.
 use super::{
     answers::{is_nothing, mixed_types},
     columns::{Column, Header},
@@ -17,7 +18,8 @@ use super::{
 };
 use crate::{HistoryError, Value, function::Function, hash::FastSet};
 
-/// The words with which a status says that an operation was answered. Any other word may be the name of an error.
+/// The words with which a status says that an operation was answered. Any other word may be the name of an
+/// error.
 const ANSWERED: [&str; 18] = [
     "true",
     "yes",
@@ -43,7 +45,8 @@ pub(super) fn is_answered(word: &str) -> bool {
     ANSWERED.contains(&word.replace([' ', '-'], "_").as_str())
 }
 
-/// Reclassifies a column `found` as the output column if it has what reads found, and not whether they found something.
+/// Reclassifies a column `found` as the output column if it has what reads found, and not whether they found
+/// something.
 pub(super) fn recognise_found(header: &mut Header, records: &[Record], legend: &Legend) {
     let Some(found) = header.index_of(Column::Found) else { return };
     if header.has(Column::Output) || header.declared.contains(&Column::Found) {
@@ -62,8 +65,8 @@ pub(super) fn recognise_found(header: &mut Header, records: &[Record], legend: &
     }
 }
 
-/// Reclassifies the output column as a status column if it has only words such as `success`, and the results of reads stand in the value
-/// column.
+/// Reclassifies the output column as a status column if it has only words such as `success`, and the results
+/// of reads stand in the value column.
 pub(super) fn recognise_status(header: &mut Header, rows: &[Record], legend: &Legend, glossary: &Glossary) {
     if header.declared.contains(&Column::Output) {
         return;
@@ -93,7 +96,8 @@ pub(super) fn recognise_status(header: &mut Header, rows: &[Record], legend: &Le
     if values(true).next().is_none() {
         return;
     }
-    // If reads have written values in the other column, a word that no operation wrote is a status, even an unfamiliar one.
+    // If reads have written values in the other column, a word that no operation wrote is a status, even an
+    // unfamiliar one.
     let written = values(false).collect::<FastSet<_>>();
     let are_values_read = values(true).any(|value| !is_blank(&value) && written.contains(&value))
         && !rows.iter().any(|cells| matches!(function(cells), Some(Function::Append | Function::Contains)));
@@ -120,7 +124,8 @@ pub(super) fn recognise_status(header: &mut Header, rows: &[Record], legend: &Le
     }
 }
 
-/// Returns the column with the results of reads. A table may have a response column, and use it only for status.
+/// Returns the column with the results of reads. A table may have a response column, and use it only for
+/// status.
 pub(super) fn found_in(rows: &[Row<'_>]) -> Column {
     let reads = || rows.iter().filter(|row| Row::is_lookup(row.function));
     let is_word = |cell| is_acknowledgement(cell) || is_no(cell) || is_failure(cell) || is_not_found(cell);
@@ -138,14 +143,16 @@ pub(super) fn found_in(rows: &[Row<'_>]) -> Column {
     }
 }
 
-/// Returns the texts that were written as values, and the responses that look like failures but are made of such texts.
+/// Returns the texts that were written as values, and the responses that look like failures but are made of
+/// such texts.
 pub(super) fn written<'a>(rows: &'a [Row<'_>]) -> FastSet<&'a str> {
     let stored = |row: &'a Row<'_>| match row.function {
         Function::Cas => row.get(Column::To).or(row.get(Column::Value)),
         function => row.get(Column::Value).or(row.get(Column::To)).filter(|_| Row::takes_value(function)),
     };
     let mut written: FastSet<&str> = rows.iter().filter_map(stored).collect();
-    // A read finds what was appended or added among other things, and one cell may have both values of a swap.
+    // A read finds what was appended or added among other things, and one cell may have both values of a
+    // swap.
     let partial =
         rows.iter().filter(|row| matches!(row.function, Function::Append | Function::Add | Function::Cas));
     let parts: FastSet<&str> = partial.filter_map(stored).filter(|text| is_failure(text)).collect();
@@ -156,7 +163,8 @@ pub(super) fn written<'a>(rows: &'a [Row<'_>]) -> FastSet<&'a str> {
     written
 }
 
-/// Keeps `true` apart from `"true"` and `1.5` from `"1.5"` in JSON. A `Value` holds both as texts, so the string keeps its quotes.
+/// Keeps `true` apart from `"true"` and `1.5` from `"1.5"` in JSON. A `Value` holds both as texts, so the
+/// string keeps its quotes.
 pub(super) fn keep_types_apart(rows: &mut [Row<'_>]) -> Result<(), HistoryError> {
     let stored = |row: &Row<'_>| {
         let output = row.function.finds_values().then_some(row.found_in);
@@ -180,7 +188,8 @@ pub(super) fn keep_types_apart(rows: &mut [Row<'_>]) -> Result<(), HistoryError>
     Ok(())
 }
 
-/// Refuses status numbers that are not HTTP codes, because their meaning is unknown. If all are 0, or all are 1, they mean success.
+/// Refuses status numbers that are not HTTP codes, because their meaning is unknown. If all are 0, or all are
+/// 1, they mean success.
 pub(super) fn refuse_other_codes(
     rows: &[Row<'_>],
     outcomes: &[Outcome],
@@ -227,8 +236,8 @@ pub(super) fn values(rows: &[Row<'_>]) -> Values {
     }
 }
 
-/// Refuses an ambiguous `value` of increments. It is the amount if some operation reads the sum. Otherwise it may also be the response, and
-/// only a response could be wrong.
+/// Refuses an ambiguous `value` of increments. It is the amount if some operation reads the sum. Otherwise it
+/// may also be the response, and only a response could be wrong.
 pub(super) fn refuse_doubtful_sums(rows: &[Row<'_>]) -> Result<(), HistoryError> {
     let has_amount_or_output = |row: &Row<'_>| row.get(Column::Amount).or(row.get(Column::Output)).is_some();
     let mut valued = rows.iter().filter(|row| row.get(Column::Value).is_some());

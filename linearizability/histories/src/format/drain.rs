@@ -1,4 +1,5 @@
-//! Expands the `drain` of a queue to a dequeue for each value that it took, and a last one that finds the queue empty.
+//! Expands the `drain` of a queue to a dequeue for each value that it took, and a last one that finds the
+//! queue empty.
 use super::{
     edn::{Edn, Reader},
     recorder::Clients,
@@ -40,8 +41,8 @@ pub(super) fn taken_by(line: usize, drain: &Operation) -> Result<Vec<Value>, His
 }
 
 impl HistoryBuilder {
-    /// Adds the dequeues of a drain. If it took one moment, its client makes them in their order. Otherwise their times are unknown, so
-    /// each gets a client of its own.
+    /// Adds the dequeues of a drain. If it took one moment, its client makes them in their order. Otherwise
+    /// their times are unknown, so each gets a client of its own.
     pub(super) fn push_drain(
         &mut self,
         line: usize,

@@ -7,7 +7,8 @@ use std::{
 use super::date;
 use crate::{HistoryError, Value, sort};
 
-/// A form. Tags are dropped, except of instants and UUIDs; a set is a vector of its elements, in the order of their texts.
+/// A form. Tags are dropped, except of instants and UUIDs; a set is a vector of its elements, in the order of
+/// their texts.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Edn {
     Nil,
@@ -37,8 +38,8 @@ impl Edn {
         }
     }
 
-    /// Converts a form to a number or a string. Any other form becomes its displayed text, so that equal values are equal, and the keyword
-    /// `:a` is not the string `"a"`. Nil is no value.
+    /// Converts a form to a number or a string. Any other form becomes its displayed text, so that equal
+    /// values are equal, and the keyword `:a` is not the string `"a"`. Nil is no value.
     pub(crate) fn value(&self) -> Option<Value> {
         match self {
             Edn::Nil => None,
@@ -64,8 +65,8 @@ impl Edn {
     }
 }
 
-/// Formats a form as EDN. Equal forms look alike: the entries of a map come in the order of their texts, and a fraction has no zeros at its
-/// end.
+/// Formats a form as EDN. Equal forms look alike: the entries of a map come in the order of their texts, and
+/// a fraction has no zeros at its end.
 impl fmt::Display for Edn {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -324,7 +325,8 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// Normalizes an instant to UTC, because programs write one with different offsets, and with more or fewer digits after the second.
+/// Normalizes an instant to UTC, because programs write one with different offsets, and with more or fewer
+/// digits after the second.
 fn instant(text: &str) -> String {
     let moment = date::parse(text).and_then(Result::ok).filter(|date| date.has_offset);
     let text = moment.map_or_else(|| text.to_owned(), |date| date::text(date.nanoseconds, true));
@@ -343,7 +345,8 @@ pub(super) fn fraction(text: &str) -> Cow<'_, str> {
     number.map_or(Cow::Borrowed(text), |number| format!("{number:?}").into())
 }
 
-/// Returns the character that the four digits after a `\u` name, or twice four of them, and how many bytes that took.
+/// Returns the character that the four digits after a `\u` name, or twice four of them, and how many bytes
+/// that took.
 fn escaped(rest: &str) -> Option<(char, usize)> {
     let unit = |from: usize| {
         let digits = rest.get(from..from + 4)?;

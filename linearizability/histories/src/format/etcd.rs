@@ -1,4 +1,5 @@
-//! The `operations.json` of etcd's robustness tests: Porcupine's operations, with the requests and responses of [`crate::etcd`].
+//! The `operations.json` of etcd's robustness tests: Porcupine's operations, with the requests and responses
+//! of [`crate::etcd`].
 //!
 //! Each client writes a file of its own, and only all of them together are a history.
 use serde::Deserialize;
@@ -34,8 +35,8 @@ struct Line {
 
 pub(super) fn read(mut builder: HistoryBuilder, text: &str) -> Result<History, HistoryError> {
     let mut clients = Clients::default();
-    // These detect a file that lacks other clients' writes: the revisions that writes were answered with, the number of unanswered
-    // requests that may have made one, and the greatest revision seen, with its line.
+    // These detect a file that lacks other clients' writes: the revisions that writes were answered with, the
+    // number of unanswered requests that may have made one, and the greatest revision seen, with its line.
     let mut made = FastSet::default();
     let mut unknown = 0;
     let mut greatest = (1, 0);
@@ -109,7 +110,8 @@ pub(super) fn read(mut builder: HistoryBuilder, text: &str) -> Result<History, H
     builder.finish()
 }
 
-/// Removes the members that Go writes although they say nothing. Versions of etcd differ in which of them they have.
+/// Removes the members that Go writes although they say nothing. Versions of etcd differ in which of them
+/// they have.
 fn drop_zeros(json: &mut Json) {
     match json {
         Json::Array(elements) => elements.iter_mut().for_each(drop_zeros),

@@ -1,5 +1,5 @@
-//! The events of a Jepsen history, however they are written: as maps of EDN or JSON, or as Jepsen prints them, a table with
-//! tabs, also among the other lines of its log.
+//! The events of a Jepsen history, however they are written: as maps of EDN or JSON, or as Jepsen prints
+//! them, a table with tabs, also among the other lines of its log.
 //!
 //! ```text
 //! {:type :invoke, :process 0, :f :cas, :value [1 2], :time 1234, :index 0}
@@ -9,10 +9,11 @@
 //!
 //! Other tools record such events, too, and have a `client` for the process, or an `op` for the function.
 //!
-//! Real time is the order of the lines. Where `:index` says otherwise, that counts; without one, `:time` does.
+//! Real time is the order of the lines. Where `:index` says otherwise, that counts; without one, `:time`
+//! does.
 //!
-//! The *nemesis* is Jepsen's fault injector. `Unread` checks the members that this reader does not use, and refuses those that may change
-//! the verdict. A *silent* function, such as a write, normally returns nothing.
+//! The *nemesis* is Jepsen's fault injector. `Unread` checks the members that this reader does not use, and
+//! refuses those that may change the verdict. A *silent* function, such as a write, normally returns nothing.
 use super::{
     columns::Column,
     edn::{Edn, Reader, brief},
@@ -136,7 +137,8 @@ impl<'a> Events<'a> {
         }
     }
 
-    /// Returns the next event in real-time order, as (time, line, form). It has a time only if the events were sorted by their times.
+    /// Returns the next event in real-time order, as (time, line, form). It has a time only if the events
+    /// were sorted by their times.
     fn next_in_order(&mut self) -> Result<Option<(Option<u64>, usize, Edn)>, HistoryError> {
         let Some(sorted) = &mut self.sorted else {
             return Ok(self.next_form()?.map(|(line, form)| (None, line, form)));
@@ -195,7 +197,8 @@ impl<'a> Events<'a> {
         }
     }
 
-    /// Returns all events in the order of their indices, or else of their times, or none if lines have that order.
+    /// Returns all events in the order of their indices, or else of their times, or none if lines have that
+    /// order.
     fn sort(mut self) -> Result<Option<Vec<EventPosition<'a>>>, HistoryError> {
         let mut positions = Vec::new();
         let mut stamps = Vec::new();
@@ -347,15 +350,16 @@ impl Event {
         self.others.iter().for_each(|(name, entry)| columns.cell(name, &entry.text()));
     }
 
-    /// Accepts a response that is given beside the value, under this name. `has_value`: the event has a value, if only nil.
+    /// Accepts a response that is given beside the value, under this name. `has_value`: the event has a
+    /// value, if only nil.
     fn answer(&mut self, name: String, output: Edn, has_value: bool) -> Result<(), HistoryError> {
         let text = output.text();
         let is_done = is_acknowledgement(&text);
         match self.function.as_deref().and_then(Function::named) {
             Some(function) if function.is_silent() => self.write_response = Some(Box::new((name, output))),
             Some(function) if function.finds_values() && (has_value || is_flag(&name)) => {
-                // A read has both a value and a response. The response may be a flag for "not found", a mere status, or the value that
-                // was read.
+                // A read has both a value and a response. The response may be a flag for "not found", a mere
+                // status, or the value that was read.
                 let is_unset = is_blank(&self.value.text());
                 let is_only_status =
                     is_done && has_value && (output == Edn::Keyword("ok".into()) || self.value != Edn::Nil)
@@ -430,7 +434,8 @@ impl<'a> Row<'a> {
             event.push((keyword("value"), forms.next_form()?.unwrap_or(Edn::Nil)));
             let error = forms.rest().trim();
             has_error = !error.is_empty();
-            // A number, string or boolean in the place of the error is probably a second value, which must not be dropped silently.
+            // A number, string or boolean in the place of the error is probably a second value, which must
+            // not be dropped silently.
             let is_value = error.starts_with(|first: char| first.is_ascii_digit() || first == '"')
                 && !self.rest.contains('\t')
                 || error.parse::<i64>().is_ok()
@@ -448,7 +453,8 @@ impl<'a> Row<'a> {
     }
 }
 
-/// Returns whether a line is a row of the table, or a damaged one: a keyword follows a process, and then an operation or a tab.
+/// Returns whether a line is a row of the table, or a damaged one: a keyword follows a process, and then an
+/// operation or a tab.
 fn is_like_event(line: &str) -> bool {
     let words = line.split_whitespace().collect::<Vec<_>>();
     let is_operation = |word: &str| {
@@ -484,7 +490,8 @@ pub(crate) fn is_table(text: &str) -> bool {
     first_row(text).is_some()
 }
 
-/// Returns whether the objects of a text are events with Jepsen's types. An operation with its start and its end may have a type, too.
+/// Returns whether the objects of a text are events with Jepsen's types. An operation with its start and its
+/// end may have a type, too.
 pub(super) fn are_jepsens(text: &str, legend: &Legend) -> bool {
     let reader = if is_json(text) { Reader::json } else { Reader::new };
     let kind = |form: Edn| {
@@ -505,8 +512,9 @@ pub(crate) fn is_json(text: &str) -> bool {
     start.strip_prefix('{').is_some_and(|rest| rest.trim_start().starts_with('"'))
 }
 
-/// Returns whether an index is not greater than the one before it, or, where there is none, a time is less. It looks at the text alone, so
-/// what it finds may be a part of a value: then sorting finds the events in order.
+/// Returns whether an index is not greater than the one before it, or, where there is none, a time is less.
+/// It looks at the text alone, so what it finds may be a part of a value: then sorting finds the events in
+/// order.
 fn may_run_backwards(text: &str) -> bool {
     let numbers = |name: &'static str| {
         text.match_indices(name).filter_map(move |(index, _)| {

@@ -1,10 +1,11 @@
 //! Classifies the fields that no operation takes, and the status words in them.
 //!
-//! Files have many fields that make no difference, such as the host. Those are ignored and listed. A field is refused if its name and what
-//! it holds suggest a condition, an expiry, an outcome, a response, or a part of the key.
+//! Files have many fields that make no difference, such as the host. Those are ignored and listed. A field is
+//! refused if its name and what it holds suggest a condition, an expiry, an outcome, a response, or a part of
+//! the key.
 //!
-//! `letters` lowercases a text and drops its punctuation. `is_nothing` recognises the spellings of an absent value, such as `null` and
-//! `not found`. `is_answered` recognises statuses such as `ok` and `done`.
+//! `letters` lowercases a text and drops its punctuation. `is_nothing` recognises the spellings of an absent
+//! value, such as `null` and `not found`. `is_answered` recognises statuses such as `ok` and `done`.
 use super::{
     answers::is_nothing,
     columns::{Column, letters},
@@ -60,7 +61,8 @@ pub(super) fn is_flag(name: &str) -> bool {
     ["found", "exists"].iter().any(|flag| name.eq_ignore_ascii_case(flag))
 }
 
-/// Returns whether a field of this name says what a write does, so that it matters even if the write's outcome is unknown.
+/// Returns whether a field of this name says what a write does, so that it matters even if the write's
+/// outcome is unknown.
 pub(super) fn qualifies_write(name: &str) -> bool {
     match Column::named(name) {
         Some(column) => matches!(column, Column::From | Column::Version),

@@ -14,7 +14,8 @@ use crate::{Output, function::Function};
 pub(super) enum Outcome {
     /// The operation took effect, and its row has the response.
     Answered,
-    /// It took effect, and this is the response, whatever else the row says: the value may be the text of an error.
+    /// It took effect, and this is the response, whatever else the row says: the value may be the text of an
+    /// error.
     AnsweredWith(Output),
     /// The operation changed nothing, and its client learned nothing.
     NoEffect,
@@ -22,7 +23,8 @@ pub(super) enum Outcome {
     Unknown,
 }
 
-/// Returns whether a column has HTTP codes. Other numbers may be exit codes, of which 0 is a success; words are checked one by one.
+/// Returns whether a column has HTTP codes. Other numbers may be exit codes, of which 0 is a success; words
+/// are checked one by one.
 pub(super) fn are_codes<'a>(cells: impl Iterator<Item = &'a str>) -> bool {
     let mut has_code = false;
     for number in cells.filter_map(number) {
@@ -36,7 +38,8 @@ pub(super) fn are_codes<'a>(cells: impl Iterator<Item = &'a str>) -> bool {
     has_code
 }
 
-/// Returns the code at the beginning of a cell such as `404`, `404 Not Found`, `HTTP/1.1 404`, or `404.0`, as pandas writes it.
+/// Returns the code at the beginning of a cell such as `404`, `404 Not Found`, `HTTP/1.1 404`, or `404.0`, as
+/// pandas writes it.
 pub(super) fn number(cell: &str) -> Option<u64> {
     let code =
         cell.split_once(' ').filter(|(first, _)| first.starts_with("HTTP")).map_or(cell, |(_, code)| code);
@@ -52,7 +55,8 @@ pub(super) fn outcome(code: u64, function: Function) -> Outcome {
             Outcome::AnsweredWith(Output::Null)
         }
         (404 | 410, Contains) | (409 | 412, Cas) => Outcome::AnsweredWith(Output::Bool(false)),
-        // The server, or a proxy before it, gave up, or its client did (499): the request may have gone through all the same.
+        // The server, or a proxy before it, gave up, or its client did (499): the request may have gone
+        // through all the same.
         (408 | 429 | 499, _) => Outcome::Unknown,
         (400..=499, _) => Outcome::NoEffect,
         _ => Outcome::Unknown,

@@ -1,11 +1,11 @@
-//! Reads Jepsen's histories, the console logs of an etcd register that come with Porcupine, and its logs of a store, which differ in having
-//! a `:key`. [`events`](super::events) parses their syntax.
+//! Reads Jepsen's histories, the console logs of an etcd register that come with Porcupine, and its logs of a
+//! store, which differ in having a `:key`. [`events`](super::events) parses their syntax.
 //!
 //! The value that comes with the response counts, also of a write: a client may choose it after the call.
 //!
-//! `Survey` is a first pass that finds out whether values are plain, `[key value]` or `[key [version value]]`. `Recorder` pairs calls
-//! with completions. `End` is an operation's outcome, and `Evidence` is the word that decided it. `function.counts()` is true for
-//! increments.
+//! `Survey` is a first pass that finds out whether values are plain, `[key value]` or
+//! `[key [version value]]`. `Recorder` pairs calls with completions. `End` is an operation's outcome, and
+//! `Evidence` is the word that decided it. `function.counts()` is true for increments.
 use std::ops::ControlFlow;
 
 use super::{
@@ -51,7 +51,8 @@ pub(super) fn read(
     let mut events = Events::new(text)?;
     events.unread = Unread::new(builder.declared());
     let mut recorder = Recorder::new(builder);
-    // Set at the first write that ends with another value than it was called with. Only that one is checked, by a pass over the text.
+    // Set at the first write that ends with another value than it was called with. Only that one is checked,
+    // by a pass over the text.
     let mut is_choice_known = false;
     // The output of reading an empty collection, computed when it is first needed.
     let mut empty = None;
@@ -72,7 +73,8 @@ pub(super) fn read(
                 }
             }
             let mut evidence = Evidence::Word(event.kind.keyword());
-            // A `nil` from a collection may mean "empty" or "no result". It counts as unknown, unless the user has defined the word.
+            // A `nil` from a collection may mean "empty" or "no result". It counts as unknown, unless the
+            // user has defined the word.
             if let End::ReadNil { key } = end {
                 let outcome;
                 (outcome, evidence) = recorder.builder.glossary.unfamiliar("nil", Function::Read);
@@ -148,7 +150,8 @@ impl Reader {
         Function::named(name).ok_or_else(|| HistoryError::UnknownFunction { line, function: brief(name) })
     }
 
-    /// Passes on the members of an operation that may name its object. Those of the call count if both events have them.
+    /// Passes on the members of an operation that may name its object. Those of the call count if both events
+    /// have them.
     fn pass_unread(&self, called: &Event, ended: Option<&Event>, builder: &mut HistoryBuilder) {
         let Some(columns) = builder.columns() else { return };
         columns.begin_row();
@@ -183,8 +186,8 @@ impl Reader {
             return Err(HistoryError::Log { line: ended.line, reason });
         }
         if ended.kind == EventKind::Fail {
-            // The operation did nothing, so it does not matter if its arguments cannot be read. A client may have chosen them after the
-            // call.
+            // The operation did nothing, so it does not matter if its arguments cannot be read. A client may
+            // have chosen them after the call.
             let failed = || self.op(function, called, &self.key_and_value(ended).1);
             let op = self.op(function, called, &argument_value).or_else(|_| failed()).ok();
             // The logs of etcd say this of a swap that found something else.
@@ -217,7 +220,8 @@ impl Reader {
         if is_delete && argument_value == Edn::Nil && matches!(answer, Edn::Scalar(Value::Number(0 | 1))) {
             return Ok(End::Answered { key, op: Op::Delete, output: answer.value().into() });
         }
-        // The completion's value may be a boolean result, a sum, a bare acknowledgement, or a payload: what was read or written.
+        // The completion's value may be a boolean result, a sum, a bare acknowledgement, or a payload: what
+        // was read or written.
         let is_answer = matches!(answer, Edn::Bool(_)) && function.admits(&Output::Bool(true)).is_ok();
         if let Some(sum) = sum(function, &argument_value, &answer) {
             let op = self.op(function, called, &argument_value)?;
@@ -230,7 +234,8 @@ impl Reader {
             && function != Function::GetAndSet;
         let is_no_value = argument_value != Edn::Nil && (is_no(&answer.text()) || is_failure(&answer.text()));
         let takes_none = function.counts() || is_delete;
-        // Refuse an `:ok` whose value reads like a failure, and a payload for an operation that cannot have one.
+        // Refuse an `:ok` whose value reads like a failure, and a payload for an operation that cannot have
+        // one.
         if differs_from_call
             && (is_no_value && !matches!(argument_value, Edn::Bool(_))
                 || takes_none && !is_acknowledgement(&answer.text()))
@@ -291,8 +296,8 @@ impl Reader {
         self.key_and_value(called).1.value().is_some_and(|argument_value| argument_value != *written)
     }
 
-    /// A client may change its mind about what it writes. But if it ends with the value of another write, it may as well have
-    /// returned the old value.
+    /// A client may change its mind about what it writes. But if it ends with the value of another write, it
+    /// may as well have returned the old value.
     fn refuse_old_value(
         &self,
         text: &str,
@@ -469,8 +474,9 @@ impl Reader {
     }
 }
 
-/// Returns the sum that an increment was answered with. Where it is the same as the argument, it may be a repetition of that. An addition
-/// may be answered with another number than it added: with a sum, or of a set with how many elements are new.
+/// Returns the sum that an increment was answered with. Where it is the same as the argument, it may be a
+/// repetition of that. An addition may be answered with another number than it added: with a sum, or of a set
+/// with how many elements are new.
 fn sum(function: Function, argument_value: &Edn, answer: &Edn) -> Option<i64> {
     let &Edn::Scalar(Value::Number(sum)) = answer else { return None };
     let adds_up = function.counts()
@@ -492,7 +498,8 @@ fn is_bare_ack(argument_value: &Edn, answer: &Edn) -> bool {
     }
 }
 
-/// Looks up an argument in a map, under its name here or another usual one: a swap may have `:old` and `:new`, or `:expected` and `:value`.
+/// Looks up an argument in a map, under its name here or another usual one: a swap may have `:old` and
+/// `:new`, or `:expected` and `:value`.
 pub(super) fn member<'a>(map: &'a Edn, name: &str) -> Option<&'a Edn> {
     let Edn::Map(entries) = map else { return None };
     let under = |column: Option<Column>| {
@@ -503,7 +510,8 @@ pub(super) fn member<'a>(map: &'a Edn, name: &str) -> Option<&'a Edn> {
     map.get(name).or_else(|| under(Column::named(name))).or_else(value)
 }
 
-/// Returns whether an argument is of the right kind. Priorities are compared, and as texts fractions would be in the wrong order.
+/// Returns whether an argument is of the right kind. Priorities are compared, and as texts fractions would be
+/// in the wrong order.
 fn fits(function: Function, kind: Kind, form: &Edn, value: &Value) -> bool {
     kind.admits(value) && (function != Function::Insert || matches!(form, Edn::Scalar(_)))
 }

@@ -154,14 +154,15 @@ pub(crate) fn array(values: &[Value]) -> String {
     format!("[{}]", values.iter().map(Value::to_string).collect::<Vec<_>>().join(","))
 }
 
-/// Formats a record's parse error. The parser counts lines within the record, so the place at the end of its message is left out.
+/// Formats a record's parse error. The parser counts lines within the record, so the place at the end of its
+/// message is left out.
 pub(crate) fn complaint(error: &serde_json::Error) -> String {
     let message = error.to_string();
     super::edn::shortened(message.split(" at line ").next().unwrap_or(&message))
 }
 
-/// Returns the objects of a text one by one, each with its line, if they stand in an array or are written over several lines. Otherwise
-/// each line is one, and may be read as it is.
+/// Returns the objects of a text one by one, each with its line, if they stand in an array or are written
+/// over several lines. Otherwise each line is one, and may be read as it is.
 pub(crate) fn objects(text: &str) -> Option<Objects<'_>> {
     let start = text.trim_start();
     let (first, rest) = start.split_once('\n').unwrap_or((start, ""));

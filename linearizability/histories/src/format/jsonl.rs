@@ -4,9 +4,10 @@
 //! {"client":2,"call":79,"return":2067,"op":{"f":"cas","key":1,"from":3,"to":4},"output":false}
 //! ```
 //!
-//! Times are natural numbers in any unit; equal times of different clients count as concurrent. A `return` of null says that no response
-//! was ever seen. The objects may also stand in one array, or be written over several lines. Objects that have none of these members,
-//! besides a client, are lines of another kind, such as those of a log: they are left out and counted.
+//! Times are natural numbers in any unit; equal times of different clients count as concurrent. A `return` of
+//! null says that no response was ever seen. The objects may also stand in one array, or be written over
+//! several lines. Objects that have none of these members, besides a client, are lines of another kind, such
+//! as those of a log: they are left out and counted.
 use std::{
     borrow::Cow,
     io::{self, BufRead, Write},

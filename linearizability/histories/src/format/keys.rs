@@ -1,10 +1,12 @@
-//! Columns that name the object of an operation: those that the user declares, and unread ones that may do so.
+//! Columns that name the object of an operation: those that the user declares, and unread ones that may do
+//! so.
 //!
-//! A reader passes the unread columns of each operation to [`Columns`]. The caller can then split the history by a column and check it
-//! again, without reading the file twice. Members of events and of JSON objects count as columns.
+//! A reader passes the unread columns of each operation to [`Columns`]. The caller can then split the history
+//! by a column and check it again, without reading the file twice. Members of events and of JSON objects
+//! count as columns.
 //!
-//! An *unread* column is one whose name the reader does not know, such as `path`. If it is really a key, ignoring it merges separate
-//! objects and may produce a false violation.
+//! An *unread* column is one whose name the reader does not know, such as `path`. If it is really a key,
+//! ignoring it merges separate objects and may produce a false violation.
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 use super::{
@@ -18,7 +20,8 @@ use crate::{
     sort,
 };
 
-/// The columns that the user has declared to be keys, or not to be. Names match in any case, and with or without the colon of a keyword.
+/// The columns that the user has declared to be keys, or not to be. Names match in any case, and with or
+/// without the colon of a keyword.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct KeyColumns {
@@ -27,7 +30,8 @@ pub struct KeyColumns {
 }
 
 impl KeyColumns {
-    /// `keys` name the object, together with the key that the file has under a usual name. `not_keys` are no part of the key.
+    /// `keys` name the object, together with the key that the file has under a usual name. `not_keys` are no
+    /// part of the key.
     pub fn new(keys: &[String], not_keys: &[String]) -> Self {
         let bare =
             |names: &[String]| names.iter().map(|it| it.trim().trim_start_matches(':').into()).collect();
@@ -68,7 +72,8 @@ pub struct Columns {
 #[derive(Clone, Debug, Default)]
 struct UnreadColumn {
     name: String,
-    /// Each row that has a cell, with the hash of the cell. A cell may be a long text, and only equality matters.
+    /// Each row that has a cell, with the hash of the cell. A cell may be a long text, and only equality
+    /// matters.
     cells: Vec<(u32, u64)>,
     has_words: bool,
     has_fractions: bool,
@@ -76,7 +81,8 @@ struct UnreadColumn {
     has_non_flags: bool,
 }
 
-/// How well a column would do as a key. A check cannot tell that: a split by `node` looks just like a split by `path`.
+/// How well a column would do as a key. A check cannot tell that: a split by `node` looks just like a split
+/// by `path`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Suspicion {
@@ -86,7 +92,8 @@ pub enum Suspicion {
     Label,
 }
 
-/// The last words of the names of labels. An unknown name is suspect, so a gap in this list costs a refusal and no wrong verdict.
+/// The last words of the names of labels. An unknown name is suspect, so a gap in this list costs a refusal
+/// and no wrong verdict.
 #[rustfmt::skip]
 const LABELS: [&str; 43] = [
     "node", "host", "hostname", "server", "replica", "peer", "leader", "coordinator", "region", "zone", "datacenter", "dc", "ip",
@@ -163,7 +170,8 @@ impl Columns {
         self.operations = rows.into_iter().map(|(_, row)| row).collect();
     }
 
-    /// Refuses a declared key that no operation has. `has_keys` says whether the file has a key under a usual name.
+    /// Refuses a declared key that no operation has. `has_keys` says whether the file has a key under a usual
+    /// name.
     pub(crate) fn check_found(&self, has_keys: bool) -> Result<(), HistoryError> {
         let is_missing = |(part, name): &(usize, &String)| {
             !(self.found.contains(part) || has_keys && Column::named(name) == Some(Column::Key))
@@ -177,7 +185,8 @@ impl Columns {
         Err(HistoryError::NoOperation { line: 1, reason })
     }
 
-    /// Returns the columns that the user has not declared and that may split the history, in the order of the file.
+    /// Returns the columns that the user has not declared and that may split the history, in the order of the
+    /// file.
     pub fn suspects(&self) -> Vec<(&str, Suspicion)> {
         let undeclared = self.unread.iter().filter(|column| !self.declared.declares(&column.name));
         // A file may have any number of rare members, and each suspect costs a pass over the history.
@@ -185,7 +194,8 @@ impl Columns {
         common.filter_map(|column| Some((&*column.name, self.suspicion(column)?))).collect()
     }
 
-    /// Returns the undeclared columns that may hold results or outcomes, each with the roles that could hide a violation.
+    /// Returns the undeclared columns that may hold results or outcomes, each with the roles that could hide
+    /// a violation.
     pub fn unexplained(&self) -> Vec<(&str, &'static [&'static str])> {
         let is_label = |word: &str| {
             LABELS.contains(&word)

@@ -1,10 +1,13 @@
-//! Computes end times for a table that has latencies instead, by adding them to the starts. Starts follow from ends in the same way.
+//! Computes end times for a table that has latencies instead, by adding them to the starts. Starts follow
+//! from ends in the same way.
 //!
-//! Both numbers are rounded. A start of 100 ms may be 100.9, and a latency of 10 ms may be 10.9, so that the operation ended at 111.8. If
-//! it were taken to have ended at 110, a correct store could be reported as faulty. So each end is later by one unit of the last digits,
-//! but not later than the next call of its client, which is answered before it goes on.
+//! Both numbers are rounded. A start of 100 ms may be 100.9, and a latency of 10 ms may be 10.9, so that the
+//! operation ended at 111.8. If it were taken to have ended at 110, a correct store could be reported as
+//! faulty. So each end is later by one unit of the last digits, but not later than the next call of its
+//! client, which is answered before it goes on.
 //!
-//! The pairs `units`, `digits` and `indices` are all `[start, latency]`: nanoseconds per unit, digits after the point, and column index.
+//! The pairs `units`, `digits` and `indices` are all `[start, latency]`: nanoseconds per unit, digits after
+//! the point, and column index.
 use super::{
     columns::{Column, Header, Meaning},
     date,
@@ -34,7 +37,8 @@ struct Call {
     latency: Option<Decimal>,
 }
 
-/// Writes the missing time of each row into its column for latencies, which is the column for those times from then on.
+/// Writes the missing time of each row into its column for latencies, which is the column for those times
+/// from then on.
 pub(super) fn add_times(
     header: &mut Header,
     rows: &mut [Record],
@@ -90,7 +94,8 @@ pub(super) fn add_times(
     Ok(())
 }
 
-/// Converts latencies such as `1.5ms` to nanoseconds, if all have a unit. Returns how much the finest digit counts, or 0.
+/// Converts latencies such as `1.5ms` to nanoseconds, if all have a unit. Returns how much the finest digit
+/// counts, or 0.
 fn strip_units(header: &mut Header, rows: &mut [Record], latency: usize) -> u64 {
     let parse = |cell: &str| {
         let (number, unit) = cell.split_at(cell.find(char::is_alphabetic)?);
@@ -156,7 +161,8 @@ fn units(
 /// The beginnings of 2015 and 2035, in seconds since 1970.
 const YEARS: [u64; 2] = [1_420_070_400, 2_051_222_400];
 
-/// Returns the unit of the starts if they are times since 1970. In a greater unit they would lie in the far future.
+/// Returns the unit of the starts if they are times since 1970. In a greater unit they would lie in the far
+/// future.
 fn unit_since_1970(calls: &[Call]) -> Option<u64> {
     let is_in_years = |unit: &u64| {
         let [from, to] = YEARS.map(|year| year * (SECOND / unit));
@@ -167,9 +173,10 @@ fn unit_since_1970(calls: &[Call]) -> Option<u64> {
     [SECOND, 1_000_000, 1_000, 1].into_iter().find(is_in_years)
 }
 
-/// Returns whether the starts can have no smaller unit. A clock that counts from when its machine started reaches the same numbers in a
-/// thousandth of the unit, after some weeks. But a client is answered before it calls again. So if one calls again within a hundred
-/// latencies, it would have called long before its response in the smaller unit.
+/// Returns whether the starts can have no smaller unit. A clock that counts from when its machine started
+/// reaches the same numbers in a thousandth of the unit, after some weeks. But a client is answered before it
+/// calls again. So if one calls again within a hundred latencies, it would have called long before its
+/// response in the smaller unit.
 fn is_certain(units: [u64; 2], calls: &[Call], digits: [u32; 2]) -> bool {
     let [start_resolution, latency_resolution] = [0, 1].map(|of| resolution(units[of], digits[of]));
     calls.windows(2).filter(|pair| pair[0].client.is_some() && pair[0].client == pair[1].client).any(|pair| {
@@ -203,7 +210,8 @@ pub(super) fn nanoseconds(Decimal { whole, billionths }: Decimal, unit: u64) -> 
     whole.checked_mul(unit)?.checked_add(billionths * unit / SECOND)
 }
 
-/// Returns how many digits are written after the point, of a number or of the seconds of a date. Zeros count: they were measured.
+/// Returns how many digits are written after the point, of a number or of the seconds of a date. Zeros count:
+/// they were measured.
 pub(super) fn digits(text: &str) -> u32 {
     let after = text.split_once(['.', ',']).map_or("", |(_, after)| after);
     let digits = after.bytes().take_while(u8::is_ascii_digit).count() as i64;

@@ -1,4 +1,5 @@
-//! A legend holds the user's meanings for the names and values of a file. Errors ask for these meanings by their flags.
+//! A legend holds the user's meanings for the names and values of a file. Errors ask for these meanings by
+//! their flags.
 use super::{columns::Meaning, edn::brief};
 use crate::function::{self, Function};
 
@@ -24,16 +25,20 @@ pub struct Legend {
     pub(super) operations: Vec<(String, String)>,
     /// Each text comes with whether it stands for no value.
     pub(crate) values: Vec<(String, bool)>,
-    /// Each pattern, such as `Some(*)`, comes with whether a result of that form stands for the text at its `*`.
+    /// Each pattern, such as `Some(*)`, comes with whether a result of that form stands for the text at its
+    /// `*`.
     pub(crate) wrappers: Vec<(String, bool)>,
     /// This flag says that the caller can try each reading of a doubtful value.
     #[doc(hidden)]
     pub lists_readings: bool,
-    /// This flag says whether `5`, `5.0` and `"5"` are one value. If this is unset, a file that mixes them is refused.
+    /// This flag says whether `5`, `5.0` and `"5"` are one value. If this is unset, a file that mixes them is
+    /// refused.
     pub loose_types: Option<bool>,
-    /// This flag says whether writes and deletes return something that is not to be checked, such as a revision.
+    /// This flag says whether writes and deletes return something that is not to be checked, such as a
+    /// revision.
     pub ignore_write_results: bool,
-    /// This flag says that the result of a delete in a table tells whether the key existed, and is no return code.
+    /// This flag says that the result of a delete in a table tells whether the key existed, and is no return
+    /// code.
     pub delete_counts: bool,
     /// This flag says whether each row of a table counts as a client of its own.
     pub no_clients: bool,

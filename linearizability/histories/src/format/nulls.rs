@@ -1,7 +1,8 @@
-//! Decides whether a word such as `NULL` in a CSV file is a value. JSON and EDN have a null of their own, and need none of this.
+//! Decides whether a word such as `NULL` in a CSV file is a value. JSON and EDN have a null of their own, and
+//! need none of this.
 //!
-//! The word is the file's notation for no value if it has no quotes, no operation writes it, and reads report a missing value in
-//! no other way.
+//! The word is the file's notation for no value if it has no quotes, no operation writes it, and reads report
+//! a missing value in no other way.
 use super::{columns::Column, csv::is_null, doubts, fields::yes_or_no, http::Outcome, row::Row};
 use crate::{Output, hash::FastSet};
 

@@ -1,4 +1,5 @@
-//! Reads JSON objects and EDN maps as the rows of a table. A nested member gets a name such as `request.key` or `args.0`.
+//! Reads JSON objects and EDN maps as the rows of a table. A nested member gets a name such as `request.key`
+//! or `args.0`.
 use std::cell::OnceCell;
 
 use super::{
@@ -20,7 +21,8 @@ const MAX_ARGUMENTS: usize = 8;
 pub(super) struct Source<'a> {
     text: &'a str,
     legend: &'a Legend,
-    /// This flag says whether some written value is an object. A response that is an object is then a value, too.
+    /// This flag says whether some written value is an object. A response that is an object is then a value,
+    /// too.
     has_documents: OnceCell<bool>,
 }
 
@@ -48,7 +50,8 @@ impl<'a> Source<'a> {
         self.forms().map(|form| form.map(|(line, form)| (line, self.cells("", &form))))
     }
 
-    /// Returns the cells of the first operation, or `None` if the text is no table, as Synod's own format is not.
+    /// Returns the cells of the first operation, or `None` if the text is no table, as Synod's own format is
+    /// not.
     pub(super) fn first_operation(&self) -> Option<Vec<Cell>> {
         let mut widest = Vec::new();
         for (_, form) in self.forms().take(LINES).flatten() {

@@ -1,7 +1,9 @@
-//! Counts how the operations of a file ended, by the word that says so, and applies the meanings that the user gives to words.
+//! Counts how the operations of a file ended, by the word that says so, and applies the meanings that the
+//! user gives to words.
 //!
-//! An unfamiliar word counts as an unknown outcome, which never accuses a correct history but may hide a violation. So the [`Tally`] marks
-//! such words, and `synod lin` tries their other meanings before it reports a pass.
+//! An unfamiliar word counts as an unknown outcome, which never accuses a correct history but may hide a
+//! violation. So the [`Tally`] marks such words, and `synod lin` tries their other meanings before it reports
+//! a pass.
 use std::str::FromStr;
 
 pub use super::legend::{argument, flag, matches};
@@ -128,7 +130,8 @@ const LOST: &str = "timeout timedout etimedout deadlineexceeded unavailable inde
 const AROUND: &str = "error err errno exception request context client socket service rpc code desc dial read write connect connection tcp \
     io bypeer unexpected etcdserver";
 
-/// Returns whether a text says that the outcome is unknown, and nothing else. Any further word might change that, as in `ok after timeout`.
+/// Returns whether a text says that the outcome is unknown, and nothing else. Any further word might change
+/// that, as in `ok after timeout`.
 pub(super) fn is_indefinite(text: &str) -> bool {
     let letters = letters(text).replace(char::is_numeric, "");
     if letters.len() < "eof".len() {
@@ -202,7 +205,8 @@ pub struct Count {
     pub may_succeed: bool,
 }
 
-/// The endings of all operations of a file, including those that a history leaves out because they had no effect.
+/// The endings of all operations of a file, including those that a history leaves out because they had no
+/// effect.
 #[derive(Clone, Debug, Default)]
 pub struct Tally {
     by_ending: [FastMap<String, Count>; 3],
@@ -248,7 +252,8 @@ impl Tally {
         Self::sorted(&self.by_ending[ending as usize])
     }
 
-    /// Returns the words that were given their most permissive meaning for lack of a definition, the most frequent first.
+    /// Returns the words that were given their most permissive meaning for lack of a definition, the most
+    /// frequent first.
     pub fn doubts(&self) -> Vec<&Count> {
         Self::sorted(&self.doubts)
     }

@@ -6,7 +6,8 @@
 //! 12,web-1,return,get,x,5,ok
 //! ```
 //!
-//! The first row is a call, and so is each row of the same type. Any other row ends the latest call of its client.
+//! The first row is a call, and so is each row of the same type. Any other row ends the latest call of its
+//! client.
 use super::{
     columns::{Column, Meaning},
     legend::Legend,
@@ -48,7 +49,8 @@ pub(super) fn complete(legend: &Legend, first: &[Cell]) -> Legend {
     legend
 }
 
-/// Replaces the events of a sheet by one row for each call. Without a column of times, the order of the rows is real time.
+/// Replaces the events of a sheet by one row for each call. Without a column of times, the order of the rows
+/// is real time.
 pub(super) fn join(Sheet { header, records, legend, .. }: &mut Sheet) -> Result<(), HistoryError> {
     let Some(kind) = header.index_of(Column::Type) else { return Ok(()) };
     let [client, op, time, value] =

@@ -7,11 +7,11 @@
 //! {"ClientId":0,"Kind":true,"Value":{},"Id":7}
 //! ```
 //!
-//! Input and output are types of the program that recorded them: see [`members`]. An operation that returns at the end of time, or never,
-//! got no response.
+//! Input and output are types of the program that recorded them: see [`members`]. An operation that returns
+//! at the end of time, or never, got no response.
 //!
-//! Porcupine is a linearizability checker in Go. A first pass learns the file's `Conventions`, such as which flags it ever sets. `Unread`
-//! refuses unknown members that may change the verdict.
+//! Porcupine is a linearizability checker in Go. A first pass learns the file's `Conventions`, such as which
+//! flags it ever sets. `Unread` refuses unknown members that may change the verdict.
 mod members;
 
 use self::members::Conventions;
@@ -25,7 +25,8 @@ use super::{
 };
 use crate::{History, HistoryBuilder, HistoryError, Legend, Operation, Value, hash::FastMap, sort};
 
-/// Returns whether a text has the members of Porcupine. One that names its operations outside their input is a table.
+/// Returns whether a text has the members of Porcupine. One that names its operations outside their input is
+/// a table.
 pub(super) fn is_recognised(text: &str) -> bool {
     let object = first_object(text);
     let has = |name: &str| object.contains(&format!("\"{name}\""));
@@ -108,7 +109,8 @@ struct Call {
 }
 
 impl Call {
-    /// Renames the members of the input and the output, and the operation. Returns `None` if the legend ignores the operation.
+    /// Renames the members of the input and the output, and the operation. Returns `None` if the legend
+    /// ignores the operation.
     fn translated(mut self, legend: &Legend) -> Option<Call> {
         for form in [&mut self.input, &mut self.output] {
             let Edn::Map(entries) = form else { continue };
@@ -159,7 +161,8 @@ fn for_each_call(
         }
         let bad = |reason| Err(HistoryError::Log { line, reason });
         let client = || needed(line, &form, &["ClientId", "clientId"]).cloned();
-        // An object without `Kind` is a whole operation. Otherwise it is an event: a return if `Kind` is true, and a call if not.
+        // An object without `Kind` is a whole operation. Otherwise it is an event: a return if `Kind` is
+        // true, and a call if not.
         let Some(kind) = any(&form, &["Kind", "kind"]) else {
             let time = |form: &Edn| match form {
                 Edn::Scalar(Value::Number(time @ 0..)) => Ok(*time as u64),

@@ -27,7 +27,8 @@ impl Quotes {
         Ok(quotes)
     }
 
-    /// Asks about a text that occurs with and without quotes. If the user says that the two differ, the string keeps its quotes.
+    /// Asks about a text that occurs with and without quotes. If the user says that the two differ, the
+    /// string keeps its quotes.
     pub(super) fn apply(&mut self, event: &mut Event) -> Result<(), HistoryError> {
         if self.loose_types == Some(true) {
             return Ok(());

@@ -1,4 +1,5 @@
-//! Pairs a list of calls and returns into operations. Their places in the list are their times, unless events have their own.
+//! Pairs a list of calls and returns into operations. Their places in the list are their times, unless events
+//! have their own.
 use super::{
     edn::{Edn, brief},
     events::Event,
@@ -9,7 +10,8 @@ use crate::{
     History, HistoryBuilder, HistoryError, Op, Operation, Output, Return, Value, hash::FastMap, sort,
 };
 
-/// Pairs calls with returns, process by process. Only open calls are kept as raw events, and even a long history has few.
+/// Pairs calls with returns, process by process. Only open calls are kept as raw events, and even a long
+/// history has few.
 #[derive(Default)]
 pub(super) struct Recorder {
     pub(super) builder: HistoryBuilder,
@@ -29,11 +31,13 @@ pub(super) enum End {
     Counted { key: Option<Value>, op: Op, sum: i64, is_repeated: bool },
     /// It took these values out of a queue, one after the other.
     Drained { key: Option<Value>, taken: Vec<Value> },
-    /// It read nil from a set, a counter or a bank. Clients write that for an empty object, and also for a read that found out nothing.
+    /// It read nil from a set, a counter or a bank. Clients write that for an empty object, and also for a
+    /// read that found out nothing.
     ReadNil { key: Option<Value> },
     /// It may have taken effect at any time since its call.
     Unknown { key: Option<Value>, op: Op },
-    /// It did not take effect, or it makes no difference, as for a read that failed. The operation still shows the data type.
+    /// It did not take effect, or it makes no difference, as for a read that failed. The operation still
+    /// shows the data type.
     DidNotTakePlace { key: Option<Value>, op: Option<Op> },
 }
 
@@ -113,7 +117,8 @@ impl Recorder {
     /// Returns the operations in call order.
     pub(super) fn finish(mut self) -> Result<History, HistoryError> {
         if !self.has_sums {
-            // Every increment was answered with its own amount, so the responses count as bare acknowledgements.
+            // Every increment was answered with its own amount, so the responses count as bare
+            // acknowledgements.
             self.builder.forget_sums();
         }
         self.builder.name_clients(&self.clients);
@@ -143,8 +148,8 @@ impl Clock {
     }
 }
 
-/// Maps processes to clients. A process continues as a new client after an unanswered operation. Processes that are not natural numbers are
-/// assigned numbers.
+/// Maps processes to clients. A process continues as a new client after an unanswered operation. Processes
+/// that are not natural numbers are assigned numbers.
 #[derive(Default)]
 pub(crate) struct Clients {
     /// The client of each process name.
@@ -158,8 +163,8 @@ pub(crate) struct Clients {
 }
 
 impl Clients {
-    /// The first assigned number. No process of a file has one this large: Jepsen's fit an `i64`, and no other tool has that many
-    /// processes.
+    /// The first assigned number. No process of a file has one this large: Jepsen's fit an `i64`, and no
+    /// other tool has that many processes.
     const FIRST: u64 = 1 << 63;
 
     pub(crate) fn of(&mut self, process: &Edn) -> u64 {
@@ -200,8 +205,8 @@ impl Clients {
         self.new_client(&Edn::Keyword(self.name(client)))
     }
 
-    /// Returns a client for one operation that never got a response. The operation stays open forever, and its process may continue as
-    /// another client.
+    /// Returns a client for one operation that never got a response. The operation stays open forever, and
+    /// its process may continue as another client.
     pub(crate) fn of_unanswered(&mut self, process: &Edn) -> u64 {
         // The number of a process is taken, even if it does nothing else.
         self.of(process);

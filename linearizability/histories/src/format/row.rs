@@ -1,8 +1,8 @@
 //! Converts a table row to an operation: its request and response.
 //!
-//! The table is a recorded history, such as a CSV file. `Outcome` says whether the row's operation was answered, had no effect, or is
-//! unknown. `Unread` refuses unused cells that may change the verdict. A *swap* is a compare-and-set, and `function.counts()` is true for
-//! increments.
+//! The table is a recorded history, such as a CSV file. `Outcome` says whether the row's operation was
+//! answered, had no effect, or is unknown. `Unread` refuses unused cells that may change the verdict. A
+//! *swap* is a compare-and-set, and `function.counts()` is true for increments.
 use super::{
     answers::NO_VALUE,
     columns::{Column, Header},
@@ -45,7 +45,8 @@ pub(super) enum Values {
 }
 
 impl<'a> Row<'a> {
-    /// Returns the rows of a table, if each names a known operation and has the cells that all operations need.
+    /// Returns the rows of a table, if each names a known operation and has the cells that all operations
+    /// need.
     pub(super) fn all(
         header: &'a Header,
         legend: &'a Legend,
@@ -90,7 +91,8 @@ impl<'a> Row<'a> {
         self.header.index_of(column).is_some_and(|index| self.record.is_quoted(index))
     }
 
-    /// Returns a cell with its type. Quotes make a string in JSON, but not in CSV, where programs may quote every cell.
+    /// Returns a cell with its type. Quotes make a string in JSON, but not in CSV, where programs may quote
+    /// every cell.
     fn typed(&self, column: Column) -> Option<Value> {
         let is_string = self.header.line.is_none() && self.is_quoted(column);
         self.get(column).map(|text| if is_string { text.into() } else { Value::parse(text) })
@@ -164,7 +166,8 @@ impl<'a> Row<'a> {
             Some(Column::Value) if function == Function::Delete => self.legend.ignore_write_results,
             _ => true,
         };
-        // A field cannot cast more doubt on an operation of unknown outcome, and a failed read changed nothing.
+        // A field cannot cast more doubt on an operation of unknown outcome, and a failed read changed
+        // nothing.
         let is_irrelevant = |name: &str| {
             *outcome == Outcome::Unknown && (function.is_read() || !fields::qualifies_write(name))
         };
@@ -200,7 +203,8 @@ impl<'a> Row<'a> {
         Ok(())
     }
 
-    /// Passes on the cells that may name the object: those that no operation reads, and those of declared keys.
+    /// Passes on the cells that may name the object: those that no operation reads, and those of declared
+    /// keys.
     pub(super) fn pass_unread(&self, columns: &mut Columns) {
         columns.begin_row();
         let is_of_lock = matches!(self.function, Function::Acquire | Function::Release);
@@ -258,7 +262,8 @@ impl<'a> Row<'a> {
         })
     }
 
-    /// Reads each argument from its column, or else from a fallback. `who` is the client, which is a lock's default owner.
+    /// Reads each argument from its column, or else from a fallback. `who` is the client, which is a lock's
+    /// default owner.
     fn arguments(&self, who: &str) -> Result<Arguments, HistoryError> {
         let function = self.function;
         let mut arguments: Arguments = [None, None, None];
@@ -343,7 +348,8 @@ impl<'a> Row<'a> {
         self.get(Column::End).filter(|_| *outcome != Outcome::Unknown)
     }
 
-    /// Returns the column with the response. The value column serves only if there is no output column, and no argument occupies it.
+    /// Returns the column with the response. The value column serves only if there is no output column, and
+    /// no argument occupies it.
     fn response_column(&self) -> Column {
         let function = self.function;
         let is_occupied = Self::takes_value(function)
@@ -418,7 +424,8 @@ impl<'a> Row<'a> {
     }
 }
 
-/// Parses an amount, a sum or a version, which is a number however it is spelled. Any other text stays a text.
+/// Parses an amount, a sum or a version, which is a number however it is spelled. Any other text stays a
+/// text.
 fn number(text: &str) -> Value {
     text.trim().trim_end_matches(".0").parse::<i64>().map_or_else(|_| text.into(), Value::Number)
 }

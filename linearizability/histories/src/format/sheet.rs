@@ -1,6 +1,7 @@
 //! Sorts the named cells of a table into columns, by the user's legend and by the usual names.
 //!
-//! The cells come from CSV or from objects. A `Meaning` is the role that a name has, with a rank that decides among several such names.
+//! The cells come from CSV or from objects. A `Meaning` is the role that a name has, with a rank that decides
+//! among several such names.
 use super::{
     clocks,
     columns::{Column, Header, Meaning},
@@ -64,7 +65,8 @@ impl Sheet {
         }
     }
 
-    /// Adds a row, and returns whether it counts: a line of a log does not, nor does an operation that the legend ignores.
+    /// Adds a row, and returns whether it counts: a line of a log does not, nor does an operation that the
+    /// legend ignores.
     pub(super) fn add(&mut self, line: usize, cells: Vec<Cell>) -> Result<bool, HistoryError> {
         let mut record = Record { line, ..Record::default() };
         let mut chosen = Vec::<(Meaning, Cell)>::new();
@@ -136,7 +138,8 @@ impl Sheet {
         }
     }
 
-    /// Returns the text of a cell. Keys and values stay as they are, and other cells lose their blanks and their words for null.
+    /// Returns the text of a cell. Keys and values stay as they are, and other cells lose their blanks and
+    /// their words for null.
     fn tidy(&self, column: Option<Column>, cell: &Cell) -> Option<String> {
         let text = cell.text.as_deref()?;
         let Some(column) = column else { return Some(text.to_owned()) };

@@ -1,7 +1,7 @@
 //! Decides how the operation in a table's row ended, and which cell says so.
 //!
-//! Each cell that speaks of the outcome gives a `Signal`, and the signal of the first `Rank` decides. A *silent* function, such as a put,
-//! normally returns nothing.
+//! Each cell that speaks of the outcome gives a `Signal`, and the signal of the first `Rank` decides. A
+//! *silent* function, such as a put, normally returns nothing.
 use super::{
     columns::{Column, letters},
     doubts::{self, is_answered},
@@ -42,11 +42,13 @@ type Signal<'r> = (Rank, Outcome, Evidence<'r>);
 pub(super) struct Statuses<'a> {
     /// The columns with HTTP codes.
     pub(super) codes: Vec<Column>,
-    /// This flag says whether some row has a code 2xx. Otherwise the codes may be values of `errno`, where 0 is a success.
+    /// This flag says whether some row has a code 2xx. Otherwise the codes may be values of `errno`, where 0
+    /// is a success.
     has_http_success: bool,
     /// The texts that were written as values.
     written: FastSet<&'a str>,
-    /// This flag says whether each row has a text in the column of errors, so that one of the texts may stand for no error.
+    /// This flag says whether each row has a text in the column of errors, so that one of the texts may stand
+    /// for no error.
     is_error_always_set: bool,
     /// The functions whose success is spelled out in some row.
     confirmed: FastSet<Function>,
@@ -162,7 +164,8 @@ impl<'a> Statuses<'a> {
         })
     }
 
-    /// Interprets a word that the reader does not know as a success. Unless it `may_succeed`, only the user can make it one.
+    /// Interprets a word that the reader does not know as a success. Unless it `may_succeed`, only the user
+    /// can make it one.
     fn word<'r>(&self, function: Function, word: &'r str, may_succeed: bool) -> Signal<'r> {
         let signal = |rank, meaning: Meaning| {
             let rank = if meaning == Meaning::Ok { Rank::Success } else { rank };
@@ -192,7 +195,8 @@ impl<'a> Statuses<'a> {
         }
     }
 
-    /// Programs write `false` and `fail` for a timeout, but also for a missing key, a false condition and a refusal.
+    /// Programs write `false` and `fail` for a timeout, but also for a missing key, a false condition and a
+    /// refusal.
     fn bare<'r>(&self, function: Function, word: &'r str) -> Signal<'r> {
         let may_be_definite = yes_or_no(word) == Some(false) || letters(word).starts_with("fail");
         let is_unclear = may_be_definite && self.glossary.by_pattern(word) != Some(Meaning::Unknown);
@@ -203,12 +207,14 @@ impl<'a> Statuses<'a> {
         )
     }
 
-    /// Returns the signal of a response that is a status, and not a result. `is_confirmed` says that the row has a status of success.
+    /// Returns the signal of a response that is a status, and not a result. `is_confirmed` says that the row
+    /// has a status of success.
     fn response<'r>(&self, row: &'r Row<'_>, is_confirmed: bool) -> Option<Signal<'r>> {
         let function = row.function;
         let cell = row.get(Column::Output).or(row.response())?;
         let is_flag = yes_or_no(cell).is_some();
-        // The definition of a status such as `1` or `false` is about a response only if it names the operation.
+        // The definition of a status such as `1` or `false` is about a response only if it names the
+        // operation.
         let is_defined = self.glossary.scoped(function, cell).is_some() && !is_confirmed
             || is_word(cell) && !is_flag && self.glossary.exact(cell).is_some();
         let is_status = if Row::is_lookup(function)
@@ -217,7 +223,8 @@ impl<'a> Statuses<'a> {
         {
             is_defined || is_failure(cell) || is_no(cell) || is_not_found(cell)
         } else if function.finds_values() || function == Function::GetVersioned {
-            // A value never decides an outcome by its looks: it can only raise a question, and only in a row without a status.
+            // A value never decides an outcome by its looks: it can only raise a question, and only in a row
+            // without a status.
             let is_data = is_confirmed
                 || self.written.contains(cell)
                 || row.get(Column::Found).and_then(yes_or_no) == Some(true)
@@ -251,7 +258,8 @@ impl<'a> Statuses<'a> {
         })
     }
 
-    /// Interprets a delete's response of true, false, 1 or 0. If all deletes have the same, it may be a mere return code.
+    /// Interprets a delete's response of true, false, 1 or 0. If all deletes have the same, it may be a mere
+    /// return code.
     fn deletion<'r>(&self, row: &Row<'_>, cell: &'r str) -> Option<Signal<'r>> {
         let has_removed = yes_or_no(cell)?;
         let has_both = self.deleted.len() == 2;
@@ -293,7 +301,8 @@ impl<'a> Statuses<'a> {
     }
 }
 
-/// A delete that is sent again finds nothing because its first attempt took effect. So only the user knows whether the key was absent.
+/// A delete that is sent again finds nothing because its first attempt took effect. So only the user knows
+/// whether the key was absent.
 fn missed_delete(rank: Rank, word: &str) -> Signal<'_> {
     (rank, Outcome::AnsweredWith(Output::Null), Evidence::Unclear(Function::Delete, word))
 }

@@ -34,12 +34,12 @@ pub(super) struct Survey {
 }
 
 impl Survey {
-    /// Reads events until all facts are known. A bank is read to the end, to collect and number all its accounts. `chosen` is the data
-    /// type that the user named.
+    /// Reads events until all facts are known. A bank is read to the end, to collect and number all its
+    /// accounts. `chosen` is the data type that the user named.
     pub(super) fn of(text: &str, chosen: Option<DataType>) -> Result<Survey, HistoryError> {
         let mut survey = Survey::default();
-        // A write of a pair may be one of a value that is a pair; the call of a read, or of anything else that takes no value,
-        // says which it is.
+        // A write of a pair may be one of a value that is a pair; the call of a read, or of anything else
+        // that takes no value, says which it is.
         let mut is_shape_certain = false;
         let mut is_absence_certain = false;
         for_each_event(text, |event| {
@@ -90,7 +90,8 @@ impl Survey {
         self.first_update.is_some_and(sums_up)
     }
 
-    /// Returns what a read finds in an empty set, counter or bank. Only the other reads tell a counter with `add` from a set.
+    /// Returns what a read finds in an empty set, counter or bank. Only the other reads tell a counter with
+    /// `add` from a set.
     pub(super) fn empty(&self, text: &str, chosen: Option<DataType>) -> Output {
         let mut is_counter =
             chosen == Some(DataType::Counter) || self.first_update.is_some_and(Function::counts);

@@ -14,13 +14,14 @@
 //!
 //! Columns are known by their usual names or by the [`Legend`], in any order.
 //!
-//! In the row of a read, `value` is what it found, unless there is a column for
-//! responses. An empty end means that no response was ever seen; its client may go on. So does an error: a failed operation may still have
-//! taken effect. A column of HTTP codes says more: see [`http`]. Times are numbers or dates: see [`times`](super::times). Instead of ends
-//! there may be latencies: see [`latency`].
+//! In the row of a read, `value` is what it found, unless there is a column for responses. An empty end means
+//! that no response was ever seen; its client may go on. So does an error: a failed operation may still have
+//! taken effect. A column of HTTP codes says more: see [`http`]. Times are numbers or dates: see
+//! [`times`](super::times). Instead of ends there may be latencies: see [`latency`].
 //!
-//! Other lines may come between the JSON objects, such as those of a log. They are left out and counted if they have nothing that an
-//! operation needs, besides a client. Any other line may be an operation that was damaged, so it is refused.
+//! Other lines may come between the JSON objects, such as those of a log. They are left out and counted if
+//! they have nothing that an operation needs, besides a client. Any other line may be an operation that was
+//! damaged, so it is refused.
 use super::{
     clocks,
     columns::Column,
@@ -92,7 +93,8 @@ pub(super) fn read(mut builder: HistoryBuilder, text: &str) -> Result<History, H
     history(builder, sheet)
 }
 
-/// Builds the history in three passes: it infers what the columns mean, decides each row's outcome, and adds the operations.
+/// Builds the history in three passes: it infers what the columns mean, decides each row's outcome, and adds
+/// the operations.
 fn history(mut builder: HistoryBuilder, sheet: Sheet) -> Result<History, HistoryError> {
     let Sheet { legend, mut header, mut records, .. } = sheet;
     let glossary = builder.glossary.clone();
@@ -134,7 +136,8 @@ fn history(mut builder: HistoryBuilder, sheet: Sheet) -> Result<History, History
     let mut clients = Clients::default();
     for (row, outcome) in rows.iter().zip(outcomes) {
         if let Some(columns) = builder.columns() {
-            // Keep the unused cells, so that the caller can test whether one of their columns is really a key.
+            // Keep the unused cells, so that the caller can test whether one of their columns is really a
+            // key.
             row.pass_unread(columns);
         }
         let has_effect = outcome != Outcome::NoEffect;

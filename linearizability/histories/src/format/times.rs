@@ -1,4 +1,5 @@
-//! The times of a table: numbers in any unit, or dates. All times of a file are read as whole numbers of one unit.
+//! The times of a table: numbers in any unit, or dates. All times of a file are read as whole numbers of one
+//! unit.
 use super::{date, edn::brief};
 use crate::{HistoryError, hash::FastMap};
 
@@ -154,8 +155,8 @@ fn digits(billionths: u64) -> u32 {
     (0..DECIMALS).find(|&digits| billionths.is_multiple_of(10_u64.pow(DECIMALS - digits))).unwrap_or(DECIMALS)
 }
 
-/// Reads `12.5`, or `1.25e1`, digit by digit: a floating-point number would lose the last ones of an epoch time. Digits beyond the
-/// billionths are left out.
+/// Reads `12.5`, or `1.25e1`, digit by digit: a floating-point number would lose the last ones of an epoch
+/// time. Digits beyond the billionths are left out.
 pub(super) fn decimal(text: &str) -> Option<Decimal> {
     let text = text.strip_prefix('+').unwrap_or(text);
     let (mantissa, exponent) = match text.split_once(['e', 'E']) {

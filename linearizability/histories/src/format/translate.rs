@@ -1,5 +1,5 @@
-//! Rewrites events in the user's terms as events in Jepsen's, on the same lines. The readers of operations and of transactions then
-//! need no legend.
+//! Rewrites events in the user's terms as events in Jepsen's, on the same lines. The readers of operations
+//! and of transactions then need no legend.
 use super::{
     columns::Column,
     edn::Edn,
@@ -156,7 +156,8 @@ impl Members {
         self.end(&word, meaning, function);
     }
 
-    /// Sets the type of a completion. A word without a meaning becomes the type, so that the reader asks for its meaning.
+    /// Sets the type of a completion. A word without a meaning becomes the type, so that the reader asks for
+    /// its meaning.
     fn end(&mut self, word: &str, meaning: Option<Meaning>, function: Option<Function>) {
         let kind = match meaning {
             None => word,

@@ -1,7 +1,9 @@
-//! Applies what the user says about values, asks where that is needed, and remembers the values of failed writes.
+//! Applies what the user says about values, asks where that is needed, and remembers the values of failed
+//! writes.
 //!
-//! Values compare as they were written. If a read finds `"5"` where 5 was written, or an `N/A` that no client wrote, either the store or
-//! the log has changed the value, and only the user knows which. A `Symbol` is an interned value, and `Symbol::NONE` is null.
+//! Values compare as they were written. If a read finds `"5"` where 5 was written, or an `N/A` that no client
+//! wrote, either the store or the log has changed the value, and only the user knows which. A `Symbol` is an
+//! interned value, and `Symbol::NONE` is null.
 use std::sync::Arc;
 
 use super::{Answer, HistoryBuilder, Packed, put, wrappers::layers};
@@ -27,7 +29,8 @@ pub(crate) struct Failed {
 }
 
 impl History {
-    /// Returns the lines of the operations that would have put this value into the object with this key, but failed.
+    /// Returns the lines of the operations that would have put this value into the object with this key, but
+    /// failed.
     #[doc(hidden)]
     pub fn failed_writes(&self, key: Symbol, value: Symbol) -> impl Iterator<Item = u32> {
         let found = self.failed.iter().filter(move |failed| failed.key == key && failed.value == value);
@@ -58,8 +61,8 @@ impl HistoryBuilder {
         }
     }
 
-    /// Drops an initial value that stands for no value. A word such as `nil` does, unless the user calls it literal, or operations find
-    /// that text and never a null.
+    /// Drops an initial value that stands for no value. A word such as `nil` does, unless the user calls it
+    /// literal, or operations find that text and never a null.
     pub(super) fn interpret_initial(&mut self) {
         let History { operations, interner, initial, .. } = &mut self.history;
         let Some(value) = initial.as_ref().filter(|_| self.is_from_file) else { return };
@@ -156,7 +159,8 @@ impl HistoryBuilder {
         }
     }
 
-    /// Refuses a value that was found but never written, if it may be the log's spelling of another value or of none.
+    /// Refuses a value that was found but never written, if it may be the log's spelling of another value or
+    /// of none.
     fn refuse_doubtful_values(&mut self) -> Result<(), HistoryError> {
         let asks_for_types = self.legend.loose_types.is_none() && !self.has_texts();
         let History { operations, interner, failed, initial, .. } = &mut self.history;
@@ -222,7 +226,8 @@ impl HistoryBuilder {
         Ok(())
     }
 
-    /// Gives a missing key a value of its own where the model's null does not serve: if a swap expects it, or reads find Go's empty string.
+    /// Gives a missing key a value of its own where the model's null does not serve: if a swap expects it, or
+    /// reads find Go's empty string.
     fn name_absence(&mut self) -> Result<(), HistoryError> {
         let extends = self.has(|function| function.counts() || function == Function::Append);
         let History { operations, interner, initial, data_type, .. } = &mut self.history;

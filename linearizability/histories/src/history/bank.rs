@@ -23,8 +23,9 @@ struct Transfer {
     amount: i64,
 }
 
-/// Returns the possible initial balances, by undoing transfers from the `values` of a read that was called at `call`. `begun` are the
-/// transfers called before the read returned. Returns `None` if too many of them are uncertain.
+/// Returns the possible initial balances, by undoing transfers from the `values` of a read that was called at
+/// `call`. `begun` are the transfers called before the read returned. Returns `None` if too many of them are
+/// uncertain.
 fn starts<'t>(
     accounts: usize,
     values: &[Value],
@@ -74,8 +75,9 @@ impl HistoryBuilder {
         Ok(())
     }
 
-    /// Finds the initial balances of a bank that may start with anything. The first reads show them, but for the transfers that were under
-    /// way meanwhile, or whose outcome is unknown: any of those may have taken effect before the read.
+    /// Finds the initial balances of a bank that may start with anything. The first reads show them, but for
+    /// the transfers that were under way meanwhile, or whose outcome is unknown: any of those may have taken
+    /// effect before the read.
     pub(super) fn find_balances(&mut self) {
         let packed = &self.history.operations;
         // Each of several banks has its own initial balances.
@@ -108,7 +110,8 @@ impl HistoryBuilder {
         for starts in starts {
             possible = Some(match possible {
                 None => starts,
-                // If the reads contradict each other, no start explains them all, and any will do to show that.
+                // If the reads contradict each other, no start explains them all, and any will do to show
+                // that.
                 Some(known) if known.is_disjoint(&starts) => known.into_iter().take(1).collect(),
                 Some(known) => known.intersection(&starts).cloned().collect(),
             });
@@ -121,7 +124,8 @@ impl HistoryBuilder {
         }
     }
 
-    /// Returns the number of accounts. Fails if reads disagree on it, or a transfer names an account beyond it.
+    /// Returns the number of accounts. Fails if reads disagree on it, or a transfer names an account beyond
+    /// it.
     pub(super) fn count_accounts(&self) -> Result<usize, HistoryError> {
         let history = &self.history;
         let mut read: Option<(usize, usize)> = None;

@@ -1,8 +1,8 @@
 //! Builds a history from single operations.
 //!
-//! The builder interns values as symbols, and narrows down the data type with each operation. The crate-private methods serve the file
-//! readers. *Unread* columns are those that a reader does not know, and *declared* ones are those that the user has marked as part of the
-//! key, or not.
+//! The builder interns values as symbols, and narrows down the data type with each operation. The
+//! crate-private methods serve the file readers. *Unread* columns are those that a reader does not know, and
+//! *declared* ones are those that the user has marked as part of the key, or not.
 use std::sync::Arc;
 
 use super::{Answer, Class, History, Packed, Start};
@@ -72,7 +72,8 @@ impl HistoryBuilder {
         self
     }
 
-    /// Sets the initial value of a register or key (default: none), of each account of a bank (default: 10), or of a counter (default: 0).
+    /// Sets the initial value of a register or key (default: none), of each account of a bank (default: 10),
+    /// or of a counter (default: 0).
     pub fn initial(mut self, initial: Value) -> Self {
         self.history.initial = Some(initial);
         self
@@ -108,7 +109,8 @@ impl HistoryBuilder {
         if function.needs_key() && key.is_none() {
             return Err(HistoryError::MissingField { line, function: function.name(), field: "key" });
         }
-        // A write's response may be the old value. It is set aside here so that the checks below pass, and interpreted in `finish`.
+        // A write's response may be the old value. It is set aside here so that the checks below pass, and
+        // interpreted in `finish`.
         let reported = returned
             .as_mut()
             .map(|end| self.take_write_response(line, function, &mut end.output))
@@ -142,7 +144,8 @@ impl HistoryBuilder {
         Ok(())
     }
 
-    /// Marks the operations as coming from a user's file, where a response may spell a value differently from its write.
+    /// Marks the operations as coming from a user's file, where a response may spell a value differently from
+    /// its write.
     pub(crate) fn of_file(mut self) -> Self {
         self.is_from_file = true;
         self
@@ -170,7 +173,8 @@ impl HistoryBuilder {
         }
     }
 
-    /// Sets the value that is read from a register or a key to which nothing was written, in files that have no null for it.
+    /// Sets the value that is read from a register or a key to which nothing was written, in files that have
+    /// no null for it.
     pub(crate) fn absent(mut self, absent: Value) -> Self {
         self.absent = Some(absent);
         self
@@ -230,7 +234,8 @@ impl HistoryBuilder {
         self.history.left_out += 1;
     }
 
-    /// Splits the single client of a file that records no clients. If its operations overlap, each operation gets a client of its own.
+    /// Splits the single client of a file that records no clients. If its operations overlap, each operation
+    /// gets a client of its own.
     pub(crate) fn part_clients(&mut self) {
         if self.check_clients().is_err() {
             (0..).zip(&mut self.history.operations).for_each(|(client, operation)| operation.client = client);
@@ -280,7 +285,8 @@ impl HistoryBuilder {
         match self.history.data_type {
             DataType::Bank => {
                 self.history.accounts = self.count_accounts()?;
-                // Use the initial balances that were given. If the start is open, infer them from the first reads.
+                // Use the initial balances that were given. If the start is open, infer them from the first
+                // reads.
                 self.take_balances()?;
                 self.find_balances();
             }
@@ -292,7 +298,8 @@ impl HistoryBuilder {
         Ok(self.history)
     }
 
-    /// Narrows the possible data types by one operation. Fails if the operation does not fit the chosen type, or no type is left.
+    /// Narrows the possible data types by one operation. Fails if the operation does not fit the chosen type,
+    /// or no type is left.
     fn check_type(&mut self, line: usize, op: &Op, output: Option<&Output>) -> Result<(), HistoryError> {
         let types = op.types(output);
         let numbers = output.filter(|_| self.is_from_file).and_then(answers::as_numbers);
@@ -386,7 +393,8 @@ impl HistoryBuilder {
         })
     }
 
-    /// Checks that each client has one operation at a time. Returns whether some client called at the very time of its last response.
+    /// Checks that each client has one operation at a time. Returns whether some client called at the very
+    /// time of its last response.
     fn check_clients(&self) -> Result<bool, HistoryError> {
         let operations = &self.history.operations;
         let mut in_time = (0..operations.len() as u32).collect::<Vec<_>>();

@@ -7,8 +7,8 @@ const REMEDY: &str = "log microseconds or nanoseconds, not whole seconds or mill
 const FEW: usize = 20;
 
 impl History {
-    /// Returns a warning about the time stamps: that they are likely why nothing was decided, or that they may hide a violation. None if
-    /// they are fine enough, or if a violation was found all the same.
+    /// Returns a warning about the time stamps: that they are likely why nothing was decided, or that they
+    /// may hide a violation. None if they are fine enough, or if a violation was found all the same.
     ///
     /// ```
     /// # use synod_linearizability_histories as synod_linearizability;
@@ -41,8 +41,9 @@ impl History {
         }
     }
 
-    /// Returns how many operations begin at a time at which another client's operation on the same object ends. Their order is unknown.
-    /// Operations that merely begin together are concurrent anyway. If they must be `instant`, only those count that end then, too.
+    /// Returns how many operations begin at a time at which another client's operation on the same object
+    /// ends. Their order is unknown. Operations that merely begin together are concurrent anyway. If they
+    /// must be `instant`, only those count that end then, too.
     fn sharing_times(&self, instant: bool) -> usize {
         let answered = self.operations.iter().filter(|operation| !operation.is_open());
         let mut ends = answered.map(|end| (end.key, end.returned, end.client)).collect::<Vec<_>>();

@@ -1,4 +1,5 @@
-//! Formats operations as their file has them. A file may have dates, and names for clients and accounts, where an [`Operation`] has numbers.
+//! Formats operations as their file has them. A file may have dates, and names for clients and accounts,
+//! where an [`Operation`] has numbers.
 use crate::{
     History, Op, Operation, Output, Value,
     format::{edn::shortened, times::Ticks},
@@ -9,7 +10,8 @@ use crate::{
 pub(super) struct Names {
     /// The names of clients that the file does not call by their numbers.
     pub(super) clients: FastMap<u64, String>,
-    /// The names of a bank's accounts, in the order of their numbers; none if they are called by their numbers.
+    /// The names of a bank's accounts, in the order of their numbers; none if they are called by their
+    /// numbers.
     pub(super) accounts: Vec<String>,
     /// The original text of times that the file writes as dates, or with a fraction.
     pub(super) times: FastMap<u64, Box<str>>,
@@ -18,7 +20,8 @@ pub(super) struct Names {
 }
 
 impl History {
-    /// Formats operation `number` like its `Display`, but with the file's own client names, account names and times.
+    /// Formats operation `number` like its `Display`, but with the file's own client names, account names and
+    /// times.
     ///
     /// ```
     /// # use synod_linearizability_histories as synod_linearizability;

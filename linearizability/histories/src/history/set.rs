@@ -7,11 +7,12 @@ use super::{Answer, HistoryBuilder};
 use crate::{Value, function::Function, hash::FastMap, symbol::Symbol};
 
 impl HistoryBuilder {
-    /// Sorts the elements of each set that was read, so that equal sets are the same array. Converts an addition's count of new elements to
-    /// whether its own was new.
+    /// Sorts the elements of each set that was read, so that equal sets are the same array. Converts an
+    /// addition's count of new elements to whether its own was new.
     ///
-    /// A file may list an element once for each time that it was added, as the rows of a table do. A further copy shows that an addition
-    /// was applied twice. It becomes an element that nobody added, so that every search rejects the read.
+    /// A file may list an element once for each time that it was added, as the rows of a table do. A further
+    /// copy shows that an addition was applied twice. It becomes an element that nobody added, so that every
+    /// search rejects the read.
     pub(super) fn read_sets(&mut self) {
         let mut additions = FastMap::<(Symbol, Symbol), usize>::default();
         for operation in self.history.operations.iter().filter(|_| self.is_from_file) {

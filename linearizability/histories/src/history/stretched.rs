@@ -1,7 +1,8 @@
-//! A clock on which some moments of a history have a length, so that what a client did within one of them keeps its order.
+//! A clock on which some moments of a history have a length, so that what a client did within one of them
+//! keeps its order.
 //!
-//! Equal timestamps count as concurrent. If a client gets a response and calls again at time 5, that moment is stretched into two ticks,
-//! and all later times move up by one.
+//! Equal timestamps count as concurrent. If a client gets a response and calls again at time 5, that moment
+//! is stretched into two ticks, and all later times move up by one.
 
 /// The client and times of an operation. `u64::MAX` means that there was no response.
 #[derive(Clone, Copy, Debug)]
@@ -12,7 +13,8 @@ pub struct Span {
 }
 
 impl Span {
-    /// Returns the sort key for the operations of a client. Those with the same times keep their order in the file.
+    /// Returns the sort key for the operations of a client. Those with the same times keep their order in the
+    /// file.
     pub fn turn(self, number: usize) -> (u64, u64, usize) {
         (self.call, self.returned, number)
     }
@@ -27,8 +29,8 @@ pub struct Clock {
 }
 
 impl Clock {
-    /// Creates the clock from `lengths`: (time, extra ticks) pairs in ascending order of time. Returns `None` if stretched times would
-    /// overflow.
+    /// Creates the clock from `lengths`: (time, extra ticks) pairs in ascending order of time. Returns `None`
+    /// if stretched times would overflow.
     pub fn new(spans: &[Span], lengths: &[(u64, u64)]) -> Option<Clock> {
         let origin = spans.iter().map(|span| span.call).min().unwrap_or(0);
         let returns = spans.iter().map(|span| span.returned).filter(|&at| at < u64::MAX);
@@ -44,7 +46,8 @@ impl Clock {
         Some(Clock { origin, moments: lengths.iter().map(moment).collect() })
     }
 
-    /// Returns the stretched time of tick `index` within the moment `at`, or of its last tick if it has fewer.
+    /// Returns the stretched time of tick `index` within the moment `at`, or of its last tick if it has
+    /// fewer.
     pub fn stretched(&self, at: u64, index: u64) -> u64 {
         let later = self.moments.partition_point(|&(moment, ..)| moment <= at);
         match later.checked_sub(1).map(|last| self.moments[last]) {

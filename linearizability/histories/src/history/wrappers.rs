@@ -18,7 +18,8 @@ const MAX_PREFIX: usize = 64;
 impl HistoryBuilder {
     /// Removes the wrappers that the legend declares.
     pub(super) fn unwrap_results(&mut self) {
-        // Wrappers may be nested in another order than that of their flags, so each pass removes those that have come to the outside.
+        // Wrappers may be nested in another order than that of their flags, so each pass removes those that
+        // have come to the outside.
         let wrappers = &self.legend.wrappers;
         let passes = wrappers.len().min(MAX_LAYERS);
         let mut unwrapped = FastSet::default();
@@ -48,7 +49,8 @@ impl HistoryBuilder {
         }
     }
 
-    /// Refuses a history in which a read finds a written value in an undeclared wrapper, unless the log prints other results bare.
+    /// Refuses a history in which a read finds a written value in an undeclared wrapper, unless the log
+    /// prints other results bare.
     pub(super) fn refuse_wrapped_results(&self) -> Result<(), HistoryError> {
         let (operations, interner) = (&self.history.operations, &self.history.interner);
         if !self.legend.lists_readings || interner.texts().all(|text| layers(text).next().is_none()) {
@@ -120,7 +122,8 @@ fn spellings(text: &str) -> [Value; 2] {
     [text.into(), number(text).map_or_else(|| text.into(), Value::Number)]
 }
 
-/// Returns the place of each wrapper's content, from the outside in: `Some(5)` and then `5` for `Ok(Some(5))`.
+/// Returns the place of each wrapper's content, from the outside in: `Some(5)` and then `5` for
+/// `Ok(Some(5))`.
 pub(super) fn layers(text: &str) -> impl Iterator<Item = Range<usize>> {
     let content = |outer: &Range<usize>| {
         let whole = &text[outer.clone()];

@@ -1,9 +1,10 @@
-//! Interprets the response of a write: an acknowledgement, the value that was written, or the value that was there before.
+//! Interprets the response of a write: an acknowledgement, the value that was written, or the value that was
+//! there before.
 //!
 //! One write alone does not tell these apart, so the responses of all writes are looked at together.
 //!
-//! `class.put()` is the value that an operation stores. `is_acknowledgement` and `is_nothing` recognise words such as `ok` and `nil`, and
-//! `twins` lists the other spellings of a value, such as 5 for `"5"`.
+//! `class.put()` is the value that an operation stores. `is_acknowledgement` and `is_nothing` recognise words
+//! such as `ok` and `nil`, and `twins` lists the other spellings of a value, such as 5 for `"5"`.
 use std::sync::Arc;
 
 use super::{Answer, HistoryBuilder, Packed};
@@ -27,8 +28,8 @@ impl HistoryBuilder {
         }
     }
 
-    /// Sets `output` to null if the operation may return null but not this output. Returns the original response of a write, which
-    /// [`Self::interpret_writes`] looks at later.
+    /// Sets `output` to null if the operation may return null but not this output. Returns the original
+    /// response of a write, which [`Self::interpret_writes`] looks at later.
     pub(super) fn take_write_response(
         &self,
         line: usize,
@@ -53,7 +54,8 @@ impl HistoryBuilder {
         }
     }
 
-    /// Makes each write a `get-and-set` if writes answer with the old value, and forgets their responses if these say nothing.
+    /// Makes each write a `get-and-set` if writes answer with the old value, and forgets their responses if
+    /// these say nothing.
     pub(super) fn interpret_writes(&mut self) -> Result<(), HistoryError> {
         let is_write = |operation: &Packed| {
             matches!(operation.class.function, Function::Write | Function::Put) && !operation.is_open()
@@ -61,7 +63,8 @@ impl HistoryBuilder {
         let Some(field) = self.answer_field.as_deref().map(brief) else { return Ok(()) };
         let interner = &self.history.interner;
         let operations = &self.history.operations;
-        // Each item is (write, symbol of its response, text of its response). `reported` leaves out the null responses.
+        // Each item is (write, symbol of its response, text of its response). `reported` leaves out the null
+        // responses.
         let answers =
             operations.iter().filter(|write| is_write(write)).map(|write| match write.class.answer {
                 Answer::Value(reported) => {
@@ -80,7 +83,8 @@ impl HistoryBuilder {
         let is_constant = answers.clone().all(|(_, reported, _)| reported == first_response);
         // A word such as `done` that an operation wrote may be an old value.
         let may_be_old = |write: &Packed, reported| !is_constant && written.contains(&(write.key, reported));
-        // The responses say nothing if all are acknowledgements, all echo the written value, or all are the same code.
+        // The responses say nothing if all are acknowledgements, all echo the written value, or all are the
+        // same code.
         let is_uninformative = reported()
             .all(|(write, reported, text)| is_acknowledgement(&text) && !may_be_old(write, reported))
             || answers.clone().all(|(write, reported, _)| is_echo(write, reported))

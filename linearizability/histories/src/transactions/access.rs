@@ -58,7 +58,8 @@ impl Stores {
         self.known.map_or(Store::Lists, |(store, _)| store)
     }
 
-    /// Returns the same operations as a history keeps them: a register is a list of one value, which each write replaces.
+    /// Returns the same operations as a history keeps them: a register is a list of one value, which each
+    /// write replaces.
     pub(super) fn operations(
         &mut self,
         line: usize,

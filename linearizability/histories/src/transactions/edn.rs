@@ -5,12 +5,13 @@
 //! {:index 1 :type :ok     :process 0 :f :txn :value [[:append :x 1] [:r :y [2]]]}
 //! ```
 //!
-//! `:f` may be missing, or say `:read` or `:write`. With `jepsen.independent` the transactions stand beside the name of the group of keys
-//! that they are on; and several registers may be read or written as a map. Real time is the order of events. `:fail` did not take effect,
-//! `:info` may have, and its process then continues as a new client.
+//! `:f` may be missing, or say `:read` or `:write`. With `jepsen.independent` the transactions stand beside
+//! the name of the group of keys that they are on; and several registers may be read or written as a map.
+//! Real time is the order of events. `:fail` did not take effect, `:info` may have, and its process then
+//! continues as a new client.
 //!
-//! `Columns` collects the members of each call that the reader does not use. Those that the user has *declared* as keys become a prefix
-//! of the transaction's keys.
+//! `Columns` collects the members of each call that the reader does not use. Those that the user has
+//! *declared* as keys become a prefix of the transaction's keys.
 use super::{
     Operation, Status, Transaction, TransactionError, TransactionHistory,
     access::{Access, Found, Stores},
@@ -64,7 +65,8 @@ pub(super) fn read(
     }
     let Recorder { mut transactions, clients, stores, columns, .. } = recorder;
     for (transaction, _) in &mut transactions {
-        // Named and replaced processes get their final numbers only now, above the greatest number in the file.
+        // Named and replaced processes get their final numbers only now, above the greatest number in the
+        // file.
         transaction.client = clients.number(transaction.client);
     }
     Ok((TransactionHistory::with_lines(transactions, stores.store(), &clients.names())?, columns))

@@ -6,8 +6,8 @@ use crate::{HistoryError, Value, error::WITHOUT_NUMBER, format::edn::brief};
 
 /// An error in a malformed history of transactions.
 ///
-/// `line` counts from 1. In a history built in memory, transaction `i` stands for line `i + 1`. The name of the
-/// file is for the caller to add.
+/// `line` counts from 1. In a history built in memory, transaction `i` stands for line `i + 1`. The name of
+/// the file is for the caller to add.
 #[derive(Debug, Error)]
 #[non_exhaustive]
 pub enum TransactionError {

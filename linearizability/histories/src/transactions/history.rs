@@ -25,7 +25,8 @@ pub struct TransactionHistory {
     initial: Option<Value>,
 }
 
-/// The maximum number of transactions or operations of a history. Their numbers must fit 32 bits, with room for flags.
+/// The maximum number of transactions or operations of a history. Their numbers must fit 32 bits, with room
+/// for flags.
 const MAX_COUNT: usize = 1 << 30;
 
 impl TransactionHistory {
@@ -37,7 +38,8 @@ impl TransactionHistory {
         Self::with_lines(transactions.into_iter().zip(1..), Store::Lists, &FastMap::default())
     }
 
-    /// Creates a history of transactions on registers: each append overwrites what was there, and a read finds one value, or none.
+    /// Creates a history of transactions on registers: each append overwrites what was there, and a read
+    /// finds one value, or none.
     ///
     /// # Errors
     /// Fails with the first broken rule of [`TransactionHistory`], and its line.
@@ -77,8 +79,8 @@ impl TransactionHistory {
     /// {:process 1, :type :ok, :f :txn, :value [[:append :x 1] [:r :y [2 3]]]}
     /// ```
     ///
-    /// `ok` is true for a transaction that committed, false for one that aborted, and null where that is unknown.
-    /// Jepsen's `:ok`, `:fail` and `:info` say the same; its real time is the order of the events.
+    /// `ok` is true for a transaction that committed, false for one that aborted, and null where that is
+    /// unknown. Jepsen's `:ok`, `:fail` and `:info` say the same; its real time is the order of the events.
     ///
     /// # Errors
     /// Fails on malformed input, and gives its line.
@@ -101,13 +103,14 @@ impl TransactionHistory {
             history.transactions.iter().for_each(|_| columns.add_operation());
             (history, columns)
         };
-        // Refuse a declared key column that no transaction has. `false` says that transactions have no ordinary `key` column.
+        // Refuse a declared key column that no transaction has. `false` says that transactions have no
+        // ordinary `key` column.
         columns.check_found(false)?;
         Ok((history, columns))
     }
 
-    /// Returns a copy in which transactions of different parts have different keys, which are numbers. Returns `None` if the parts
-    /// split no key.
+    /// Returns a copy in which transactions of different parts have different keys, which are numbers.
+    /// Returns `None` if the parts split no key.
     #[doc(hidden)]
     pub fn split(&self, parts: &[u64]) -> Option<Self> {
         let mut history = self.clone();
@@ -121,7 +124,8 @@ impl TransactionHistory {
         (numbers.len() > self.keys()).then_some(history)
     }
 
-    /// Validates transactions, each given with its line. `names` has the file's names of clients, for error messages.
+    /// Validates transactions, each given with its line. `names` has the file's names of clients, for error
+    /// messages.
     pub(super) fn with_lines(
         transactions: impl IntoIterator<Item = (Transaction, usize)>,
         store: Store,
@@ -159,7 +163,8 @@ impl TransactionHistory {
         self.transactions.is_empty()
     }
 
-    /// Returns the line of the file that a transaction was read from, its call in a Jepsen history; or its number + 1.
+    /// Returns the line of the file that a transaction was read from, its call in a Jepsen history; or its
+    /// number + 1.
     pub fn line(&self, number: usize) -> usize {
         self.lines[number] as usize
     }

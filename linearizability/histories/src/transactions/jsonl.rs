@@ -4,9 +4,9 @@
 //! {"client":1,"call":0,"return":5,"txn":[["append","x",1],["r","y",[2,3]]],"ok":true}
 //! ```
 //!
-//! `ok` is true (committed), false (aborted) or null (unknown; `return` may then be null as well). Keys and values are numbers or strings.
-//! A committed read of null found nothing; otherwise null means unknown. Registers are written with `["w","x",1]`, and a read finds one
-//! value: `["r","x",1]`.
+//! `ok` is true (committed), false (aborted) or null (unknown; `return` may then be null as well). Keys and
+//! values are numbers or strings. A committed read of null found nothing; otherwise null means unknown.
+//! Registers are written with `["w","x",1]`, and a read finds one value: `["r","x",1]`.
 use std::{
     borrow::Cow,
     fmt,
@@ -51,7 +51,8 @@ impl TransactionHistory {
 
 pub(super) fn is_recognised(text: &str) -> bool {
     let first = first_object(text);
-    // `"txn"` may also be a value, so it counts only before a colon. An object with `process` is an event of Jepsen.
+    // `"txn"` may also be a value, so it counts only before a colon. An object with `process` is an event of
+    // Jepsen.
     let has_member = first.split("\"txn\"").skip(1).any(|rest| rest.trim_start().starts_with(':'));
     crate::format::events::is_json(first) && has_member && !first.contains("\"process\"")
 }

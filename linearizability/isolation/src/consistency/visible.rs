@@ -1,14 +1,14 @@
 //! Causal consistency and the session guarantees: what must be visible to each read.
 //!
-//! For each client and key, only the latest write that must be visible gets a pair. The client's earlier writes come before
-//! that one by session order, so pairs for them would add nothing.
+//! For each client and key, only the latest write that must be visible gets a pair. The client's earlier
+//! writes come before that one by session order, so pairs for them would add nothing.
 //!
-//! As in Biswas & Enea (2019), `so` is session order, `wr` is reads-from, `·` composes relations, and `?` makes one optional. If a write
-//! must be visible to a read that saw another write, it precedes that other write: this is a *pair*. The model holds if the pairs, `so`
-//! and `wr` fit one total order, `co`.
+//! As in Biswas & Enea (2019), `so` is session order, `wr` is reads-from, `·` composes relations, and `?`
+//! makes one optional. If a write must be visible to a read that saw another write, it precedes that other
+//! write: this is a *pair*. The model holds if the pairs, `so` and `wr` fit one total order, `co`.
 //!
-//! An *event* is an operation that certainly took effect, its `place` is its index among its client's events, and its `source` is the
-//! write that it read.
+//! An *event* is an operation that certainly took effect, its `place` is its index among its client's events,
+//! and its `source` is the write that it read.
 use std::{collections::BTreeMap, rc::Rc};
 
 use super::{Consistency, Judgement};
@@ -133,8 +133,8 @@ fn own_writes(relation: &mut Relation<'_>) {
     }
 }
 
-/// Monotonic reads: the writes that lead to a reader by `wr·so`. Each read needs to be compared with the last one only,
-/// since that one was compared with those before.
+/// Monotonic reads: the writes that lead to a reader by `wr·so`. Each read needs to be compared with the last
+/// one only, since that one was compared with those before.
 fn earlier_reads(relation: &mut Relation<'_>) {
     for events in sessions(relation.facts) {
         let mut latest = FastMap::<u32, u32>::default();
@@ -168,7 +168,8 @@ fn earlier_writes(relation: &mut Relation<'_>) {
     }
 }
 
-/// Makes visible to `event` each client's latest write of its key before the place that `seen` has for that client.
+/// Makes visible to `event` each client's latest write of its key before the place that `seen` has for that
+/// client.
 fn require_earlier(relation: &mut Relation<'_>, seen: &BTreeMap<u32, u32>, event: u32) {
     let facts = relation.facts;
     let writers = &facts.writers[facts.get(event).key as usize];
@@ -185,19 +186,20 @@ fn sessions(facts: &Facts) -> impl Iterator<Item = std::ops::Range<u32>> + use<>
     (0..facts.clients() as u32).map(|client| facts.of_client(client)).collect::<Vec<_>>().into_iter()
 }
 
-/// For each client that writes the key one more than the place of its latest write; 0 for none. Shared, since most
-/// events change nothing.
+/// For each client that writes the key one more than the place of its latest write; 0 for none. Shared, since
+/// most events change nothing.
 type Latest = Option<Rc<[u32]>>;
 
-/// Writes-follow-reads, `(wr·so?)⁺·wr·so?`, for one key. A write *follows* what its client had read before, and what that
-/// follows. Once a client has read a write, all that this write follows must be visible to it.
+/// Writes-follow-reads, `(wr·so?)⁺·wr·so?`, for one key. A write *follows* what its client had read before,
+/// and what that follows. Once a client has read a write, all that this write follows must be visible to it.
 struct Followed {
     key: u32,
     /// Which of the key's writers each client is.
     slots: FastMap<u32, usize>,
     /// The writes that each write follows.
     of_write: FastMap<u32, Rc<[u32]>>,
-    /// For each client, the writes that it has read and those that they follow; `visible` has only those that they follow.
+    /// For each client, the writes that it has read and those that they follow; `visible` has only those that
+    /// they follow.
     read: Vec<Latest>,
     visible: Vec<Latest>,
 }

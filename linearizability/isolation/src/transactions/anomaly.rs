@@ -1,4 +1,5 @@
-//! The anomalies by name: what one transaction's reads show by themselves, and cycles of dependencies (Adya 1999).
+//! The anomalies by name: what one transaction's reads show by themselves, and cycles of dependencies (Adya
+//! 1999).
 //!
 //! Elle is Jepsen's checker of transactions.
 use std::fmt;
@@ -29,7 +30,8 @@ pub enum AnomalyKind {
     GarbageRead,
     /// A read found a value twice that was appended once.
     DuplicateElements,
-    /// Neither of two reads of a list is a prefix of the other, or a list has one transaction's appends out of order.
+    /// Neither of two reads of a list is a prefix of the other, or a list has one transaction's appends out
+    /// of order.
     IncompatibleOrder,
     /// A read found what its own transaction appended only later.
     FutureRead,
@@ -49,8 +51,8 @@ pub enum AnomalyKind {
     GSingle(Order),
     /// Several `rw`, and no two of them next to each other, such as a long fork.
     GNonadjacent(Order),
-    /// No order of all transactions explains what they read. Which dependencies contradict each other is not known where values
-    /// were written twice.
+    /// No order of all transactions explains what they read. Which dependencies contradict each other is not
+    /// known where values were written twice.
     NoOrder(Order),
     /// Two `rw` next to each other, such as write skew. (Adya's `G2-item`, without what has a name above.)
     G2(Order),

@@ -1,7 +1,7 @@
 //! Strongly connected components (Tarjan 1972): where cycles are, in linear time.
 //!
-//! Snapshot isolation forbids only cycles without two `rw` in a row, which a *sparse* view finds. A *state* is `node * stride +
-//! after_rw`, where `stride` is 2 in a sparse view. Otherwise states are nodes.
+//! Snapshot isolation forbids only cycles without two `rw` in a row, which a *sparse* view finds. A *state*
+//! is `node * stride + after_rw`, where `stride` is 2 in a sparse view. Otherwise states are nodes.
 use super::graph::{Graph, Kinds};
 
 /// A filter on the walks through the graph.
@@ -27,7 +27,8 @@ impl Components {
         self.members.is_empty()
     }
 
-    /// Returns whether two nodes lie on a common cycle; `after_rw` says for each whether it was reached by an `rw`.
+    /// Returns whether two nodes lie on a common cycle; `after_rw` says for each whether it was reached by an
+    /// `rw`.
     pub(super) fn joins(&self, from: (u32, bool), to: (u32, bool)) -> bool {
         let [from, to] = [from, to].map(|(node, after_rw)| {
             self.of[(node * self.stride + u32::from(after_rw) % self.stride) as usize]

@@ -1,11 +1,13 @@
 //! Finds the classes of cycles that occur, and a shortest cycle of each.
 //!
-//! Whether there is a cycle at all, and one that rules out a level, is decided by components, in linear time. Only
-//! then are cycles searched for, to be shown: from each transaction on a cycle, never deeper than the best so far.
+//! Whether there is a cycle at all, and one that rules out a level, is decided by components, in linear time.
+//! Only then are cycles searched for, to be shown: from each transaction on a cycle, never deeper than the
+//! best so far.
 //!
-//! `kind_of` defines the classes, G0 to G2. An `Order` adds session or real-time edges. A cycle is *sparse* if it has no two `rw` in a
-//! row; snapshot isolation forbids exactly those. A `Walk` lists each transaction with the kind of its outgoing edge. `joins` takes
-//! (node, reached by an `rw`) pairs, and says whether they share a strongly connected component.
+//! `kind_of` defines the classes, G0 to G2. An `Order` adds session or real-time edges. A cycle is *sparse*
+//! if it has no two `rw` in a row; snapshot isolation forbids exactly those. A `Walk` lists each transaction
+//! with the kind of its outgoing edge. `joins` takes (node, reached by an `rw`) pairs, and says whether they
+//! share a strongly connected component.
 use std::mem::discriminant;
 
 use super::{
@@ -17,8 +19,8 @@ use super::{
 };
 use crate::{hash::FastMap, sort};
 
-/// The number of edges that the search for one class may visit after it has found a cycle. Among tens of thousands of long cycles, finding
-/// the shortest would take quadratic time.
+/// The number of edges that the search for one class may visit after it has found a cycle. Among tens of
+/// thousands of long cycles, finding the shortest would take quadratic time.
 const WORK: u64 = 5_000_000;
 
 const CLASSES: [Class; 5] = [Class::G0, Class::G1c, Class::GSingle, Class::GNonadjacent, Class::G2];
@@ -31,7 +33,8 @@ struct Best {
     sparse_from: Option<Order>,
 }
 
-/// Returns a shortest cycle of each kind that occurs. A kind is reported with an order only if it does not occur with a weaker order.
+/// Returns a shortest cycle of each kind that occurs. A kind is reported with an order only if it does not
+/// occur with a weaker order.
 pub(super) fn cycles(versions: &Versions<'_>, graph: &Graph) -> Vec<Anomaly> {
     let mut best = Best::default();
     if !components(graph, full(Order::RealTime)).is_empty() {
@@ -77,7 +80,8 @@ fn find(graph: &Graph, order: Order, search: &mut Search<'_>, best: &mut Best) {
     if !sparse.is_empty() {
         best.sparse_from = best.sparse_from.or(Some(order));
     }
-    // Every member of a component lies on a cycle. So one unrestricted search finds an anomaly, even if those below run out of work.
+    // Every member of a component lies on a cycle. So one unrestricted search finds an anomaly, even if those
+    // below run out of work.
     let area = SearchArea { graph, kinds: full(order).kinds, within: &all, starts: &all };
     area.class(Class::Any, 1, search, best);
     for class in CLASSES {
@@ -106,7 +110,8 @@ struct SearchArea<'a> {
 }
 
 impl SearchArea<'_> {
-    /// Searches for a shortest cycle of the class from at most `tries` transactions, and records it in `best`.
+    /// Searches for a shortest cycle of the class from at most `tries` transactions, and records it in
+    /// `best`.
     fn class(self, class: Class, tries: usize, search: &mut Search<'_>, best: &mut Best) {
         let begun = search.work;
         let mut bound = u32::MAX;
@@ -151,8 +156,8 @@ impl Best {
         let is_same_under_weaker_order = |&(other, ..): &(AnomalyKind, Walk, bool)| {
             discriminant(&other) == discriminant(&kind) && other.order() < kind.order()
         };
-        // The search can miss a G-nonadjacent cycle. If a weaker order has sparse cycles, it may have one too, so this one is not
-        // reported.
+        // The search can miss a G-nonadjacent cycle. If a weaker order has sparse cycles, it may have one
+        // too, so this one is not reported.
         let may_occur_under_weaker_order =
             matches!(kind, AnomalyKind::GNonadjacent(_)) && kind.order() > self.sparse_from;
         if may_occur_under_weaker_order || self.cycles.iter().any(is_same_under_weaker_order) {
@@ -202,9 +207,9 @@ fn is_sparse(walk: &[(u32, Kinds)]) -> bool {
     !(0..walk.len()).any(|index| is_rw(index) && is_rw(index + 1))
 }
 
-/// Returns a part of a closed walk that comes to no transaction twice, and where no `rw` follows another unless one does so in all of it.
-/// There is one: cut where a transaction occurs twice, the two parts are closed walks; if the ends of one are both `rw`, then neither end
-/// of the other is.
+/// Returns a part of a closed walk that comes to no transaction twice, and where no `rw` follows another
+/// unless one does so in all of it. There is one: cut where a transaction occurs twice, the two parts are
+/// closed walks; if the ends of one are both `rw`, then neither end of the other is.
 fn simple(mut walk: Walk) -> Walk {
     let twice = |walk: &Walk| {
         let mut indices = FastMap::default();

@@ -1,8 +1,8 @@
 //! Builds the graph of Adya's dependencies, sessions, and real time.
 //!
-//! For each `List`, `order` is the longest read, `writers` has the transaction behind each of its elements, and `unread` has the
-//! transactions with appends that no read saw. A *broken* list has contradictory reads, and gives no edges. A *live* transaction is known
-//! to have taken effect.
+//! For each `List`, `order` is the longest read, `writers` has the transaction behind each of its elements,
+//! and `unread` has the transactions with appends that no read saw. A *broken* list has contradictory reads,
+//! and gives no edges. A *live* transaction is known to have taken effect.
 use std::fmt;
 
 use super::{
@@ -120,8 +120,9 @@ impl Versions<'_> {
         graph.finish()
     }
 
-    /// Orders the appends to a list: first those that were read, then those that no transaction read. The longest list that was read begins
-    /// the whole list, so the unread ones came later. Returns the junction before these.
+    /// Orders the appends to a list: first those that were read, then those that no transaction read. The
+    /// longest list that was read begins the whole list, so the unread ones came later. Returns the junction
+    /// before these.
     fn order_appends(&self, list: &List<'_>, graph: &mut GraphBuilder) -> Option<u32> {
         if list.is_broken {
             return None;
@@ -147,8 +148,8 @@ impl Versions<'_> {
         })
     }
 
-    /// Puts a reader after the append that it saw last, and before the next one. A reader that saw its own append last is placed
-    /// by that append.
+    /// Puts a reader after the append that it saw last, and before the next one. A reader that saw its own
+    /// append last is placed by that append.
     fn place_read(
         &self,
         list: &List<'_>,
@@ -209,7 +210,8 @@ impl Versions<'_> {
         }
     }
 
-    /// Returns a dependency of this kind, with its reason. The reason is looked up again, since few are ever asked for.
+    /// Returns a dependency of this kind, with its reason. The reason is looked up again, since few are ever
+    /// asked for.
     pub(super) fn edge(&self, from: u32, to: u32, kind: Kinds) -> Edge {
         let [earlier, later] = [from, to].map(|number| &self.history.transactions()[number as usize]);
         let dependency = match kind {

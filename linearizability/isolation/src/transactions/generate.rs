@@ -1,8 +1,8 @@
 //! Generates histories of transactions from a seed, for tests and benchmarks.
 //!
-//! A multi-version store runs them. A list only grows, so its snapshot is a length. Each transaction takes its snapshot and commits between
-//! its call and its return. So a history satisfies the store's model, and its strong variant, by construction: a checker that rejects it is
-//! wrong.
+//! A multi-version store runs them. A list only grows, so its snapshot is a length. Each transaction takes
+//! its snapshot and commits between its call and its return. So a history satisfies the store's model, and
+//! its strong variant, by construction: a checker that rejects it is wrong.
 use std::{cmp::Reverse, collections::BinaryHeap};
 
 use super::{Operation, Status, Transaction, TransactionHistory};
@@ -21,7 +21,8 @@ pub struct TransactionLoad {
     pub keys: u64,
     /// After this many appends, a new list replaces the old one, so that lists stay short.
     pub appends: u64,
-    /// One transaction in this many has an unknown outcome, and its client continues under a new id. 0 for none.
+    /// One transaction in this many has an unknown outcome, and its client continues under a new id. 0 for
+    /// none.
     pub unknown: u64,
     /// The seed of all random choices.
     pub seed: u64,
@@ -46,8 +47,8 @@ impl Default for TransactionLoad {
 pub enum Store {
     /// Each transaction runs atomically, which is strict serializable.
     Serial,
-    /// Reads come from a snapshot, and a transaction aborts if it would overwrite what was committed since then. This is strong
-    /// snapshot isolation, which allows write skew.
+    /// Reads come from a snapshot, and a transaction aborts if it would overwrite what was committed since
+    /// then. This is strong snapshot isolation, which allows write skew.
     Snapshot,
     /// Like [`Store::Snapshot`], but without the check for write conflicts, so updates get lost.
     Careless,
@@ -76,7 +77,8 @@ impl TransactionLoad {
         let mut done: Vec<Transaction> = Vec::new();
         let mut left = self.transactions;
         let mut next_client = self.clients;
-        // Each of the `events` below is a time and the place of a client, which then takes its snapshot, or commits if it has one.
+        // Each of the `events` below is a time and the place of a client, which then takes its snapshot, or
+        // commits if it has one.
         let mut clients: Vec<u64> = (0..self.clients).collect();
         // The time of each client's next call.
         let mut free: Vec<u64> = clients.iter().map(|_| random.below(PAUSE)).collect();
@@ -136,7 +138,8 @@ impl TransactionLoad {
         TransactionHistory::new(done).expect("clients take turns, and values are new")
     }
 
-    /// Draws a transaction's operations, and reads from the committed lists plus its own appends. `in_use` has the lists to choose from.
+    /// Draws a transaction's operations, and reads from the committed lists plus its own appends. `in_use`
+    /// has the lists to choose from.
     fn begin(
         &self,
         client: u64,

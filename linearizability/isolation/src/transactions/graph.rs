@@ -1,7 +1,8 @@
 //! A compact graph, with one word for each edge.
 //!
-//! Besides transactions, it has *junctions*. If all transactions of one set precede all of another, a junction between them needs one edge
-//! per transaction instead of one per pair. The edge into a junction carries the kind, and the edges out of it are free.
+//! Besides transactions, it has *junctions*. If all transactions of one set precede all of another, a
+//! junction between them needs one edge per transaction instead of one per pair. The edge into a junction
+//! carries the kind, and the edges out of it are free.
 
 /// A set of kinds of edges, one bit each.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -18,11 +18,11 @@ use crate::{Options, sort};
 /// | snapshot isolation | internal, lost-update, G-single, G-nonadjacent |
 /// | serializable (PL-3) | G2 |
 ///
-/// (Adya 1999, except: snapshot isolation is the generalized one, where a snapshot may be old. Cerone & Gotsman 2016
-/// show that it allows exactly the histories whose every cycle has two `rw` in a row, and that are internally
-/// consistent; G-single alone, Adya's PL-2+, would let a long fork pass. Where list appends make more visible than
-/// Adya's histories, anomalies are placed as Elle does. So a transaction that does not see its own append, which
-/// Adya excludes from all histories, counts as internal.)
+/// (Adya 1999, except: snapshot isolation is the generalized one, where a snapshot may be old. Cerone &
+/// Gotsman 2016 show that it allows exactly the histories whose every cycle has two `rw` in a row, and that
+/// are internally consistent; G-single alone, Adya's PL-2+, would let a long fork pass. Where list appends
+/// make more visible than Adya's histories, anomalies are placed as Elle does. So a transaction that does not
+/// see its own append, which Adya excludes from all histories, counts as internal.)
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Level {
     /// Writes do not interleave.
@@ -63,8 +63,8 @@ pub(super) fn least_level(kind: AnomalyKind) -> Level {
 
 /// A level, and the order that transactions must keep besides: for cycles that use sessions or real time.
 ///
-/// `serializable`, `strong-session-serializable`, `strict-serializable`; the other levels likewise, with `strong-` for
-/// real time.
+/// `serializable`, `strong-session-serializable`, `strict-serializable`; the other levels likewise, with
+/// `strong-` for real time.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Model {
     /// The isolation level.
@@ -138,8 +138,9 @@ impl FromStr for Model {
 pub enum Verdict {
     /// The history satisfies the model.
     Holds,
-    /// No anomaly was found, but some lists were appended to by several transactions and not read again, so that the order of these appends
-    /// is unknown; or the order of the writes to registers would take too long to find.
+    /// No anomaly was found, but some lists were appended to by several transactions and not read again, so
+    /// that the order of these appends is unknown; or the order of the writes to registers would take too
+    /// long to find.
     NoAnomalyFound,
     /// The history has these anomalies, which the model forbids.
     Violated(Vec<AnomalyKind>),
@@ -161,15 +162,18 @@ impl Verdict {
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Report {
-    /// One anomaly of each kind, those of single reads first. A kind appears with an order only if it does not occur with a weaker order.
+    /// One anomaly of each kind, those of single reads first. A kind appears with an order only if it does
+    /// not occur with a weaker order.
     pub anomalies: Vec<Anomaly>,
     /// The number of transactions that are known to have taken effect.
     pub transactions: usize,
-    /// How many appends have no known order, because several transactions appended to a list that no transaction read afterwards.
+    /// How many appends have no known order, because several transactions appended to a list that no
+    /// transaction read afterwards.
     pub unordered_appends: usize,
     /// How many such lists there are.
     pub unordered_keys: usize,
-    /// The write cycles of transactions that are known to have committed: only those violate read uncommitted.
+    /// The write cycles of transactions that are known to have committed: only those violate read
+    /// uncommitted.
     committed_cycles: Vec<AnomalyKind>,
     /// The verdict on each model for a history of registers, where it does not follow from the anomalies.
     verdicts: Option<Vec<(Model, Verdict)>>,
@@ -180,7 +184,8 @@ pub fn check(history: &TransactionHistory) -> Report {
     check_until(history, None)
 }
 
-/// Like [`check`], but leaves a model undecided if its search reaches the deadline. Only transactions on registers need a search.
+/// Like [`check`], but leaves a model undecided if its search reaches the deadline. Only transactions on
+/// registers need a search.
 pub fn check_until(history: &TransactionHistory, deadline: Option<Instant>) -> Report {
     let mut options = Options::default();
     options.timeout = deadline.map(|deadline| deadline.saturating_duration_since(Instant::now()));
@@ -249,7 +254,8 @@ impl Report {
             let known = verdicts.iter().find(|(known, _)| *known == model);
             return known.map_or(Verdict::NoAnomalyFound, |(_, verdict)| verdict.clone());
         }
-        // Under read uncommitted, a G0 cycle counts only if all its transactions committed, so it is taken from `committed_cycles`.
+        // Under read uncommitted, a G0 cycle counts only if all its transactions committed, so it is taken
+        // from `committed_cycles`.
         let counts_as_reported =
             |kind: &AnomalyKind| !matches!(kind, AnomalyKind::G0(_)) || model.level > Level::ReadUncommitted;
         let found = self.anomalies.iter().map(|anomaly| anomaly.kind).filter(counts_as_reported);

@@ -1,12 +1,14 @@
 //! Checks transactions on registers, whose reads do not reveal the version order as reads of a list do.
 //!
-//! A model holds if the writes of each register can be put into some order such that no cycle that the model proscribes follows.
-//! Which write a read saw is known as long as no value is written twice; then most of the order follows
-//! ([`order`]), and the rest is searched for. Where values repeat, only a search for an order of the transactions themselves is left
-//! ([`search`]), so that models weaker than serializability may stay undecided.
+//! A model holds if the writes of each register can be put into some order such that no cycle that the model
+//! proscribes follows. Which write a read saw is known as long as no value is written twice; then most of the
+//! order follows ([`order`]), and the rest is searched for. Where values repeat, only a search for an order
+//! of the transactions themselves is left ([`search`]), so that models weaker than serializability may stay
+//! undecided.
 //!
-//! A *model* is an isolation level, with or without session or real-time order. `Found::Order` means that a valid order exists, and
-//! `Verdict::NoAnomalyFound` that the model is undecided. `is_ambiguous` is set if a value was written twice.
+//! A *model* is an isolation level, with or without session or real-time order. `Found::Order` means that a
+//! valid order exists, and `Verdict::NoAnomalyFound` that the model is undecided. `is_ambiguous` is set if a
+//! value was written twice.
 mod order;
 mod reads;
 mod search;
@@ -21,7 +23,8 @@ use reads::Registers;
 pub(super) fn check(history: &TransactionHistory, options: &Options) -> Report {
     let registers = Registers::of(history);
     let mut result = RegisterAnalysis { anomalies: registers.anomalies.clone(), verdicts: Vec::new() };
-    // A strictly serial order satisfies all models at once. Its counterexample is used, and so shrunk, only if values repeat.
+    // A strictly serial order satisfies all models at once. Its counterexample is used, and so shrunk, only
+    // if values repeat.
     let strict = search::in_real_time(history, registers.is_ambiguous, options);
     if strict == search::Found::Order && result.anomalies.is_empty() {
         result.verdicts = Model::all().map(|model| (model, Verdict::Holds)).collect();
@@ -69,7 +72,8 @@ impl RegisterAnalysis {
         }
     }
 
-    /// Decides the models by searching for a serial order. `strict` is the result of that search under real-time order.
+    /// Decides the models by searching for a serial order. `strict` is the result of that search under
+    /// real-time order.
     fn by_search(&mut self, history: &TransactionHistory, strict: search::Found, options: &Options) {
         let any_order = search::in_any_order(history, options);
         for (order, found) in [(Order::Data, &any_order), (Order::RealTime, &strict)] {

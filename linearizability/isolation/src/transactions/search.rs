@@ -26,7 +26,8 @@ pub(super) enum Class {
 /// The state of a walk, as far as its class depends on it.
 type Phase = u32;
 
-/// The flags of a [`Class::GNonadjacent`] walk: whether there was a second `rw`, and whether the last edge was one.
+/// The flags of a [`Class::GNonadjacent`] walk: whether there was a second `rw`, and whether the last edge
+/// was one.
 const SECOND: Phase = 2;
 const AFTER_RW: Phase = 1;
 const PHASES: u32 = 4;
@@ -55,7 +56,8 @@ impl Class {
         }
     }
 
-    /// Returns whether the cycle is one of its class, if the last edge is of this kind and left in this phase.
+    /// Returns whether the cycle is one of its class, if the last edge is of this kind and left in this
+    /// phase.
     fn ends(self, phase: Phase, kind: Kinds) -> bool {
         match self {
             Class::G2 => kind == Kinds::RW,
@@ -100,8 +102,8 @@ impl<'g> Search<'g> {
         Search { graph, steps, stamp: 0, queue: VecDeque::new(), work: 0 }
     }
 
-    /// Returns a shortest closed walk of the class through `start`, over `kinds` and nodes that are `within`, if there is one shorter than
-    /// `bound`. It comes back to `start` only at its end.
+    /// Returns a shortest closed walk of the class through `start`, over `kinds` and nodes that are `within`,
+    /// if there is one shorter than `bound`. It comes back to `start` only at its end.
     pub(super) fn closed_walk(
         &mut self,
         class: Class,
@@ -113,7 +115,8 @@ impl<'g> Search<'g> {
         self.stamp += 1;
         self.queue.clear();
         let graph = self.graph;
-        // A junction that `start` enters may lead straight back to it, which is not a cycle. It counts only if others enter it.
+        // A junction that `start` enters may lead straight back to it, which is not a cycle. It counts only
+        // if others enter it.
         let mut own_junctions = FastSet::default();
         let leads_back = |junction: u32| graph.arcs(junction).iter().any(|arc| arc.to == start);
         for &arc in graph.arcs(start) {
@@ -141,7 +144,8 @@ impl<'g> Search<'g> {
                 self.work += 1;
                 if is_junction {
                     if arc.to == start {
-                        // The last edge led into this junction, so the phase of the junction includes it already.
+                        // The last edge led into this junction, so the phase of the junction includes it
+                        // already.
                         if self.closes_from(class, state, entered) {
                             return Some(self.walk(start, state, entered));
                         }

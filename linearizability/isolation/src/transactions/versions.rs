@@ -1,10 +1,10 @@
 //! Finds the version order of each list, and the anomalies of single reads.
 //!
-//! Of all reads of a list, the longest has the order of its elements, and every other one must be a prefix of it. So only the longest is
-//! looked up element by element; the others are compared with it.
+//! Of all reads of a list, the longest has the order of its elements, and every other one must be a prefix of
+//! it. So only the longest is looked up element by element; the others are compared with it.
 //!
-//! Transactions append unique values to lists, and read whole lists, as in Elle. *Garbage* is an element that no transaction appended.
-//! `Name` and `Shown` format a key and a list.
+//! Transactions append unique values to lists, and read whole lists, as in Elle. *Garbage* is an element that
+//! no transaction appended. `Name` and `Shown` format a key and a list.
 mod reads;
 
 use super::{Anomaly, AnomalyKind, List as Shown, Name, Operation, Status, TransactionHistory};
@@ -104,7 +104,8 @@ impl<'h> Versions<'h> {
         }
     }
 
-    /// Marks the committed transactions, and those of unknown outcome whose appends a marked transaction read.
+    /// Marks the committed transactions, and those of unknown outcome whose appends a marked transaction
+    /// read.
     fn mark_live(&mut self) {
         let statuses = self.history.transactions().iter().map(|each| each.status);
         self.is_live = statuses.map(|status| status == Status::Committed).collect();
@@ -119,8 +120,8 @@ impl<'h> Versions<'h> {
                 self.operations(number).filter_map(read)
             });
             let reads: Vec<(u32, u32, &[Value])> = reads.collect();
-            // Keep the longest read of each list as its order. Only that read, and those that are not its prefixes, need their writers
-            // looked up.
+            // Keep the longest read of each list as its order. Only that read, and those that are not its
+            // prefixes, need their writers looked up.
             let mut longer = FastSet::default();
             for &(number, index, found) in &reads {
                 let list = &mut self.lists[index as usize];
@@ -170,8 +171,8 @@ impl<'h> Versions<'h> {
         }
     }
 
-    /// Drops the transactions of unknown outcome. Their appends may have been read before a commit, so a read does not prove that they
-    /// committed.
+    /// Drops the transactions of unknown outcome. Their appends may have been read before a commit, so a read
+    /// does not prove that they committed.
     pub(super) fn of_the_committed(mut self) -> Self {
         let transactions = self.history.transactions();
         let is_committed = |number: u32| transactions[number as usize].status == Status::Committed;
@@ -238,8 +239,9 @@ impl<'h> List<'h> {
 }
 
 impl Versions<'_> {
-    /// Finds two transactions that both read the longest known version of a list, and then made unread appends. In whichever order they did
-    /// so, one of them missed the other. (Where the order is known, there is a cycle.)
+    /// Finds two transactions that both read the longest known version of a list, and then made unread
+    /// appends. In whichever order they did so, one of them missed the other. (Where the order is known,
+    /// there is a cycle.)
     pub(super) fn lost_update(&self) -> Option<Anomaly> {
         for list in self.lists.iter().filter(|list| list.unread.len() > 1 && !list.is_broken) {
             let saw_the_end = |&number: &u32| {

@@ -1,8 +1,9 @@
-//! Tests one history for each anomaly of the literature: its name, its explanation, and the models that it rules out.
+//! Tests one history for each anomaly of the literature: its name, its explanation, and the models that it
+//! rules out.
 //!
-//! Transactions append to lists and read them, and `T0` is the first one given. The names G0 to G2 are Adya's (1999). A model's prefix
-//! `strong-session-` adds each client's order, and `strong-` or `strict-` adds real time. A transaction is built as
-//! `Transaction::called(client, time, operations).committed(time)`.
+//! Transactions append to lists and read them, and `T0` is the first one given. The names G0 to G2 are Adya's
+//! (1999). A model's prefix `strong-session-` adds each client's order, and `strong-` or `strict-` adds real
+//! time. A transaction is built as `Transaction::called(client, time, operations).committed(time)`.
 use insta::assert_snapshot;
 use synod_linearizability::transactions::{
     Level, Operation, Transaction, TransactionHistory, Verdict, check,
@@ -26,7 +27,8 @@ fn at_once<const N: usize>(transactions: [&[Operation]; N]) -> Vec<Transaction> 
     transactions.into_iter().enumerate().map(transaction).collect()
 }
 
-/// Runs all transactions concurrently, checks the anomalies and the strongest remaining models, and returns the first explanation.
+/// Runs all transactions concurrently, checks the anomalies and the strongest remaining models, and returns
+/// the first explanation.
 #[track_caller]
 fn expect<const N: usize>(transactions: [&[Operation]; N], found: &[&str], left: &[&str]) -> String {
     expect_of(at_once(transactions), found, left)
@@ -142,8 +144,9 @@ fn g2_write_skew() {
     ");
 }
 
-/// Two readers see two independent appends in different orders. Parallel snapshot isolation allows that; snapshot
-/// isolation does not, although there are two `rw`: they are not next to each other (Cerone & Gotsman 2016).
+/// Two readers see two independent appends in different orders. Parallel snapshot isolation allows that;
+/// snapshot isolation does not, although there are two `rw`: they are not next to each other (Cerone &
+/// Gotsman 2016).
 #[test]
 fn g_nonadjacent_long_fork() {
     let fork: [&[_]; 4] = [
@@ -225,7 +228,8 @@ fn unknown_transactions() {
     ");
     let neither = Transaction::called(1, 0, [read("x", []), read("y", [])]).committed(9);
     expect_of(vec![lost.clone(), neither.clone()], &[], &["strict-serializable"]);
-    // It has no return, so nothing comes after it in real time; but it comes after what had returned before its call.
+    // It has no return, so nothing comes after it in real time; but it comes after what had returned before
+    // its call.
     let whole = Transaction::called(1, 0, [read("x", [1]), read("y", [1])]).committed(9);
     let much_later = Transaction::called(2, 20, [read("x", []), read("y", [])]).committed(29);
     expect_of(vec![lost.clone(), much_later], &[], &["strict-serializable"]);
@@ -259,7 +263,8 @@ fn what_was_not_seen_is_not_vouched_for() {
     assert!(report.verdict(Level::ReadCommitted.into()).holds());
 }
 
-/// The version order comes from the first longest read. A future read in another read of that length must still be found.
+/// The version order comes from the first longest read. A future read in another read of that length must
+/// still be found.
 #[test]
 fn a_read_of_what_is_appended_later_shows_whatever_else_was_read() {
     let text = r#"{"client":1,"call":4,"return":7,"txn":[["r",0,[3]],["r",0,[1]],["append",0,1]],"ok":true}

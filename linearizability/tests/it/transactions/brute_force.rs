@@ -1,7 +1,8 @@
 //! Serializability and snapshot isolation by their definitions: try every order.
 //!
-//! `begun` and `done` are bit sets of the transactions that have started and committed so far, and `open` has each running transaction
-//! with its snapshot. A transaction of unknown outcome may be left out. `Order` says whether session order and real time must be kept.
+//! `begun` and `done` are bit sets of the transactions that have started and committed so far, and `open` has
+//! each running transaction with its snapshot. A transaction of unknown outcome may be left out. `Order` says
+//! whether session order and real time must be kept.
 use synod_linearizability::{
     Value,
     transactions::{Operation, Order, Status, Transaction},
@@ -17,7 +18,8 @@ fn list<'l>(lists: &'l mut Lists, key: &Value) -> &'l mut Vec<Value> {
     &mut lists[index].1
 }
 
-/// Returns whether the transaction reads what it says, if it runs on these lists; and then how they are after it.
+/// Returns whether the transaction reads what it says, if it runs on these lists; and then how they are after
+/// it.
 fn run(transaction: &Transaction, lists: &Lists) -> Option<Lists> {
     let mut lists = lists.clone();
     for operation in &transaction.operations {
@@ -56,7 +58,8 @@ impl BruteForce<'_> {
         (0..self.transactions.len()).filter(committed).fold(0, |all, number| all | 1 << number)
     }
 
-    /// Returns those that may come next: not aborted, not yet started, and with all committed predecessors done.
+    /// Returns those that may come next: not aborted, not yet started, and with all committed predecessors
+    /// done.
     fn next(&self, started: u32, done: u32) -> impl Iterator<Item = usize> + '_ {
         let is_waiting = move |number: usize| {
             let before = |other: usize| {

@@ -39,7 +39,8 @@ fn jsonl_says_the_same_again() {
     assert_eq!(history.transactions(), expected);
     assert_eq!(history.to_jsonl(), JSONL);
     assert_eq!(history.keys(), 3);
-    // Null for a list that a committed transaction read is the empty one; blank lines are skipped, and counted.
+    // Null for a list that a committed transaction read is the empty one; blank lines are skipped, and
+    // counted.
     let spaced = format!("\n{}", JSONL.replace("\"y\",[]", "\"y\",null").replace('\n', "\n\n"));
     let history = TransactionHistory::read(&spaced).expect("a history");
     assert_eq!(history.transactions(), expected);

@@ -1,8 +1,8 @@
 //! All cycles of a small history, one by one, from pairwise definitions.
 //!
-//! This is an oracle for the cycle search over transactions on lists. `ww`, `wr` and `rw` are Adya's write, read and anti-dependencies.
-//! `process` and `realtime` are the session and real-time orders. `READER` is the client whose final transaction reads every list, which
-//! gives the version order.
+//! This is an oracle for the cycle search over transactions on lists. `ww`, `wr` and `rw` are Adya's write,
+//! read and anti-dependencies. `process` and `realtime` are the session and real-time orders. `READER` is the
+//! client whose final transaction reads every list, which gives the version order.
 use std::collections::BTreeMap;
 
 use synod_linearizability::{
@@ -15,8 +15,9 @@ use super::{brute_force::BruteForce, random::READER};
 /// (from, to, kind of dependency).
 type Edge = (usize, usize, &'static str);
 
-/// Compares the cycles of the report with all that there are. It can be done if all transactions took effect, the last one reads
-/// everything, and no two reads contradict each other; it returns whether the comparison was made, and panics on a mismatch.
+/// Compares the cycles of the report with all that there are. It can be done if all transactions took effect,
+/// the last one reads everything, and no two reads contradict each other; it returns whether the comparison
+/// was made, and panics on a mismatch.
 pub(crate) fn agrees(transactions: &[Transaction], report: &Report, text: impl Fn() -> String) -> bool {
     let Some(edges) = edges(transactions) else { return false };
     let is_broken = |kind| {

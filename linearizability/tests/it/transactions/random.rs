@@ -1,8 +1,9 @@
 //! Random small histories: the analysis against brute force, and its cycles against all cycles.
 //!
-//! Transactions append to two lists and read them. The three `Order`s require nothing, session order, and real-time order; `Tally` counts
-//! for each, and its bounds ensure that both verdicts occur. `reads::agree` and `naive::agrees` compare the reported anomalies with their
-//! definitions. `Store::Careless` is snapshot isolation without the check for write conflicts.
+//! Transactions append to two lists and read them. The three `Order`s require nothing, session order, and
+//! real-time order; `Tally` counts for each, and its bounds ensure that both verdicts occur. `reads::agree`
+//! and `naive::agrees` compare the reported anomalies with their definitions. `Store::Careless` is snapshot
+//! isolation without the check for write conflicts.
 use synod_linearizability::{
     Value,
     generate::Random,
@@ -50,7 +51,8 @@ fn history(random: &mut Random) -> Vec<Transaction> {
             _ => transaction.committed(end),
         });
     }
-    // Form sessions: a transaction joins a random earlier client, if all of that client's transactions have returned by its call.
+    // Form sessions: a transaction joins a random earlier client, if all of that client's transactions have
+    // returned by its call.
     for number in 1..transactions.len() {
         let other = random.below(number as u64) as usize;
         let follows = |other: &Transaction, this: &Transaction| {
@@ -206,7 +208,8 @@ fn what_a_store_promises_is_never_denied() {
     assert!(skewed > seeds / 2, "only {skewed} of {seeds} have write skew");
 }
 
-/// An unanswered transaction may or may not have committed, and its reads are unknown. A violation must hold in both cases.
+/// An unanswered transaction may or may not have committed, and its reads are unknown. A violation must hold
+/// in both cases.
 #[test]
 #[ignore = "slow"]
 fn what_is_denied_is_denied_however_open_transactions_ended() {

@@ -1,8 +1,8 @@
 //! The anomalies of reads, by their definitions, one read after the other.
 //!
-//! This is an oracle for transactions that append to lists and read them. A *garbage* read finds a value that nobody appended, and a
-//! *future* read one that its own transaction appends later. G1a is a read of an aborted append, and G1b a read of an intermediate state
-//! (Adya 1999).
+//! This is an oracle for transactions that append to lists and read them. A *garbage* read finds a value that
+//! nobody appended, and a *future* read one that its own transaction appends later. G1a is a read of an
+//! aborted append, and G1b a read of an intermediate state (Adya 1999).
 use std::collections::BTreeSet;
 
 use synod_linearizability::{
@@ -26,7 +26,8 @@ fn appends<'t>(
 /// A read: (transaction, index of the operation in it, key, list that was read).
 type Read<'t> = (usize, usize, &'t Value, &'t [Value]);
 
-/// Returns the reads of the committed transactions, and of those of unknown outcome whose appends such a read saw.
+/// Returns the reads of the committed transactions, and of those of unknown outcome whose appends such a read
+/// saw.
 fn reads(transactions: &[Transaction]) -> Vec<Read<'_>> {
     let mut took_effect: Vec<bool> =
         transactions.iter().map(|each| each.status == Status::Committed).collect();
@@ -59,7 +60,8 @@ fn reads(transactions: &[Transaction]) -> Vec<Read<'_>> {
     }
 }
 
-/// Asserts that the report has exactly the read anomalies that the definitions give. `text` describes a failure.
+/// Asserts that the report has exactly the read anomalies that the definitions give. `text` describes a
+/// failure.
 pub(crate) fn agree(transactions: &[Transaction], report: &Report, text: impl Fn() -> String) {
     let reads = reads(transactions);
     let mut expected = BTreeSet::new();

@@ -1,7 +1,9 @@
-//! Checks the verdicts for transactions on registers against an oracle. For each possible order of the writes, the oracle turns the
-//! registers into lists with that order, and runs the checker for lists. A model holds if it holds for some order.
+//! Checks the verdicts for transactions on registers against an oracle. For each possible order of the
+//! writes, the oracle turns the registers into lists with that order, and runs the checker for lists. A model
+//! holds if it holds for some order.
 //!
-//! On a register, `Operation::append` is a write. Each random transaction writes its own index, so a value identifies its writer.
+//! On a register, `Operation::append` is a write. Each random transaction writes its own index, so a value
+//! identifies its writer.
 use synod_linearizability::{
     Value,
     generate::Random,
@@ -10,7 +12,8 @@ use synod_linearizability::{
 
 const KEYS: i64 = 2;
 
-/// Returns a few transactions; each reads some registers and then writes some, and finds what some transaction wrote, or nothing.
+/// Returns a few transactions; each reads some registers and then writes some, and finds what some
+/// transaction wrote, or nothing.
 fn history(random: &mut Random) -> Vec<Transaction> {
     let count = 2 + random.below(4) as i64;
     let writes: Vec<Vec<i64>> =
@@ -148,7 +151,8 @@ fn every_model_agrees_with_all_orders_of_the_writes() {
         }
     }
     println!("{tally:?} of {count}");
-    // Both verdicts must occur for each model but the first three, which are the variants of read uncommitted.
+    // Both verdicts must occur for each model but the first three, which are the variants of read
+    // uncommitted.
     assert!(
         tally.iter().skip(3).all(|&holding| (count / 10..count).contains(&holding)),
         "{tally:?} of {count}"

@@ -1,14 +1,14 @@
 //! Cycles through very many transactions: found as they are, and in time.
 //!
-//! In a `wr` dependency the later transaction reads the earlier one's append. In an `rw` dependency it appends what the earlier one
-//! missed. A cycle is G1c without an `rw`, G-single with one, G-nonadjacent with several that are apart, and G2 with two in a row.
-//! `report` runs the checker.
+//! In a `wr` dependency the later transaction reads the earlier one's append. In an `rw` dependency it
+//! appends what the earlier one missed. A cycle is G1c without an `rw`, G-single with one, G-nonadjacent with
+//! several that are apart, and G2 with two in a row. `report` runs the checker.
 use synod_linearizability::transactions::{Operation, Transaction};
 
 use super::report;
 
-/// Each transaction depends on the one before it, and the first on the last: by `wr`, or, where `is_rw` says so, by
-/// `rw`.
+/// Each transaction depends on the one before it, and the first on the last: by `wr`, or, where `is_rw` says
+/// so, by `rw`.
 fn ring(length: i64, is_rw: impl Fn(i64) -> bool) -> Vec<Transaction> {
     let transaction = |number: i64| {
         let before = (number + length - 1) % length;

@@ -1,8 +1,8 @@
 //! The models by their definitions: all orders are tried, and all ways in which reads may have seen writes.
 //!
-//! This is the oracle for the weaker consistency models, after Biswas & Enea (2019). `so` is session order, and `wr` is reads-from. An
-//! *arbitration* is a total order that contains both, and in which every other write of the key that must be visible to a read precedes
-//! the write that it saw.
+//! This is the oracle for the weaker consistency models, after Biswas & Enea (2019). `so` is session order,
+//! and `wr` is reads-from. An *arbitration* is a total order that contains both, and in which every other
+//! write of the key that must be visible to a read precedes the write that it saw.
 use synod_linearizability::{Consistency, History, Op, Operation, Output, Value};
 
 use crate::brute_force::{self, Objects};
@@ -41,8 +41,8 @@ fn completions(history: &History) -> impl Iterator<Item = Vec<Operation>> {
     })
 }
 
-/// Operations, with the write that each one saw. `source` is `None` if the operation reads nothing, and `Some(None)` if it saw the
-/// initial value.
+/// Operations, with the write that each one saw. `source` is `None` if the operation reads nothing, and
+/// `Some(None)` if it saw the initial value.
 struct Reading {
     operations: Vec<Operation>,
     source: Vec<Option<Option<usize>>>,
@@ -208,7 +208,8 @@ fn permutations(
     })
 }
 
-/// Returns whether `order` has every answered operation, and is an arbitration for some choice of the writes that the reads saw.
+/// Returns whether `order` has every answered operation, and is an arbitration for some choice of the writes
+/// that the reads saw.
 pub(super) fn is_arbitration(history: &History, model: Consistency, order: &[usize]) -> bool {
     let operations = order.iter().map(|&number| history.operation(number)).collect::<Vec<_>>();
     let straight = (0..order.len()).collect::<Vec<_>>();

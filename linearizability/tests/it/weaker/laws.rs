@@ -1,7 +1,7 @@
 //! Random histories against the definitions, and which model implies which.
 //!
-//! `definitions::satisfies` is the brute-force oracle. `Recipe` generates short random histories. The bounds on the counts ensure that
-//! both verdicts occur.
+//! `definitions::satisfies` is the brute-force oracle. `Recipe` generates short random histories. The bounds
+//! on the counts ensure that both verdicts occur.
 use synod_linearizability::{Consistency, DataType, History, Op, Operation, Output, Value, generate::Random};
 
 use super::{definitions, satisfies};

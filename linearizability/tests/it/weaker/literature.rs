@@ -8,8 +8,8 @@ use synod_linearizability::{
 
 use super::satisfies;
 
-/// `1: x=1; 2: x?1`: client 1 writes 1 to x, and then client 2 reads it; `?-` reads nothing. Each operation ends
-/// before the next one begins.
+/// `1: x=1; 2: x?1`: client 1 writes 1 to x, and then client 2 reads it; `?-` reads nothing. Each operation
+/// ends before the next one begins.
 fn history(text: &str) -> History {
     let operations = text.split(';').zip((0..).step_by(10)).map(|(operation, time)| {
         let (client, what) = operation.trim().split_once(": ").expect("client: operation");
@@ -42,8 +42,8 @@ fn reason(text: &str, model: Consistency) -> String {
     }
 }
 
-/// Both clients miss the other's write, as with the store buffers of processors: each object by itself is in order,
-/// the two together are not (Lamport 1979).
+/// Both clients miss the other's write, as with the store buffers of processors: each object by itself is in
+/// order, the two together are not (Lamport 1979).
 #[test]
 fn store_buffering_is_not_sequential() {
     violates("1: x=1; 2: y=1; 1: y?-; 2: x?-", &[Linearizable, Sequential]);
@@ -69,8 +69,8 @@ fn independent_reads_of_independent_writes_are_causal() {
     violates("1: x=1; 2: y=1; 3: x?1; 3: y?-; 4: y?1; 4: x?-", &[Linearizable, Sequential]);
 }
 
-/// Two readers see two writes of one key in different orders. Causal memory without convergence would allow it
-/// (Ahamad et al. 1995); with one order of all writes each reader's second read is older than its first.
+/// Two readers see two writes of one key in different orders. Causal memory without convergence would allow
+/// it (Ahamad et al. 1995); with one order of all writes each reader's second read is older than its first.
 #[test]
 fn writes_of_one_key_have_one_order() {
     let text = "1: x=1; 2: x=2; 3: x?1; 3: x?2; 4: x?2; 4: x?1";
@@ -102,7 +102,8 @@ fn a_client_does_not_go_back() {
     violates("1: x=1; 1: x=2; 2: x?2; 2: x?1", &[Linearizable, Sequential, Causal, MonotonicReads]);
 }
 
-/// The four together are less than causal consistency: here a client's own write leads to what another one sees.
+/// The four together are less than causal consistency: here a client's own write leads to what another one
+/// sees.
 #[test]
 fn the_session_guarantees_together_are_not_causal() {
     // 1 writes x and y; 2 sees y and writes z; 3 sees z, and not x.
@@ -145,8 +146,8 @@ fn reasons_name_the_operations() {
     );
 }
 
-/// If 1 were written to x before 2, then both reads of 1 would come before it, and 3 and 4 would each have to be written to y before the
-/// other. Nothing of this follows until the search guesses.
+/// If 1 were written to x before 2, then both reads of 1 would come before it, and 3 and 4 would each have to
+/// be written to y before the other. Nothing of this follows until the search guesses.
 const ONE_AFTER_TWO: &str = "1: y=4; 1: x?1; 2: x=2; 2: y?3; 3: y=3; 3: x?1; 4: x?2; 4: y?4; 5: x=1";
 
 /// The same on z with 1 and 2 exchanged.

@@ -1,7 +1,7 @@
 //! Histories that are too long for brute force, and keep or violate a model by construction.
 //!
-//! `Consistency::ALL` lists linearizable, sequential, causal, read-your-writes, monotonic reads, monotonic writes and
-//! writes-follow-reads, in this order.
+//! `Consistency::ALL` lists linearizable, sequential, causal, read-your-writes, monotonic reads, monotonic
+//! writes and writes-follow-reads, in this order.
 use std::collections::BTreeMap;
 
 use synod_linearizability::{
@@ -108,7 +108,8 @@ fn replicas_that_deliver_as_it_comes_keep_what_each_has() {
     }
 }
 
-/// Returns a history in which the clocks of the clients disagree: no longer linearizable, and as sequential as before.
+/// Returns a history in which the clocks of the clients disagree: no longer linearizable, and as sequential
+/// as before.
 fn with_skewed_clocks(history: &History, by: u64) -> History {
     let mut operations = history.operations().collect::<Vec<_>>();
     for operation in &mut operations {

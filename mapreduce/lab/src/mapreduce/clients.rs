@@ -1,4 +1,5 @@
-//! The workload: small text jobs. Each result must equal that of a sequential run in its output, its counters and its skipped records.
+//! The workload: small text jobs. Each result must equal that of a sequential run in its output, its counters
+//! and its skipped records.
 use serde_json::{Value as Json, json};
 use synod_mapreduce::{
     Job, Response, sequential,
@@ -11,7 +12,8 @@ use crate::promise::{Judged, Promise};
 
 pub(super) type Output = <TextJob as Job>::Output;
 
-/// Draws a job with one to five splits of a few lines, and one to three partitions. One line in 32 has a word that crashes a function.
+/// Draws a job with one to five splits of a few lines, and one to three partitions. One line in 32 has a word
+/// that crashes a function.
 pub(super) fn request(draws: &mut Draws) -> TextJob {
     let program = draws.pick(&[Program::WordCount, Program::InvertedIndex]).copied();
     let splits =

@@ -1,10 +1,12 @@
 //! Turns the steps of MapReduce into actions of its spec, as `tla/mapreduce/MapReduceTrace.tla` reads them.
 //!
-//! This is the input of trace validation. `actions` returns the spec actions of one step (`Done`), each with the index of its event. The
-//! spec compares `post` with its own state after the step, and `on_disk` is the part of that which follows from the records. `unknown`
-//! says why the spec cannot validate a configuration, and `judge` checks the job contents that the spec omits.
+//! This is the input of trace validation. `actions` returns the spec actions of one step (`Done`), each with
+//! the index of its event. The spec compares `post` with its own state after the step, and `on_disk` is the
+//! part of that which follows from the records. `unknown` says why the spec cannot validate a configuration,
+//! and `judge` checks the job contents that the spec omits.
 //!
-//! In an action, `n` is the attempt number, `m` the handled message, and `life` the worker's incarnation number.
+//! In an action, `n` is the attempt number, `m` the handled message, and `life` the worker's incarnation
+//! number.
 use std::collections::BTreeSet;
 
 use serde_json::{Value as Json, json};
@@ -57,7 +59,8 @@ impl Conforms for MapReduce {
     }
 }
 
-/// Checks each result against a sequential run of its job, and against the job's completion in the coordinator's records.
+/// Checks each result against a sequential run of its job, and against the job's completion in the
+/// coordinator's records.
 #[derive(Default)]
 struct Results {
     /// The client and call number of each job that the coordinator has accepted.

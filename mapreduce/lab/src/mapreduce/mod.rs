@@ -1,5 +1,5 @@
-//! MapReduce: clients ask a coordinator for jobs, and workers carry their tasks out. The algorithm is the crate `synod-mapreduce`. This
-//! module connects it to the harnesses. Node 1 is the coordinator.
+//! MapReduce: clients ask a coordinator for jobs, and workers carry their tasks out. The algorithm is the
+//! crate `synod-mapreduce`. This module connects it to the harnesses. Node 1 is the coordinator.
 //!
 //! | file | contents |
 //! |---|---|
@@ -72,8 +72,8 @@ impl Algorithm for MapReduce {
 }
 
 impl Simulated for MapReduce {
-    // Each entry implements the `Simulated` method of that name. `promise` checks the clients' results, and `sometimes` detects
-    // coverage goals. `holds` shows a node's state.
+    // Each entry implements the `Simulated` method of that name. `promise` checks the clients' results, and
+    // `sometimes` detects coverage goals. `holds` shows a node's state.
     crate::forward! {
         promise: clients::promise(),
         invariants: Watch::<TextJob>::default(),
@@ -152,16 +152,18 @@ impl Simulated for MapReduce {
         }
     }
 
-    /// Jobs whose clients have given up must not starve the others. That shows only if the load goes on after the faults.
-    /// Few seeds starve, so all of them draw this. The untimed runs still require an answer to every call.
+    /// Jobs whose clients have given up must not starve the others. That shows only if the load goes on after
+    /// the faults. Few seeds starve, so all of them draw this. The untimed runs still require an answer to
+    /// every call.
     fn drawn_load(_: u32, _: &mut Draws) -> crate::load::WorkloadParams {
         let mut params = crate::load::WorkloadParams::new();
         crate::load::require_progress_under_load(&mut params);
         params
     }
 
-    /// Some tasks take longer than a lease lasts, so that it has to be renewed. Some leases are so short that live workers are declared
-    /// dead. No task takes so long that the only worker left cannot keep up with the clients.
+    /// Some tasks take longer than a lease lasts, so that it has to be renewed. Some leases are so short that
+    /// live workers are declared dead. No task takes so long that the only worker left cannot keep up with
+    /// the clients.
     fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
         let ms = Duration::from_millis;
         let lease = draws.pick(&[40, 200, 200, 600]).copied().unwrap_or(200);
@@ -204,6 +206,7 @@ impl Simulated for MapReduce {
             })
     }
 
-    /// This setting says whether the workers share a file system, which is true either for all nodes or for none.
+    /// This setting says whether the workers share a file system, which is true either for all nodes or for
+    /// none.
     const SAME_ON_ALL_NODES: &'static str = "regions_survive";
 }

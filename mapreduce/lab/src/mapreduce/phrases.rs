@@ -1,4 +1,5 @@
-//! Says in plain words what the coordinator or a worker does, where an event's own caption is too terse for a student.
+//! Says in plain words what the coordinator or a worker does, where an event's own caption is too terse for a
+//! student.
 use synod_mapreduce::MapReduceEvent;
 use synod_protocol::Step;
 

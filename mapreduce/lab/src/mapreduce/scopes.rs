@@ -1,8 +1,9 @@
 //! The model checker's scopes for MapReduce, and the invariants that it checks at each step.
 //!
-//! A scope is a small cluster that is explored exhaustively. Its `Budget` limits the timer firings and crashes on a path, `scripts` has
-//! the requests of each client, and `opening` has the fixed steps before the search. `ALWAYS` names the invariants, and `SOMETIMES` the
-//! coverage goals. A *region* is the output of one map task for one reduce task.
+//! A scope is a small cluster that is explored exhaustively. Its `Budget` limits the timer firings and
+//! crashes on a path, `scripts` has the requests of each client, and `opening` has the fixed steps before the
+//! search. `ALWAYS` names the invariants, and `SOMETIMES` the coverage goals. A *region* is the output of one
+//! map task for one reduce task.
 use synod_mapreduce::{
     Books, Config, MapReduceEvent, invariants,
     text::{CRASHES_MAP, Program, TextJob},
@@ -16,8 +17,8 @@ use crate::explore::Explored;
 impl Explored for MapReduce {
     type Memory = Memory;
 
-    /// Running a task takes a timer, and so does the expiry of a lease. A job of a map and a reduce task needs two timers, so one with
-    /// three can lose a worker.
+    /// Running a task takes a timer, and so does the expiry of a lease. A job of a map and a reduce task
+    /// needs two timers, so one with three can lose a worker.
     fn scopes() -> Vec<Scope<MapReduceNode>> {
         let timers = |timers| Budget { timers, ..Budget::default() };
         vec![
@@ -62,8 +63,9 @@ const FENCED: &str = "somebody for whom nobody waits says how it went";
 const SKIPPED: &str = "a record has killed an attempt";
 const READ: &str = "a reduce task has all its regions";
 
-/// The checker's own account of the coordinator's records, which rejects a record that breaks a rule. It follows from the coordinator's
-/// durable state as long as that is correct, so it adds no states to the search.
+/// The checker's own account of the coordinator's records, which rejects a record that breaks a rule. It
+/// follows from the coordinator's durable state as long as that is correct, so it adds no states to the
+/// search.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Memory(Books);
 

@@ -1,7 +1,7 @@
 //! The tests of the lab course MIT 6.5840, "MapReduce", in virtual time.
 //!
-//! Quoted names are those of the course's tests. The cluster has a coordinator and three workers. An *attempt* is one execution of a
-//! task. The paper is Dean & Ghemawat (2004).
+//! Quoted names are those of the course's tests. The cluster has a coordinator and three workers. An
+//! *attempt* is one execution of a task. The paper is Dean & Ghemawat (2004).
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,
@@ -102,7 +102,8 @@ fn one_job(
     };
     assert_eq!(*finished, sequential(job), "seed {seed}");
     let observed = observed.into_inner().0;
-    // "No process may exit before the job has finished": the whole output exists when the client gets its response.
+    // "No process may exit before the job has finished": the whole output exists when the client gets its
+    // response.
     let reduces: BTreeSet<_> =
         observed.committed.iter().filter(|(_, task)| task.phase == Phase::Reduce).collect();
     assert!(reduces.len() == 10 && reduces.iter().all(|(committed, _)| *committed <= at), "seed {seed}");
@@ -137,8 +138,8 @@ fn no_task_runs_twice_without_a_reason() {
     }
 }
 
-/// Test "crash": workers exit or hang at random, and the output is the same. The job takes some seconds here, so that they
-/// have time for it.
+/// Test "crash": workers exit or hang at random, and the output is the same. The job takes some seconds here,
+/// so that they have time for it.
 #[test]
 #[ignore = "slow"]
 fn workers_that_crash_and_hang_change_nothing() {
@@ -157,7 +158,8 @@ fn workers_that_crash_and_hang_change_nothing() {
     assert!(again > 60, "only {again} attempts were in vain: the test sees little");
 }
 
-/// A straggler does not delay the job, because its task has a backup (§3.6). The paper's sort took 44 % longer without.
+/// A straggler does not delay the job, because its task has a backup (§3.6). The paper's sort took 44 %
+/// longer without.
 #[test]
 #[ignore = "slow"]
 fn stragglers_cost_little_with_backup_tasks() {

@@ -7,12 +7,14 @@ use synod_protocol::Time;
 
 const SECOND: Duration = Duration::from_secs(1);
 
-/// While two of three workers are down, clients ask for more than the third one can do, and give up after four seconds. Once the workers
-/// are back, most clients soon get a response, because abandoned jobs do not run first.
+/// While two of three workers are down, clients ask for more than the third one can do, and give up after
+/// four seconds. Once the workers are back, most clients soon get a response, because abandoned jobs do not
+/// run first.
 #[test]
 #[ignore = "slow"]
 fn clients_of_mapreduce_are_answered_soon_after_a_crash() {
-    // Seed 1 runs 4 nodes for 20 s, with more calls than it can use up. Workers 3 and 4 are down from 1 s to 13 s.
+    // Seed 1 runs 4 nodes for 20 s, with more calls than it can use up. Workers 3 and 4 are down from 1 s to
+    // 13 s.
     let mut config =
         with_nodes_down(config::<MapReduce>(1, &run_size(4, 1_000_000, 20), &[]), &[3, 4], SECOND * 12);
     config.clients = 44;

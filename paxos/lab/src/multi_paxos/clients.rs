@@ -1,4 +1,5 @@
-//! The workload: commands of the store and, in some runs, occasional reconfigurations. The store is linearizable under any acceptors.
+//! The workload: commands of the store and, in some runs, occasional reconfigurations. The store is
+//! linearizable under any acceptors.
 use synod_kv::operation;
 use synod_linearizability::{DataType, Operation};
 use synod_paxos::multi::{self, Reconfiguration};
@@ -22,13 +23,15 @@ fn operation_of(call: &ClientCall<MultiPaxosNode>) -> Option<Operation> {
     let multi::Request::Command(command) = &call.request else { return None };
     let returned = call.returned.as_ref().and_then(|(at, response)| match response {
         multi::Response::Output(output) => Some((*at, output)),
-        // This is the response to a reconfiguration with the same call number, so the command was not executed.
+        // This is the response to a reconfiguration with the same call number, so the command was not
+        // executed.
         _ => None,
     });
     Some(operation(call.client, command, call.called, returned))
 }
 
-/// With `load.churn = 5`, clients occasionally ask for three to five of the first five servers as acceptors; with `0`, never.
+/// With `load.churn = 5`, clients occasionally ask for three to five of the first five servers as acceptors;
+/// with `0`, never.
 const CHURN: &str = "churn";
 /// One in this many calls is a reconfiguration.
 const RECONFIGURE_ONE_IN: u64 = 15;
@@ -84,8 +87,8 @@ pub(super) fn tolerance(params: &WorkloadParams, nodes: u32) -> Tolerance {
     Tolerance { needed, ..Tolerance::default() }
 }
 
-/// Draws a reconfiguration to some of these servers. Half of them request a small quorum for phase 2, and some name the epoch that they
-/// must follow, which may not be the latest.
+/// Draws a reconfiguration to some of these servers. Half of them request a small quorum for phase 2, and
+/// some name the epoch that they must follow, which may not be the latest.
 pub fn wish(servers: u32, draws: &mut Draws) -> Request {
     let mut members: Vec<NodeId> = (1..=servers).map(NodeId).collect();
     draws.shuffle(&mut members);

@@ -1,6 +1,7 @@
 //! Turns the steps of Multi-Paxos into actions of its spec, as `tla/paxos/MultiPaxosTrace.tla` reads them.
 //!
-//! * `Done` is one step of a node. `actions` pairs each spec action with the index of the effect that reports it.
+//! * `Done` is one step of a node. `actions` pairs each spec action with the index of the effect that reports
+//!   it.
 //! * `post` gives the part of a node's state that the spec compares after a step.
 //! * `on_disk` derives such fields from the durable state, as a cross-check.
 //! * `unknown` returns the reason why runs with a configuration cannot be validated, if there is one.
@@ -78,7 +79,8 @@ impl Conforms for MultiPaxos {
                     action
                 }),
                 Effect::Send(_, message) => {
-                    // In the spec a message has no recipient, so sending it to several followers is one action.
+                    // In the spec a message has no recipient, so sending it to several followers is one
+                    // action.
                     let action = send_action(message, &done.effects[..at]);
                     action.filter(|action| *action != sent).inspect(|action| sent = action.clone())
                 }
@@ -116,7 +118,8 @@ impl Conforms for MultiPaxos {
         Some(Box::new(judge::MultiPaxosJudge::default()))
     }
 
-    /// Annotates some actions with the first slot whose vote their server still needs, so that the trace spec can drop earlier votes.
+    /// Annotates some actions with the first slot whose vote their server still needs, so that the trace spec
+    /// can drop earlier votes.
     fn arranged(mut actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
         const EVERY: u64 = 16;
         // For each server, the first slot that it needs later, and the slot of the next annotation.
@@ -148,7 +151,8 @@ fn first_slot_needed(action: &Json) -> Option<u64> {
     first.as_u64().filter(|first| *first > 0)
 }
 
-/// A server that boots executes its log again and emits no event for it, so the action is recognised by the boot.
+/// A server that boots executes its log again and emits no event for it, so the action is recognised by the
+/// boot.
 fn reexecute_action(done: &Done<'_, MultiPaxosNode>) -> Option<(usize, Json)> {
     done.input.is_none().then(|| (0, with_execution(json!({ "action": "Reexecute" }), done.effects)))
 }
@@ -210,7 +214,8 @@ fn action_of(name: &str, event: &Event, effects: &[Effect<MultiPaxosNode>]) -> J
     action
 }
 
-/// Adds the reconfigurations in the action's slots, or marks them as unknown if the server executes the slots later.
+/// Adds the reconfigurations in the action's slots, or marks them as unknown if the server executes the slots
+/// later.
 fn with_execution(mut action: Json, effects: &[Effect<MultiPaxosNode>]) -> Json {
     if effects.iter().any(|effect| matches!(effect, Effect::Event(Event::Deferred { .. }))) {
         action["deferred"] = json!(true);
@@ -220,8 +225,8 @@ fn with_execution(mut action: Json, effects: &[Effect<MultiPaxosNode>]) -> Json 
     action
 }
 
-/// Returns the new configurations in the slots that an action executed: they take effect in later slots. Their events are those before the
-/// next action's.
+/// Returns the new configurations in the slots that an action executed: they take effect in later slots.
+/// Their events are those before the next action's.
 fn reconfigured(effects: &[Effect<MultiPaxosNode>]) -> Json {
     let events = effects.iter().filter_map(|effect| match effect {
         Effect::Event(event) => Some(event),
@@ -260,7 +265,8 @@ fn nodes(nodes: &[NodeId]) -> Vec<String> {
     nodes.iter().map(ToString::to_string).collect()
 }
 
-/// Returns the action that sends this message, or `None` for a proposal, which the spec sends as part of `Propose`.
+/// Returns the action that sends this message, or `None` for a proposal, which the spec sends as part of
+/// `Propose`.
 fn send_action(message: &Message<Store>, before: &[Effect<MultiPaxosNode>]) -> Option<Json> {
     match message {
         Message::Accept(Accept { first, values, round, .. }) => {
@@ -278,8 +284,8 @@ fn send_action(message: &Message<Store>, before: &[Effect<MultiPaxosNode>]) -> O
     }
 }
 
-/// Converts the handled message to its form in the spec's `msgs`. Returns `None` for messages that the spec lacks: refusals, which only
-/// suggest the next ballot, and pings and pongs, which only set timeouts.
+/// Converts the handled message to its form in the spec's `msgs`. Returns `None` for messages that the spec
+/// lacks: refusals, which only suggest the next ballot, and pings and pongs, which only set timeouts.
 fn message_of(from: NodeId, message: &Message<Store>) -> Option<Json> {
     let mut json = match message {
         Message::Prepare { ballot, chosen } => json!({ "ballot": number(*ballot), "chosen": chosen.0 }),

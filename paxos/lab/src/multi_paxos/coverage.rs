@@ -1,4 +1,5 @@
-//! The coverage goals of Multi-Paxos. A sweep counts the seeds that reach each goal, and reports unreached goals as untested.
+//! The coverage goals of Multi-Paxos. A sweep counts the seeds that reach each goal, and reports unreached
+//! goals as untested.
 use std::collections::BTreeMap;
 
 use synod_paxos::multi::{MultiPaxosEvent, MultiPaxosMessage, RoleName, View};
@@ -113,22 +114,25 @@ impl Sometimes<MultiPaxosNode> for MultiPaxosCoverage {
 }
 
 impl MultiPaxosCoverage {
-    /// Detects the goals of reconfiguration. `before` is the node's view before the step, and an era is one configuration of acceptors.
+    /// Detects the goals of reconfiguration. `before` is the node's view before the step, and an era is one
+    /// configuration of acceptors.
     fn members(&self, node: &MultiPaxosNode, before: Option<View>, tally: &mut Tally) {
         let was = |role| before.is_some_and(|view| view.role == role);
         let is_acceptor = node.schedule().eras().any(|era| era.members().contains(&node.id()));
         if was(RoleName::Leader) && !node.is_leader() && !is_acceptor {
             tally.reach("leader_left_the_acceptors");
         }
-        // A candidate with a quorum of the current acceptors would lead, unless it still needs a quorum of a later configuration.
+        // A candidate with a quorum of the current acceptors would lead, unless it still needs a quorum of a
+        // later configuration.
         if was(RoleName::Candidate) && node.has_promises_of_the_current_acceptors() {
             tally.reach("candidate_lacked_a_quorum_of_the_next_acceptors");
         }
     }
 }
 
-/// Returns whether these effects answer a request by lease: at once, and without a confirmation round. (A leader that is a quorum by itself
-/// also answers at once, but without leases it emits the event of such a round.)
+/// Returns whether these effects answer a request by lease: at once, and without a confirmation round. (A
+/// leader that is a quorum by itself also answers at once, but without leases it emits the event of such a
+/// round.)
 fn is_answered_by_lease(effects: &[Effect<MultiPaxosNode>]) -> bool {
     let has = |is_it: fn(&MultiPaxosEvent) -> bool| {
         effects.iter().any(|effect| matches!(effect, Effect::Event(event) if is_it(event)))
@@ -139,7 +143,8 @@ fn is_answered_by_lease(effects: &[Effect<MultiPaxosNode>]) -> bool {
 
 fn on_event(event: &MultiPaxosEvent, before: Option<View>, tally: &mut Tally) {
     match event {
-        // `recovered` is the last slot that phase 1 found in use. Beyond `chosen`, the new leader must propose earlier votes again.
+        // `recovered` is the last slot that phase 1 found in use. Beyond `chosen`, the new leader must
+        // propose earlier votes again.
         MultiPaxosEvent::BecameLeader { recovered, .. }
             if before.is_some_and(|view| view.chosen < *recovered) =>
         {

@@ -1,5 +1,5 @@
-//! Multi-Paxos, replicating the key–value store. The algorithm is the module `multi` of the crate `synod-paxos`. This module connects it to
-//! the harnesses.
+//! Multi-Paxos, replicating the key–value store. The algorithm is the module `multi` of the crate
+//! `synod-paxos`. This module connects it to the harnesses.
 //!
 //! | file | contents |
 //! |---|---|
@@ -14,7 +14,8 @@
 //!
 //! `forward!` implements members of `Simulated` by delegation.
 //!
-//! * `promise` is the consistency model that the clients' history is checked against, and `sometimes` the coverage goals.
+//! * `promise` is the consistency model that the clients' history is checked against, and `sometimes` the
+//!   coverage goals.
 //! * `typed` parses a request that a user types.
 //! * `holds` draws a node's state, and `narrator` groups steps into traces.
 //! * `is_favourite` picks the nodes that fault injection prefers.
@@ -84,7 +85,8 @@ impl Algorithm for MultiPaxos {
         }
         let members = Self::config(nodes).members;
         let mut quorums = QuorumSizes::majorities(members.len());
-        // If phase 2 used less than a majority, use the smallest quorum that still intersects those of phase 1.
+        // If phase 2 used less than a majority, use the smallest quorum that still intersects those of
+        // phase 1.
         if config.quorums.phase_2 < QuorumSizes::majorities(config.members.len()).phase_2 {
             quorums.phase_2 = members.len() + 1 - quorums.phase_1;
         }
@@ -137,7 +139,8 @@ impl Simulated for MultiPaxos {
         clients::tolerance(load, nodes)
     }
 
-    /// Spares are in no quorum at first, so the healed nodes must contain one even if they include all spares.
+    /// Spares are in no quorum at first, so the healed nodes must contain one even if they include all
+    /// spares.
     fn needed(config: &Config) -> Option<u32> {
         if config.spares.is_empty() {
             return larger_than_majority(config.quorums, config.members.len());
@@ -151,8 +154,9 @@ impl Simulated for MultiPaxos {
         node.is_leader()
     }
 
-    /// Small messages and windows leave holes in the log. Frequent snapshots truncate it before slow followers have read it. With an even
-    /// number of acceptors, half are enough for phase 2, because more than half take part in phase 1.
+    /// Small messages and windows leave holes in the log. Frequent snapshots truncate it before slow
+    /// followers have read it. With an even number of acceptors, half are enough for phase 2, because more
+    /// than half take part in phase 1.
     fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
         let mut config = Self::config(nodes);
         let ms = Duration::from_millis;
@@ -167,8 +171,8 @@ impl Simulated for MultiPaxos {
         if draws.pick(&[false, true]) == Some(&true) {
             config.quorums.phase_2 = config.members.len() + 1 - config.quorums.phase_1;
         }
-        // No lease is shorter than the shortest election timeout: it would end before another leader can be elected, and could
-        // never be wrong. How far clocks drift apart is filled in by `on_clocks`.
+        // No lease is shorter than the shortest election timeout: it would end before another leader can be
+        // elected, and could never be wrong. How far clocks drift apart is filled in by `on_clocks`.
         let lengths = [None, None, None, Some(timeout.start), Some(timeout.end), Some(4 * timeout.end)];
         let length = draws.pick(&lengths).copied().flatten();
         config.lease = length.map(|length| LeaseConfig { length: ms(length), drift: Duration::ZERO });
@@ -181,8 +185,8 @@ impl Simulated for MultiPaxos {
         config
     }
 
-    /// The leader's clock may be too slow and a follower's too fast, so they drift apart by twice the bound while a lease
-    /// lasts. Without a bound, there are no leases.
+    /// The leader's clock may be too slow and a follower's too fast, so they drift apart by twice the bound
+    /// while a lease lasts. Without a bound, there are no leases.
     fn on_clocks(mut config: Config, off_by_ppm: Option<u32>) -> Config {
         config.lease = config.lease.zip(off_by_ppm).and_then(|(lease, off_by_ppm)| {
             let drift = lease.length.saturating_mul(off_by_ppm.saturating_mul(2)) / 1_000_000;

@@ -1,9 +1,11 @@
 //! The model checker's scopes for Multi-Paxos, and the invariants that it checks at each step.
 //!
-//! * A scope is a small cluster that is explored exhaustively, within a `Budget` of faults, timeouts and requests.
+//! * A scope is a small cluster that is explored exhaustively, within a `Budget` of faults, timeouts and
+//!   requests.
 //! * `scripts` lists the requests of each client.
 //! * `fires` selects the timers that may fire.
-//! * `opening` is a fixed sequence of steps before the search. `Call(i, node)` sends the next request of script `i`.
+//! * `opening` is a fixed sequence of steps before the search. `Call(i, node)` sends the next request of
+//!   script `i`.
 //! * `Settle` delivers messages until none is in flight.
 //! * `ALWAYS` names the invariants, and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
 use synod_kv::{Command, Value};
@@ -37,13 +39,14 @@ impl Explored for MultiPaxos {
     }
 }
 
-/// n1 has voted for its own proposal and stepped down. That proposal and the prepare of n2 are both in flight to n3. If the proposal
-/// arrives first, it is chosen, and n2 must take it over. Otherwise n3 must refuse it, because n2 may give the slot to another command.
+/// n1 has voted for its own proposal and stepped down. That proposal and the prepare of n2 are both in flight
+/// to n3. If the proposal arrives first, it is chosen, and n2 must take it over. Otherwise n3 must refuse it,
+/// because n2 may give the slot to another command.
 fn rivals() -> Scope<MultiPaxosNode> {
     let mut scope = takeover("rivals", Budget { crashes: 1, requests: 1, ..Budget::default() });
     scope.opening.extend([
-        // A leader would answer n2's refusal with a third ballot, which multiplies the states. n1 steps down only at the second quorum
-        // check, because the first still counts earlier replies.
+        // A leader would answer n2's refusal with a third ballot, which multiplies the states. n1 steps down
+        // only at the second quorum check, because the first still counts earlier replies.
         Opening::Fire(NodeId(1), Timer::CheckQuorum),
         Opening::Fire(NodeId(1), Timer::CheckQuorum),
         Opening::Lose(NodeId(2)),
@@ -75,8 +78,9 @@ fn takeover(name: &'static str, budget: Budget) -> Scope<MultiPaxosNode> {
     }
 }
 
-/// n1 is the only acceptor, until the log says that n2 takes its place from the third slot on: the two configurations have no
-/// acceptor in common. A client has just asked n1 for that. (Another one writes meanwhile, if the budget has a request for it.)
+/// n1 is the only acceptor, until the log says that n2 takes its place from the third slot on: the two
+/// configurations have no acceptor in common. A client has just asked n1 for that. (Another one writes
+/// meanwhile, if the budget has a request for it.)
 fn handover() -> Scope<MultiPaxosNode> {
     let only = |id| Config { members: vec![NodeId(id)], ..MultiPaxos::config(1) };
     let config = Config { spares: vec![NodeId(2)], window: 2, ..only(1) };
@@ -99,7 +103,8 @@ fn handover() -> Scope<MultiPaxosNode> {
     }
 }
 
-/// n1 has begun a ballot, and one promise is enough for it. So its proposal may reach the third server before its prepare does.
+/// n1 has begun a ballot, and one promise is enough for it. So its proposal may reach the third server before
+/// its prepare does.
 fn unasked() -> Scope<MultiPaxosNode> {
     Scope {
         opening: vec![Opening::Fire(NodeId(1), Timer::Election)],
@@ -135,7 +140,8 @@ const UNASKED: &str = "an acceptor votes in a ballot that it has not promised";
 /// The history variables: facts that the invariants need and that the nodes' current states do not show.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Memory {
-    /// The requests of clients, for the invariant Validity. They follow from the calls that were made, so they add no states.
+    /// The requests of clients, for the invariant Validity. They follow from the calls that were made, so
+    /// they add no states.
     asked: ClientRequests,
     votes: Tally<multi::Value<Command>>,
 }
@@ -190,7 +196,8 @@ impl Watch<MultiPaxosNode> for Memory {
             seen.see(OTHERS);
         }
         let is_up = |id| id == moment.node || moment.others().any(|(other, _)| other == id);
-        // Count this step's votes, and check that no slot has two chosen values. A node that is down may have lost its last votes.
+        // Count this step's votes, and check that no slot has two chosen values. A node that is down may have
+        // lost its last votes.
         invariants::chosen(&mut self.votes, after, moment.effects, is_up)
     }
 }

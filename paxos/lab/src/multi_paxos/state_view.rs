@@ -1,5 +1,5 @@
-//! The rows of a server in the timeline and the debugger: its vote in each slot with the ballot, and how far it knows the slots to be
-//! chosen.
+//! The rows of a server in the timeline and the debugger: its vote in each slot with the ballot, and how far
+//! it knows the slots to be chosen.
 use synod_paxos::multi::{MultiPaxos, Request, Slot, Value};
 use synod_protocol::StateMachine;
 

@@ -1,5 +1,5 @@
-//! The workload: each call proposes a value and returns the chosen one. All responses must name the same value, which a client must have
-//! proposed.
+//! The workload: each call proposes a value and returns the chosen one. All responses must name the same
+//! value, which a client must have proposed.
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
@@ -34,8 +34,8 @@ fn line(call: &ClientCall<PaxosNode>) -> Json {
     json!({ "client": call.client, "call": call.called, "proposes": call.request, "returned": call.returned })
 }
 
-/// Checks that all responses name one value, which was proposed before the first response. This is the linearizability of an object that
-/// keeps the first value it is offered.
+/// Checks that all responses name one value, which was proposed before the first response. This is the
+/// linearizability of an object that keeps the first value it is offered.
 fn check_consensus(calls: &[&ClientCall<PaxosNode>]) -> Judged {
     let mut answers = calls.iter().filter_map(|call| call.returned);
     let Some((first_answer, chosen)) = answers.clone().min_by_key(|(at, _)| *at) else {

@@ -2,7 +2,8 @@
 //!
 //! The spec writes -1 for "no ballot".
 //!
-//! * `Done` is one step of a node. `actions` pairs each spec action with the index of the effect that reports it.
+//! * `Done` is one step of a node. `actions` pairs each spec action with the index of the effect that reports
+//!   it.
 //! * `post` gives the part of a node's state that the spec compares after a step.
 //! * `on_disk` derives such fields from the durable state, as a cross-check.
 //! * `unknown` returns the reason why runs with a configuration cannot be validated, if there is one.
@@ -155,8 +156,8 @@ fn ballot_of(event: &PaxosEvent) -> Option<Ballot> {
     }
 }
 
-/// Converts the handled message to its form in the spec's `msgs`. Returns `None` for a refusal, which the spec lacks because it only
-/// suggests the next ballot.
+/// Converts the handled message to its form in the spec's `msgs`. Returns `None` for a refusal, which the
+/// spec lacks because it only suggests the next ballot.
 fn message_of(from: NodeId, message: &PaxosMessage<Proposal>) -> Option<Json> {
     let acceptor = json!(from.to_string());
     Some(match message {

@@ -1,4 +1,5 @@
-//! The coverage goals of Paxos. A sweep counts the seeds that reach each goal, and reports unreached goals as untested.
+//! The coverage goals of Paxos. A sweep counts the seeds that reach each goal, and reports unreached goals as
+//! untested.
 use std::collections::BTreeMap;
 
 use synod_paxos::single::{PaxosEvent, Phase};

@@ -1,5 +1,5 @@
-//! Paxos for a single value: clients propose values, and all learn the same one. The algorithm is the module `single` of the crate
-//! `synod-paxos`. This module connects it to the harnesses.
+//! Paxos for a single value: clients propose values, and all learn the same one. The algorithm is the module
+//! `single` of the crate `synod-paxos`. This module connects it to the harnesses.
 //!
 //! | file | contents |
 //! |---|---|
@@ -14,7 +14,8 @@
 //!
 //! `forward!` implements members of `Simulated` by delegation.
 //!
-//! * `promise` is the consistency model that the clients' history is checked against, and `sometimes` the coverage goals.
+//! * `promise` is the consistency model that the clients' history is checked against, and `sometimes` the
+//!   coverage goals.
 //! * `typed` parses a request that a user types.
 //! * `holds` draws a node's state, and `narrator` groups steps into traces.
 //! * `is_favourite` picks the nodes that fault injection prefers.
@@ -145,8 +146,8 @@ impl Simulated for Paxos {
 
     const LECTURE: &'static str = include_str!("lecture.toml");
 
-    /// A value is chosen almost at once, and a minute of faults after that would show nothing. So the default run is short, with two
-    /// duelling proposers.
+    /// A value is chosen almost at once, and a minute of faults after that would show nothing. So the default
+    /// run is short, with two duelling proposers.
     fn usual() -> RunDefaults {
         let defaults = RunDefaults::following::<Paxos>(include_str!("duel.toml"));
         RunDefaults { clients: 10, operations: 120, sim_time: Duration::from_secs(3), ..defaults }
@@ -169,8 +170,8 @@ fn format_response(chosen: &Proposal) -> String {
     format!("chosen: {chosen}")
 }
 
-/// Returns how many of these acceptors must be up, if the larger quorum (Flexible Paxos) is more than a majority. `None`: a majority is
-/// enough.
+/// Returns how many of these acceptors must be up, if the larger quorum (Flexible Paxos) is more than a
+/// majority. `None`: a majority is enough.
 pub(crate) fn larger_than_majority(quorums: QuorumSizes, members: usize) -> Option<u32> {
     let larger = quorums.phase_1.max(quorums.phase_2);
     (larger > majority(members)).then_some(larger as u32)

@@ -1,8 +1,10 @@
 //! The model checker's scopes for Paxos, and the invariants that it checks at each step.
 //!
-//! * A scope is a small cluster that is explored exhaustively, within a `Budget` of faults, timeouts and requests.
+//! * A scope is a small cluster that is explored exhaustively, within a `Budget` of faults, timeouts and
+//!   requests.
 //! * `scripts` lists the requests of each client.
-//! * `opening` is a fixed sequence of steps before the search. `Call(i, node)` sends the next request of script `i`.
+//! * `opening` is a fixed sequence of steps before the search. `Call(i, node)` sends the next request of
+//!   script `i`.
 //! * `ALWAYS` names the invariants, and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
 use synod_model_check::{Budget, Moment, Opening, Scope, Seen, Watch};
 use synod_paxos::{
@@ -28,9 +30,10 @@ impl Explored for Paxos {
     }
 }
 
-/// There are three acceptors. The first proposer has its promises and its own vote, and its proposal is in flight to the other two when a
-/// second proposer begins a ballot for another value. The third acceptor determines whether the first value is chosen. The first promises
-/// to arrive determine whether the second proposer may propose its own.
+/// There are three acceptors. The first proposer has its promises and its own vote, and its proposal is in
+/// flight to the other two when a second proposer begins a ballot for another value. The third acceptor
+/// determines whether the first value is chosen. The first promises to arrive determine whether the second
+/// proposer may propose its own.
 fn overtaken(name: &'static str) -> Scope<PaxosNode> {
     Scope {
         opening: vec![
@@ -44,8 +47,8 @@ fn overtaken(name: &'static str) -> Scope<PaxosNode> {
     }
 }
 
-/// The situation of `overtaken`, some steps later: the other acceptors know of the first proposer's own vote, and the first
-/// proposer has received the second one's prepare.
+/// The situation of `overtaken`, some steps later: the other acceptors know of the first proposer's own vote,
+/// and the first proposer has received the second one's prepare.
 fn overtaken_later() -> Scope<PaxosNode> {
     let mut scope = overtaken("small");
     let votes = [2, 3].map(|node| Opening::Deliver("Accepted", NodeId(node)));
@@ -71,11 +74,12 @@ const OVERRULED: &str = "a ballot is overruled";
 const VOTES_DIFFER: &str = "votes for two values stand side by side";
 const CLIENT_GETS_OTHER_VALUE: &str = "somebody is told another's value";
 
-/// The history variables: facts that the invariants need and that the nodes' current states do not show. The history checker covers the
-/// responses to clients.
+/// The history variables: facts that the invariants need and that the nodes' current states do not show. The
+/// history checker covers the responses to clients.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Memory {
-    /// The values that were proposed, in ascending order. They follow from the calls that were made, so they add no states.
+    /// The values that were proposed, in ascending order. They follow from the calls that were made, so they
+    /// add no states.
     asked: Vec<Proposal>,
     votes: Tally<Proposal>,
 }
@@ -107,7 +111,8 @@ impl Watch<PaxosNode> for Memory {
             }
         }
         let is_up = |id| id == moment.node || moment.others().any(|(other, _)| other == id);
-        // Count this server's vote, and check that only one value is chosen. A server that is down may have lost its last vote.
+        // Count this server's vote, and check that only one value is chosen. A server that is down may have
+        // lost its last vote.
         invariants::chosen(&mut self.votes, after, is_up)?;
         for event in moment.events() {
             match event {

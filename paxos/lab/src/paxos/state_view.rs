@@ -1,4 +1,5 @@
-//! The rows of a server in the timeline and the debugger: the register of its acceptor, and the value that it has learned.
+//! The rows of a server in the timeline and the debugger: the register of its acceptor, and the value that it
+//! has learned.
 use synod_paxos::{Ballot, single::Vote};
 
 use super::{PaxosNode, Proposal};

@@ -1,6 +1,8 @@
-//! The run summary of Paxos: who proposes what, why a later ballot proposes the same value, and who learns that it is chosen.
+//! The run summary of Paxos: who proposes what, why a later ballot proposes the same value, and who learns
+//! that it is chosen.
 //!
-//! `tell` turns an event into a line of the summary, and `watch` sees the whole step first. Lines that are `major` are always printed.
+//! `tell` turns an event into a line of the summary, and `watch` sees the whole step first. Lines that are
+//! `major` are always printed.
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,
@@ -31,12 +33,13 @@ pub struct PaxosSummary {
     voters: BTreeMap<Ballot, BTreeSet<NodeId>>,
     /// Whether a majority of the servers has ever voted in one ballot.
     has_majority: bool,
-    /// For each proposer that has begun a ballot and learned nothing from it, the ballot that overruled it. `None`: it has not
-    /// heard of any.
+    /// For each proposer that has begun a ballot and learned nothing from it, the ballot that overruled it.
+    /// `None`: it has not heard of any.
     failed: BTreeMap<NodeId, Option<Ballot>>,
 }
 
-/// If a server learns the value this much later than the first one, it had missed the votes, and the summary mentions it.
+/// If a server learns the value this much later than the first one, it had missed the votes, and the summary
+/// mentions it.
 const LATE: Duration = Duration::from_millis(100);
 
 impl Summary<PaxosNode> for PaxosSummary {
@@ -142,7 +145,8 @@ impl PaxosSummary {
     }
 }
 
-/// Returns the value that is proposed in a ballot, if this effect shows it: a proposer sends it, and persists it as its own vote.
+/// Returns the value that is proposed in a ballot, if this effect shows it: a proposer sends it, and persists
+/// it as its own vote.
 pub(super) fn proposed(effect: &Effect<PaxosNode>) -> Option<(Ballot, Proposal)> {
     match effect {
         Effect::Send(_, PaxosMessage::Accept { ballot, value }) => Some((*ballot, *value)),

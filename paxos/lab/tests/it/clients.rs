@@ -1,7 +1,8 @@
 //! Tests the workload of Multi-Paxos.
 //!
-//! With the parameter `churn`, clients sometimes request a reconfiguration to some of that many servers. `wish` generates such a request,
-//! `drawn_load` generates random workload parameters, and `load` parses them. `Draws` is a seeded random source.
+//! With the parameter `churn`, clients sometimes request a reconfiguration to some of that many servers.
+//! `wish` generates such a request, `drawn_load` generates random workload parameters, and `load` parses
+//! them. `Draws` is a seeded random source.
 use insta::assert_snapshot;
 use synod_lab_core::{Simulated, load::WorkloadParams};
 use synod_paxos_lab::multi_paxos::{MultiPaxos, Request, wish};

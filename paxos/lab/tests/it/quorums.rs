@@ -1,7 +1,9 @@
-//! Tests Multi-Paxos with settings that no sweep draws: quorums larger than a majority, and acceptors that come and go.
+//! Tests Multi-Paxos with settings that no sweep draws: quorums larger than a majority, and acceptors that
+//! come and go.
 //!
-//! A sweep simulates many seeds with random settings. `load.churn` makes clients request reconfigurations, each of which takes effect
-//! `window` slots after it is chosen. `run_size(nodes, calls, seconds)` gives the size of a run.
+//! A sweep simulates many seeds with random settings. `load.churn` makes clients request reconfigurations,
+//! each of which takes effect `window` slots after it is chosen. `run_size(nodes, calls, seconds)` gives the
+//! size of a run.
 use synod_lab_checks::{config, failure_of, run_size, without_reports};
 use synod_lab_core::{
     draw::{Overrides, draw},
@@ -44,7 +46,8 @@ fn acceptors_change_under_all_faults() {
     assert!(changed > 100, "{changed} changes of acceptors");
 }
 
-/// Four of five servers must promise and two must vote, or the reverse. The cluster serves while four are healthy.
+/// Four of five servers must promise and two must vote, or the reverse. The cluster serves while four are
+/// healthy.
 #[test]
 #[ignore = "slow"]
 fn flexible_quorums_under_all_faults() {

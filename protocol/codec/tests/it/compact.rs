@@ -1,7 +1,8 @@
 //! The binary forms: plain values round-trip, and corrupt bytes cause no panic.
 //!
-//! The constants in capitals are tag bytes, and each encoding begins with `COMPACT`. A struct is a `LIST` of its fields, or, if it skips
-//! any, an `OPEN_MAP` of names and values up to `END`. 191 is the largest number that takes one byte.
+//! The constants in capitals are tag bytes, and each encoding begins with `COMPACT`. A struct is a `LIST` of
+//! its fields, or, if it skips any, an `OPEN_MAP` of names and values up to `END`. 191 is the largest number
+//! that takes one byte.
 use std::collections::BTreeMap;
 use std::fmt::Debug;
 

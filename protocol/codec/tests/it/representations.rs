@@ -1,4 +1,5 @@
-//! Whatever survives `serde_json` is carried in each of serde's representations, and so is much that JSON cannot express.
+//! Whatever survives `serde_json` is carried in each of serde's representations, and so is much that JSON
+//! cannot express.
 use std::{collections::BTreeMap, fmt::Debug, net::IpAddr};
 
 use proptest::{collection, option, prelude::*};
@@ -105,7 +106,8 @@ fn adjacent() -> impl Strategy<Value = Adjacent> {
     ]
 }
 
-/// JSON cannot tell bytes from a list, so only these variants are carried beside a value that needs a binary form.
+/// JSON cannot tell bytes from a list, so only these variants are carried beside a value that needs a binary
+/// form.
 fn untagged_without_bytes() -> impl Strategy<Value = Untagged> {
     prop_oneof![
         Just(Untagged::Null),

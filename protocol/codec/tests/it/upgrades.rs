@@ -1,4 +1,5 @@
-//! One version of a program writes a value, and another reads it with the same meaning or names what it does not know.
+//! One version of a program writes a value, and another reads it with the same meaning or names what it does
+//! not know.
 use std::{
     collections::BTreeSet,
     fmt::Debug,

@@ -1,8 +1,8 @@
 //! Clients, with their calls and further tries.
 //!
-//! This is part of the harness that tests the contract checker. Each `Wrong` is a deliberate bug that the checker must catch, and at most
-//! one is enabled. `post` puts a packet in flight, and `emit` reports a step to the checker. A client's `put` is the value that its call
-//! writes, or 0 for a read.
+//! This is part of the harness that tests the contract checker. Each `Wrong` is a deliberate bug that the
+//! checker must catch, and at most one is enabled. `post` puts a packet in flight, and `emit` reports a step
+//! to the checker. A client's `put` is the value that its call writes, or 0 for a read.
 use std::borrow::Cow;
 
 use synod_protocol::*;

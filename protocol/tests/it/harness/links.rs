@@ -1,7 +1,8 @@
 //! Links between nodes and clients.
 //!
-//! This is part of the harness that tests the contract checker. Each `Wrong` is a deliberate bug that the checker must catch, and at most
-//! one is enabled. `emit` reports a step to the checker. The numbers 77, 77,777 and 1000 are arbitrary corruptions.
+//! This is part of the harness that tests the contract checker. Each `Wrong` is a deliberate bug that the
+//! checker must catch, and at most one is enabled. `emit` reports a step to the checker. The numbers 77,
+//! 77,777 and 1000 are arbitrary corruptions.
 use std::borrow::Cow;
 
 use synod_protocol::*;

@@ -1,8 +1,8 @@
 //! Boots, steps, fsyncs and crashes of nodes, and the outputs that wait for an fsync.
 //!
-//! This is part of the harness that tests the contract checker. Each `Wrong` is a deliberate bug that the checker must catch, and at most
-//! one is enabled. `emit` reports a step to the checker, and `i` is a node's index from 0. `keep_stale_timer` lets a disarmed timer fire
-//! later, if the given bug is enabled.
+//! This is part of the harness that tests the contract checker. Each `Wrong` is a deliberate bug that the
+//! checker must catch, and at most one is enabled. `emit` reports a step to the checker, and `i` is a node's
+//! index from 0. `keep_stale_timer` lets a disarmed timer fire later, if the given bug is enabled.
 use std::{borrow::Cow, time::Duration};
 
 use synod_protocol::*;
@@ -187,7 +187,8 @@ impl<O: Observer<Toy>> Harness<O> {
         Ok(())
     }
 
-    /// Crashes a node. Some unsynced records survive, and the outputs before the first lost one may still be sent.
+    /// Crashes a node. Some unsynced records survive, and the outputs before the first lost one may still be
+    /// sent.
     pub(super) fn crash(&mut self, i: usize) -> Done {
         if self.nodes[i].is_none() && !self.has_bug(Wrong::CrashesWhileDown) {
             return Ok(());

@@ -1,7 +1,8 @@
 //! Timers and clocks.
 //!
-//! This is part of the harness that tests the contract checker. Each `Wrong` is a deliberate bug that the checker must catch, and at most
-//! one is enabled. `i` is a node's index from 0. A timer's setting is the earliest time allowed, and the time chosen for it to fire.
+//! This is part of the harness that tests the contract checker. Each `Wrong` is a deliberate bug that the
+//! checker must catch, and at most one is enabled. `i` is a node's index from 0. A timer's setting is the
+//! earliest time allowed, and the time chosen for it to fire.
 use synod_protocol::*;
 
 use super::{Done, Harness};

@@ -79,7 +79,8 @@ pub(crate) fn drawn(draws: &mut Draws) -> WorkloadParams {
     words.into_iter().map(pick).collect()
 }
 
-/// Returns a value that no other call writes, so that a history shows which write a read saw. Cantor's pairing keeps it short.
+/// Returns a value that no other call writes, so that a history shows which write a read saw. Cantor's
+/// pairing keeps it short.
 pub(crate) fn unique(client: ClientId, nth: u64) -> i64 {
     let client = i64::from(client.0) - 1;
     let nth = nth as i64 - 1;

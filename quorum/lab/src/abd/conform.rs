@@ -1,8 +1,9 @@
-//! Turns the steps of a server into actions of its spec, as `tla/quorum/AbdTrace.tla` reads them. Each action includes all that it wrote,
-//! sent and answered.
+//! Turns the steps of a server into actions of its spec, as `tla/quorum/AbdTrace.tla` reads them. Each action
+//! includes all that it wrote, sent and answered.
 //!
-//! A copy is a register's value with its tag (logical timestamp). `Seats` numbers the servers from 0, `m` is the handled message, and
-//! `{"$set": [...]}` encodes a TLA+ set. Outputs that no event announces are a retransmission (`AskAgain`) or a `Redirect`.
+//! A copy is a register's value with its tag (logical timestamp). `Seats` numbers the servers from 0, `m` is
+//! the handled message, and `{"$set": [...]}` encodes a TLA+ set. Outputs that no event announces are a
+//! retransmission (`AskAgain`) or a `Redirect`.
 use serde_json::{Value as Json, json};
 use synod_protocol::{Answer, Effect, Input, Node, NodeId};
 use synod_quorum::{
@@ -81,7 +82,8 @@ impl Conforms for Abd {
 /// The index of an action's first effect, its name with the event that opens it, and its effects.
 pub(crate) type Part<'a, N> = (usize, Option<(&'static str, &'a <N as Node>::Event)>, &'a [Effect<N>]);
 
-/// Splits the effects of a step at the events that start actions. The first part has the effects before any such event.
+/// Splits the effects of a step at the events that start actions. The first part has the effects before any
+/// such event.
 pub(crate) fn parts<'a, N: Node>(done: &Done<'a, N>) -> Vec<Part<'a, N>> {
     let mut parts = Vec::new();
     let mut start = 0;

@@ -1,5 +1,5 @@
-//! Atomic registers: clients read and write at any server, and see one order of all calls. The algorithm is the module `abd` of the crate
-//! `synod-quorum`. This module connects it to the harnesses.
+//! Atomic registers: clients read and write at any server, and see one order of all calls. The algorithm is
+//! the module `abd` of the crate `synod-quorum`. This module connects it to the harnesses.
 //!
 //! | file | contents |
 //! |---|---|
@@ -64,8 +64,9 @@ impl Algorithm for Abd {
 }
 
 impl Simulated for Abd {
-    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a node's rows in the timeline,
-    // `narrator` Jaeger traces, `promise` the check of the clients' history, and `typed` the parser of requests.
+    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a
+    // node's rows in the timeline, `narrator` Jaeger traces, `promise` the check of the clients' history, and
+    // `typed` the parser of requests.
     crate::forward! {
         drawn_load: clients::drawn,
         typed: clients::typed,
@@ -113,8 +114,8 @@ impl Simulated for Abd {
         LivenessPromise::Sticky
     }
 
-    /// The time limit of the liveness check. Each client writes through one fixed server, so several clients in a row may time out before
-    /// one has a live server.
+    /// The time limit of the liveness check. Each client writes through one fixed server, so several clients
+    /// in a row may time out before one has a live server.
     const SERVES_WITHIN: Duration = Duration::from_secs(30);
 
     fn needed(config: &Config) -> Option<u32> {
@@ -128,8 +129,8 @@ impl Simulated for Abd {
         coverage::stores_a_write(node)
     }
 
-    /// Picks random settings for one seed, by shrinking one of the two quorums as far as they still intersect. With an even number of
-    /// servers, that is half of them.
+    /// Picks random settings for one seed, by shrinking one of the two quorums as far as they still
+    /// intersect. With an even number of servers, that is half of them.
     fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
         let mut config = Self::config(nodes);
         let min = config.members.len() + 1 - config.read_quorum;
@@ -149,7 +150,8 @@ impl Simulated for Abd {
     /// The demonstration scenario of `--lecture`. `opens_lecture` picks the step at which its timeline opens.
     const LECTURE: &'static str = include_str!("lecture.toml");
 
-    /// The default size of `synod run`. Each call takes two rounds of messages to all servers, so a minute of them makes a large trace.
+    /// The default size of `synod run`. Each call takes two rounds of messages to all servers, so a minute of
+    /// them makes a large trace.
     fn usual() -> RunDefaults {
         RunDefaults { operations: 600, sim_time: Duration::from_secs(15), ..RunDefaults::default() }
     }

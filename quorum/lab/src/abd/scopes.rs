@@ -1,11 +1,12 @@
 //! The model checker's scopes for the registers, and the invariants that it checks at each step.
 //!
-//! A scope is a small cluster whose executions are all explored, within a `Budget` of faults, timers and requests. Its `opening` is a
-//! fixed sequence of steps before the search. `scripts` lists each client's requests, and `Opening::Call(i, node)` sends the next one of
-//! script `i`. `ALWAYS` names the invariants, and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
+//! A scope is a small cluster whose executions are all explored, within a `Budget` of faults, timers and
+//! requests. Its `opening` is a fixed sequence of steps before the search. `scripts` lists each client's
+//! requests, and `Opening::Call(i, node)` sends the next one of script `i`. `ALWAYS` names the invariants,
+//! and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
 //!
-//! An ABD call has two phases: `Query`, answered by `Value`, and `Store`, answered by `Stored`. A tag is the logical timestamp of a
-//! write: a number, with the client as a tie-breaker.
+//! An ABD call has two phases: `Query`, answered by `Value`, and `Store`, answered by `Stored`. A tag is the
+//! logical timestamp of a write: a number, with the client as a tie-breaker.
 use synod_model_check::{Budget, Moment, Opening, Scope, Seen, Watch};
 use synod_protocol::{Algorithm as _, NodeId, Violation};
 use synod_quorum::abd::{self, AbdEvent, Request, one_value_per_tag, quorum_has_the_answer};
@@ -38,7 +39,8 @@ fn call_and_query(client: u8, at: u32) -> impl Iterator<Item = Opening<AbdNode>>
     [Opening::Call(client, NodeId(at))].into_iter().chain(others)
 }
 
-/// The write has its tag, and only its own server has the value. A read at n2 may find it, and the next one must then, too.
+/// The write has its tag, and only its own server has the value. A read at n2 may find it, and the next one
+/// must then, too.
 fn half_written() -> Scope<AbdNode> {
     Scope {
         opening: call_and_query(0, 1)
@@ -50,8 +52,8 @@ fn half_written() -> Scope<AbdNode> {
     }
 }
 
-/// The answers for a read at n1 are in flight when a write is stored at n1 and n2. The writer then reads. Clients are numbered as they
-/// call, so the writer is the second, and its server is n2.
+/// The answers for a read at n1 are in flight when a write is stored at n1 and n2. The writer then reads.
+/// Clients are numbered as they call, so the writer is the second, and its server is n2.
 fn overtaken() -> Scope<AbdNode> {
     let stored =
         [("Value", 2), ("Store", 1), ("Stored", 2)].map(|(kind, at)| Opening::Deliver(kind, NodeId(at)));

@@ -1,4 +1,5 @@
-//! The rows of a server, for the timeline and the debugger: its copies with their tags, and who has answered the calls that it runs.
+//! The rows of a server, for the timeline and the debugger: its copies with their tags, and who has answered
+//! the calls that it runs.
 use synod_quorum::abd::{Phase, Running};
 
 use super::AbdNode;

@@ -1,7 +1,9 @@
-//! The summary of a run: a write that is stuck, the read that finishes it, and the reads that still see it when its server is down.
+//! The summary of a run: a write that is stuck, the read that finishes it, and the reads that still see it
+//! when its server is down.
 //!
-//! A tag is the logical timestamp of a write: a number, with the client as a tie-breaker. A write is stuck if it is unanswered after
-//! `STUCK_AFTER`, and only one server has it. An ABD read writes back the value that it finds, which completes such a write.
+//! A tag is the logical timestamp of a write: a number, with the client as a tie-breaker. A write is stuck if
+//! it is unanswered after `STUCK_AFTER`, and only one server has it. An ABD read writes back the value that
+//! it finds, which completes such a write.
 use std::{collections::BTreeMap, time::Duration};
 
 use serde_json::{Map, Value, json};
@@ -17,7 +19,8 @@ use crate::{
     summary::{Line, Summary},
 };
 
-/// Without faults, a write finishes within two round trips. A read that finds it by then is merely concurrent.
+/// Without faults, a write finishes within two round trips. A read that finds it by then is merely
+/// concurrent.
 const STUCK_AFTER: Duration = Duration::from_millis(50);
 
 #[derive(Debug, Default)]
@@ -57,7 +60,8 @@ fn holders(tag: Tag, nodes: Nodes<'_, AbdNode>) -> (Vec<NodeId>, String) {
     (holders, value)
 }
 
-/// Returns whether a read writes back a value that its own server did not have. The lecture is about such a step.
+/// Returns whether a read writes back a value that its own server did not have. The lecture is about such a
+/// step.
 pub(super) fn finishes_a_write(step: &Step<'_, AbdNode>) -> bool {
     step.what.effects().windows(2).any(|pair| {
         matches!(pair, [Effect::Event(AbdEvent::WritesBack { .. }), Effect::Event(AbdEvent::StoredOwn { tag, had, .. })] if had < tag)
@@ -69,8 +73,8 @@ fn names(nodes: &[NodeId]) -> String {
 }
 
 impl Summary<AbdNode> for AbdSummary {
-    /// Reports up to three moments of the first stuck write: when it gets stuck, when a read first returns it, and when a later read
-    /// returns it while its server is down.
+    /// Reports up to three moments of the first stuck write: when it gets stuck, when a read first returns
+    /// it, and when a later read returns it while its server is down.
     fn watch(&mut self, step: &Step<'_, AbdNode>, nodes: Nodes<'_, AbdNode>) -> Option<Line> {
         let Some(stuck) = &mut self.stuck else {
             let &(write, tag, _) =

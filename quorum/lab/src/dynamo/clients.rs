@@ -1,4 +1,5 @@
-//! Clients get, put and delete (`--set load.deletes=50`). A put or delete carries the context of an earlier get of its key.
+//! Clients get, put and delete (`--set load.deletes=50`). A put or delete carries the context of an earlier
+//! get of its key.
 //!
 //! A context is a version vector of what the get saw, and siblings are concurrent values of one key.
 use std::collections::BTreeMap;
@@ -72,7 +73,8 @@ pub(super) fn with_context(request: &Request<i64>, earlier: &ClientCall<DynamoNo
     }
 }
 
-/// A history alone shows little, because any get may be stale. The invariants see the disks, and check the rest.
+/// A history alone shows little, because any get may be stale. The invariants see the disks, and check the
+/// rest.
 pub(super) fn promise() -> Promise<DynamoNode> {
     Promise::own("values", "Only What Was Put Is Read", check_history, history_line)
 }
@@ -81,7 +83,8 @@ fn history_line(call: &ClientCall<DynamoNode>) -> Json {
     json!({ "client": call.client, "call": call.called, "asks": call.request, "returned": call.returned })
 }
 
-/// Checks that each sibling in a response appears once, and that the call which it names had put it into that key.
+/// Checks that each sibling in a response appears once, and that the call which it names had put it into that
+/// key.
 fn check_history(calls: &[&ClientCall<DynamoNode>]) -> Judged {
     let id = |call: &ClientCall<DynamoNode>| CallId { client: call.client, number: call.number };
     let by_id: BTreeMap<_, _> = calls.iter().map(|call| (id(call), *call)).collect();
@@ -136,7 +139,8 @@ pub(super) fn response_text(response: &Response<i64>) -> String {
     }
 }
 
-/// Formats `word`, and then each writer's latest write as `server.disk.epoch:counter`. For an empty context, the word is omitted.
+/// Formats `word`, and then each writer's latest write as `server.disk.epoch:counter`. For an empty context,
+/// the word is omitted.
 fn format_context(word: &str, context: &Context) -> String {
     let dots = context.seen.iter().map(|(writer, counter)| {
         let Writer { server, disk, epoch } = writer.into();

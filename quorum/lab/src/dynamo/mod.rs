@@ -1,5 +1,5 @@
-//! Dynamo: clients get, put and delete at any server, and receive all conflicting values. The algorithm is the module `dynamo` of the crate
-//! `synod-quorum`. This module connects it to the harnesses.
+//! Dynamo: clients get, put and delete at any server, and receive all conflicting values. The algorithm is
+//! the module `dynamo` of the crate `synod-quorum`. This module connects it to the harnesses.
 //!
 //! | file | contents |
 //! |---|---|
@@ -12,8 +12,8 @@
 //! | `scopes.rs` | the model checker's scopes and invariants |
 //! | `conform.rs` | steps as actions of the spec `tla/quorum/Dynamo.tla` |
 //!
-//! The homes of a key are its N replicas on the hash ring. A stand-in is another server that substitutes for an unresponsive home, and
-//! keeps its writes as a hint to hand off later.
+//! The homes of a key are its N replicas on the hash ring. A stand-in is another server that substitutes for
+//! an unresponsive home, and keeps its writes as a hint to hand off later.
 use std::time::Duration;
 
 use synod_protocol::{
@@ -78,8 +78,9 @@ impl Algorithm for Dynamo {
 }
 
 impl Simulated for Dynamo {
-    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a node's rows in the timeline,
-    // `narrator` Jaeger traces, `promise` the check of the clients' history, and `typed` the parser of requests.
+    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a
+    // node's rows in the timeline, `narrator` Jaeger traces, `promise` the check of the clients' history, and
+    // `typed` the parser of requests.
     crate::forward! {
         typed: clients::typed,
         promise: clients::promise(),
@@ -142,8 +143,8 @@ impl Simulated for Dynamo {
         Config { collects: false, ..config }
     }
 
-    /// Returns how many servers must be up for progress, if a majority is not enough. With strict quorums, the worst case is that all
-    /// servers that are down are homes of one key.
+    /// Returns how many servers must be up for progress, if a majority is not enough. With strict quorums,
+    /// the worst case is that all servers that are down are homes of one key.
     fn needed(config: &Config) -> Option<u32> {
         let others = if config.sloppy { 0 } else { config.members.len() - config.replicas };
         let needed = others + config.read_quorum.max(config.write_quorum);
@@ -155,8 +156,9 @@ impl Simulated for Dynamo {
         !node.hints().is_empty()
     }
 
-    /// Picks random settings for one seed. When faults end, only a majority of the servers is sure to be up. Strict quorums can rely on
-    /// that only if all servers are homes, so the other configurations use sloppy quorums.
+    /// Picks random settings for one seed. When faults end, only a majority of the servers is sure to be up.
+    /// Strict quorums can rely on that only if all servers are homes, so the other configurations use sloppy
+    /// quorums.
     fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
         let all = nodes as usize;
         let max = majority(nodes as usize);
@@ -200,7 +202,8 @@ impl Simulated for Dynamo {
     /// The demonstration scenario of `--lecture`. `opens_lecture` picks the step at which its timeline opens.
     const LECTURE: &'static str = include_str!("lecture.toml");
 
-    /// The default size of `synod run`. Stand-ins, repairs and siblings occur within seconds, and a longer summary only repeats them.
+    /// The default size of `synod run`. Stand-ins, repairs and siblings occur within seconds, and a longer
+    /// summary only repeats them.
     fn usual() -> RunDefaults {
         RunDefaults { operations: 400, sim_time: Duration::from_secs(10), ..RunDefaults::default() }
     }

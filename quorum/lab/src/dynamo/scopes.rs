@@ -1,12 +1,13 @@
 //! The model checker's scopes for Dynamo, and the invariants that it checks at each step.
 //!
-//! A scope is a small cluster whose executions are all explored, within a `Budget` of faults, timers and requests. Its `opening` is a
-//! fixed sequence of steps before the search. `scripts` lists each client's requests, and `Opening::Call(i, node)` sends the next one of
-//! script `i`. `ALWAYS` names the invariants, and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
+//! A scope is a small cluster whose executions are all explored, within a `Budget` of faults, timers and
+//! requests. Its `opening` is a fixed sequence of steps before the search. `scripts` lists each client's
+//! requests, and `Opening::Call(i, node)` sends the next one of script `i`. `ALWAYS` names the invariants,
+//! and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
 //!
-//! The homes of a key are its N replicas on the hash ring. A stand-in is another server that substitutes for an unresponsive home, and
-//! keeps its writes as a hint to hand off later. `Timer::Patience` is the timeout after which a call turns to stand-ins. The `Ledger`
-//! tracks acknowledged writes.
+//! The homes of a key are its N replicas on the hash ring. A stand-in is another server that substitutes for
+//! an unresponsive home, and keeps its writes as a hint to hand off later. `Timer::Patience` is the timeout
+//! after which a call turns to stand-ins. The `Ledger` tracks acknowledged writes.
 use std::collections::BTreeMap;
 
 use synod_model_check::{Budget, Moment, Opening, Scope, Seen, Watch};
@@ -78,7 +79,8 @@ fn siblings() -> Scope<DynamoNode> {
     }
 }
 
-/// The only home has taken a value from a stand-in, and deleted it. The stand-in still has the hint, and has offered it again.
+/// The only home has taken a value from a stand-in, and deleted it. The stand-in still has the hint, and has
+/// offered it again.
 fn deleted() -> Scope<DynamoNode> {
     let (config, servers) = cluster(2, [1, 1, 1]);
     let home = servers[0];
@@ -137,8 +139,8 @@ impl Watch<DynamoNode> for Memory {
     fn watch(&mut self, moment: &Moment<'_, DynamoNode>, seen: &mut Seen) -> Result<(), Violation> {
         let config = moment.after.config();
         if let Some(Input::Request(caller, Request::Get { .. })) = moment.input {
-            // A get is expected to see only its own client's acknowledged puts, because the acknowledgement of another client's put may
-            // still be in flight.
+            // A get is expected to see only its own client's acknowledged puts, because the acknowledgement
+            // of another client's put may still be in flight.
             let own = self.ledger.due(KEY).into_iter().filter(|put| put.client == caller.client);
             self.due.entry((*caller).into()).or_insert(own.collect());
         }
@@ -160,7 +162,8 @@ impl Watch<DynamoNode> for Memory {
                 Effect::Reply(caller, Answer::Done(Response::Found { siblings, .. })) => {
                     let get = CallId::from(*caller);
                     match self.ledger.check_get(get, &self.due.remove(&get).unwrap_or_default(), siblings) {
-                        // A stale get is a violation only if read and write quorums must intersect. Otherwise it is a coverage goal.
+                        // A stale get is a violation only if read and write quorums must intersect. Otherwise
+                        // it is a coverage goal.
                         Err(violation) if config.reads_are_fresh() => return Err(violation),
                         Err(_) => seen.see(STALE),
                         Ok(()) => {}

@@ -1,7 +1,8 @@
-//! The rows of a server, for the timeline and the debugger: the siblings of its keys, and its hints with the homes that they are for.
+//! The rows of a server, for the timeline and the debugger: the siblings of its keys, and its hints with the
+//! homes that they are for.
 //!
-//! The homes of a key are its N replicas, and siblings are its concurrent values. A hint is data that a server keeps for an unreachable
-//! home.
+//! The homes of a key are its N replicas, and siblings are its concurrent values. A hint is data that a
+//! server keeps for an unreachable home.
 use synod_quorum::Key;
 
 use super::DynamoNode;
@@ -20,7 +21,8 @@ pub(super) fn versions(node: &DynamoNode) -> Vec<Row> {
     ]
 }
 
-/// Shows the versions of only the last keys. Each earlier key counts as one cell, so a step's cost does not grow with the number of keys.
+/// Shows the versions of only the last keys. Each earlier key counts as one cell, so a step's cost does not
+/// grow with the number of keys.
 fn row<'a>(
     node: &DynamoNode,
     title: &str,

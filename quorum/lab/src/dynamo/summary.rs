@@ -1,7 +1,8 @@
 //! The run summary: stand-ins, hinted handoffs, siblings, and the collection of tombstones.
 //!
-//! The homes of a key are its N replicas on the hash ring. A stand-in is another server that substitutes for an unresponsive home, and
-//! keeps its writes as a hint to hand off later. Siblings are concurrent values of one key.
+//! The homes of a key are its N replicas on the hash ring. A stand-in is another server that substitutes for
+//! an unresponsive home, and keeps its writes as a hint to hand off later. Siblings are concurrent values of
+//! one key.
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Map, Value, json};
@@ -27,13 +28,15 @@ pub(super) struct DynamoSummary {
     conflicts: u64,
     repairs: u64,
     collected: u64,
-    /// The hinted keys, by stand-in and home. The summary highlights when such a set gets its first key, and when it becomes empty.
+    /// The hinted keys, by stand-in and home. The summary highlights when such a set gets its first key, and
+    /// when it becomes empty.
     hints: BTreeMap<(NodeId, NodeId), BTreeSet<Key>>,
     /// The greatest number of siblings that a get has returned.
     max_siblings: usize,
     /// Counts the gets that miss an acknowledged put.
     watch: Watch<i64>,
-    /// The summary reports the first put, the first that makes a sibling, and the first that replaces those siblings.
+    /// The summary reports the first put, the first that makes a sibling, and the first that replaces those
+    /// siblings.
     has_reported_put: bool,
     siblings: Option<(Key, Vec<i64>)>,
     has_reported_merge: bool,
@@ -47,7 +50,8 @@ pub(super) fn stands_in(step: &Step<'_, DynamoNode>) -> bool {
 }
 
 impl DynamoSummary {
-    /// Describes this step's put, if it is the first one, the first to make siblings, or the first to merge them.
+    /// Describes this step's put, if it is the first one, the first to make siblings, or the first to merge
+    /// them.
     fn put(&mut self, step: &Step<'_, DynamoNode>, nodes: Nodes<'_, DynamoNode>) -> Option<String> {
         let (Place::Node(id), StepKind::Handled { input, effects, .. }) = (step.place, &step.what) else {
             return None;
@@ -96,7 +100,8 @@ impl DynamoSummary {
 impl Summary<DynamoNode> for DynamoSummary {
     fn watch(&mut self, step: &Step<'_, DynamoNode>, nodes: Nodes<'_, DynamoNode>) -> Option<Line> {
         let stale_before = self.watch.stale_gets();
-        // This monitor only counts stale gets. Its violations are ignored, because the run's own monitor reports them.
+        // This monitor only counts stale gets. Its violations are ignored, because the run's own monitor
+        // reports them.
         let _ = self.watch.observe(step, nodes);
         match step.place {
             Place::Node(node) if stale_before == 0 && self.watch.stale_gets() > 0 => Some(Line::new(

@@ -25,8 +25,9 @@ fn registers_and_dynamo_take_ten_thousand_keys() {
     check::<Dynamo>();
 }
 
-/// `repeating` searches earlier calls for a response to reuse in a request, such as a get's context. Here none ever matches, which is the
-/// worst case. The search must still stop after two passes over the latest 1,024 calls.
+/// `repeating` searches earlier calls for a response to reuse in a request, such as a get's context. Here
+/// none ever matches, which is the worst case. The search must still stop after two passes over the latest
+/// 1,024 calls.
 #[test]
 fn a_client_looks_at_no_more_earlier_calls_in_a_run_that_is_ten_times_as_long() {
     static CALLS_EXAMINED: AtomicUsize = AtomicUsize::new(0);

@@ -1,7 +1,8 @@
 //! Runs Figure 2's Raft under the simulator and the model checker.
 //!
-//! A sweep simulates many seeds with random faults. Its goals are rare situations that some seed must reach. A scope is a small cluster
-//! that the model checker explores exhaustively. The files in `scopes/` pin the expected state counts.
+//! A sweep simulates many seeds with random faults. Its goals are rare situations that some seed must reach.
+//! A scope is a small cluster that the model checker explores exhaustively. The files in `scopes/` pin the
+//! expected state counts.
 //!
 //! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014).
 use synod_lab_checks as checks;
@@ -31,14 +32,16 @@ fn the_smallest_scope_of_basic_raft_holds() {
 }
 
 #[test]
-fn the_algorithm_has_four_messages_one_import_and_at_most_500_lines() {
+fn the_algorithm_has_four_messages_one_import_and_at_most_400_lines_of_code() {
     let source = include_str!("../../src/raft.rs");
     assert_eq!(BasicRaft::KINDS, ["AppendEntries", "AppendEntriesReply", "RequestVote", "RequestVoteReply"]);
     assert_eq!(
         Vec::from_iter(source.lines().filter(|line| line.starts_with("use "))),
         ["use synod::prelude::*;"]
     );
-    assert!(source.lines().count() <= 500);
+
+    let is_code = |line: &&str| !line.trim().is_empty() && !line.trim_start().starts_with("//");
+    assert!(source.lines().filter(is_code).count() <= 400);
 }
 
 #[test]

@@ -1,5 +1,5 @@
-//! The reasons why a server refuses a vote or entries. Its event lacks the numbers, so the debugger and the traces take them from the
-//! rest of the step.
+//! The reasons why a server refuses a vote or entries. Its event lacks the numbers, so the debugger and the
+//! traces take them from the rest of the step.
 use synod_protocol::{Effect, Input, Note, Step, StepKind, note};
 use synod_raft::{Body, Outcome, RaftEvent, RaftMessage, Refusal};
 

@@ -1,5 +1,5 @@
-//! The workload: commands of the store and, in some runs, membership changes and leadership transfers. The store is linearizable under any
-//! members.
+//! The workload: commands of the store and, in some runs, membership changes and leadership transfers. The
+//! store is linearizable under any members.
 use synod_kv::{Command, operation};
 use synod_linearizability::{DataType, Operation};
 use synod_protocol::NodeId;
@@ -23,7 +23,8 @@ fn operation_of(call: &ClientCall<FullNode>) -> Option<Operation> {
     let operation = |returned| operation(call.client, command, call.called, returned);
     Some(match &call.returned {
         Some((at, Response::Output(output))) => operation(Some((*at, output))),
-        // A client whose session has expired does not learn whether an earlier try took effect, so the operation stays open.
+        // A client whose session has expired does not learn whether an earlier try took effect, so the
+        // operation stays open.
         _ => operation(None),
     })
 }
@@ -101,7 +102,8 @@ pub(super) fn drawn_load(nodes: u32, draws: &mut Draws) -> WorkloadParams {
     params
 }
 
-/// A majority of all servers may lack a majority of the voters. So only as many may fail as the smallest set of voters tolerates.
+/// A majority of all servers may lack a majority of the voters. So only as many may fail as the smallest set
+/// of voters tolerates.
 pub(super) fn tolerance(params: &WorkloadParams, nodes: u32) -> Tolerance {
     let needed =
         churn(params).ok().flatten().map(|(_, fewest)| nodes - fewest.min(nodes).saturating_sub(1) / 2);

@@ -1,6 +1,7 @@
 //! Turns the steps of Figure 2's Raft into actions of its spec, as `tla/raft/RaftTrace.tla` reads them.
 //!
-//! * `Done` is one step of a node. `actions` pairs each spec action with the index of the effect that reports it.
+//! * `Done` is one step of a node. `actions` pairs each spec action with the index of the effect that reports
+//!   it.
 //! * `post` gives the part of a node's state that the spec compares after a step.
 //! * `on_disk` derives such fields from the durable state, as a cross-check.
 //! * `unknown` returns the reason why runs with a configuration cannot be validated, if there is one.
@@ -58,7 +59,8 @@ impl Conforms for Raft {
                 }
                 Effect::Send(_, RaftMessage { body: Body::AppendEntries(append), .. }) => {
                     let action = sends(append);
-                    // In the spec a request names no addressee, so the same request to several followers is one message.
+                    // In the spec a request names no addressee, so the same request to several followers is
+                    // one message.
                     if action != sent {
                         sent = action.clone();
                         actions.push((at, action));

@@ -1,7 +1,8 @@
-//! The coverage goals of Raft. A sweep counts the seeds that reach each goal, and reports unreached goals as untested.
+//! The coverage goals of Raft. A sweep counts the seeds that reach each goal, and reports unreached goals as
+//! untested.
 //!
-//! `Sometimes` is the simulator's hook for such goals, and `tally.reach` marks one as reached. `RaftNode` is Raft with fixed members and
-//! no snapshots, `FullNode` has all extensions, and `EitherNode` covers both.
+//! `Sometimes` is the simulator's hook for such goals, and `tally.reach` marks one as reached. `RaftNode` is
+//! Raft with fixed members and no snapshots, `FullNode` has all extensions, and `EitherNode` covers both.
 use std::collections::BTreeMap;
 
 use synod_kv::Store;
@@ -121,7 +122,8 @@ impl RaftCoverage {
     ) {
         for effect in effects {
             match effect {
-                // The record replaces everything after `after`, so it overwrites entries if the log was longer.
+                // The record replaces everything after `after`, so it overwrites entries if the log was
+                // longer.
                 Effect::Persist(Record::Append { after, .. })
                     if before.is_some_and(|view| *after < view.last_log_index) =>
                 {
@@ -216,7 +218,8 @@ impl Sometimes<FullNode> for FullCoverage {
                     RaftEvent::ReadByLease { .. } => "read_was_answered_by_lease",
                     RaftEvent::AnsweredFollowerRead { .. } => "read_was_answered_by_a_follower",
                     RaftEvent::ExpiredSessions { sessions: 1.. } => "session_expired",
-                    // The leader has rejected a write, because too much is uncommitted or it is transferring the leadership.
+                    // The leader has rejected a write, because too much is uncommitted or it is transferring
+                    // the leadership.
                     RaftEvent::Busy { .. } => "leader_took_no_write",
                     _ => continue,
                 });

@@ -1,8 +1,10 @@
-//! The test setup of the full Raft: the settings that a seed draws, and the faults that the cluster tolerates.
+//! The test setup of the full Raft: the settings that a seed draws, and the faults that the cluster
+//! tolerates.
 //!
 //! `forward!` implements members of `Simulated` by delegation.
 //!
-//! * `promise` is the consistency model that the clients' history is checked against, and `sometimes` the coverage goals.
+//! * `promise` is the consistency model that the clients' history is checked against, and `sometimes` the
+//!   coverage goals.
 //! * `typed` parses a request that a user types.
 //! * `holds` draws a node's state, and `narrator` groups steps into traces.
 //! * `is_favourite` picks the nodes that fault injection prefers.
@@ -90,8 +92,8 @@ impl Simulated for FullRaft {
         clients::drawn_load(nodes, draws)
     }
 
-    /// The check assumes one set of voters that respond directly. Only the history checker covers reads by lease, at followers and during
-    /// joint consensus.
+    /// The check assumes one set of voters that respond directly. Only the history checker covers reads by
+    /// lease, at followers and during joint consensus.
     fn confirmed_reads() -> Option<ConfirmedReads<FullNode>> {
         let is_read =
             |request: &Request<Command>| FullNode::command(request).is_some_and(Store::is_read_only);
@@ -116,7 +118,8 @@ impl Simulated for FullRaft {
         clients::tolerance(load, nodes)
     }
 
-    /// Spares do not count towards a quorum, so the healed nodes must contain one even if they include all spares.
+    /// Spares do not count towards a quorum, so the healed nodes must contain one even if they include all
+    /// spares.
     fn needed(settings: &Settings) -> Option<u32> {
         (!settings.spares.is_empty())
             .then(|| (majority(settings.members.len()) + settings.spares.len()) as u32)

@@ -1,7 +1,8 @@
 //! The invariants and coverage goals that the model checker evaluates at each step of Raft.
 //!
-//! A `Moment` is one step: the server before and after it, and the other servers. `ALWAYS` names the invariants, and `SOMETIMES` the
-//! goals, which `seen.see` marks as reached. `Renamed` permutes server ids, for the model checker's symmetry reduction.
+//! A `Moment` is one step: the server before and after it, and the other servers. `ALWAYS` names the
+//! invariants, and `SOMETIMES` the goals, which `seen.see` marks as reached. `Renamed` permutes server ids,
+//! for the model checker's symmetry reduction.
 use std::{hash::Hash, marker::PhantomData};
 
 use synod_kv::Command;
@@ -11,12 +12,14 @@ use synod_raft::{Entry, Index, Payload, RaftEvent, Record, RoleName, Term, invar
 
 use super::{EitherNode, FullNode};
 
-/// The history variables for the properties of Figure 3: all leaders that were ever elected, and all entries that were ever committed.
+/// The history variables for the properties of Figure 3: all leaders that were ever elected, and all entries
+/// that were ever committed.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct MemoryOf<N> {
     /// The leader of each term, in the order of the terms.
     leaders: Vec<(Term, NodeId)>,
-    /// For each index the digest of its committed entry, and the term of the first server that knew it to be committed.
+    /// For each index the digest of its committed entry, and the term of the first server that knew it to be
+    /// committed.
     committed: Vec<(u64, Term)>,
     node: PhantomData<N>,
 }
@@ -109,8 +112,8 @@ fn leads_same(before: &FullNode, after: &FullNode) -> bool {
 }
 
 impl<N> MemoryOf<N> {
-    /// Checks Election Safety and Leader Completeness for a newly elected server: no other server led its term, and its log has all entries
-    /// that were committed in earlier terms.
+    /// Checks Election Safety and Leader Completeness for a newly elected server: no other server led its
+    /// term, and its log has all entries that were committed in earlier terms.
     fn check_new_leader(&mut self, leader: &FullNode, seen: &mut Seen) -> Result<(), Violation> {
         let id = leader.id();
         let term = leader.current_term();
@@ -138,7 +141,8 @@ impl<N> MemoryOf<N> {
         Ok(())
     }
 
-    /// Checks State Machine Safety: "no other server will ever apply a different log entry for the same index".
+    /// Checks State Machine Safety: "no other server will ever apply a different log entry for the same
+    /// index".
     fn applied(&mut self, node: &FullNode, seen: &mut Seen) -> Result<(), Violation> {
         let applied = node.log().slice(Index::ZERO, node.commit_index());
         for (entry, position) in applied.iter().zip(node.log().base().0 as usize..) {
@@ -172,7 +176,8 @@ impl<N> MemoryOf<N> {
 fn digest_of(entry: &Entry<Command>) -> u64 {
     let mut digest = Digest::new(3);
     match entry.payload {
-        // Server ids inside a digest could not be permuted, so they are left out. Log Matching compares the members.
+        // Server ids inside a digest could not be permuted, so they are left out. Log Matching compares the
+        // members.
         Payload::Members(_) => entry.term.hash(&mut digest),
         _ => entry.hash(&mut digest),
     }

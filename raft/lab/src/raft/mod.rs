@@ -1,4 +1,5 @@
-//! Raft, replicating the key–value store. The algorithm is the crate `synod-raft`. This module connects it to the harnesses.
+//! Raft, replicating the key–value store. The algorithm is the crate `synod-raft`. This module connects it to
+//! the harnesses.
 //!
 //! | file | contents |
 //! |---|---|
@@ -15,7 +16,8 @@
 //!
 //! `forward!` implements members of `Simulated` by delegation.
 //!
-//! * `promise` is the consistency model that the clients' history is checked against, and `sometimes` the coverage goals.
+//! * `promise` is the consistency model that the clients' history is checked against, and `sometimes` the
+//!   coverage goals.
 //! * `typed` parses a request that a user types.
 //! * `holds` draws a node's state, and `narrator` groups steps into traces.
 //! * `is_favourite` picks the nodes that fault injection prefers.
@@ -56,14 +58,16 @@ pub use memory::MemoryOf;
 pub use spans::NarratorOf;
 pub use summary::SummaryOf;
 
-/// Raft with snapshots, membership changes, leases and all other extensions. The command line calls it `raft`.
+/// Raft with snapshots, membership changes, leases and all other extensions. The command line calls it
+/// `raft`.
 #[derive(Debug)]
 pub struct FullRaft;
 
 /// A server of [`FullRaft`] whose state machine is the key–value store.
 pub type FullNode = synod_raft::Server<Store>;
 
-/// [`FullNode`] or [`RaftNode`]: both have the same messages and events, and so the same stories, spans and invariants.
+/// [`FullNode`] or [`RaftNode`]: both have the same messages and events, and so the same stories, spans and
+/// invariants.
 pub trait EitherNode: AsServer<Store, Request: Display, Config: From<Config>> {}
 impl EitherNode for FullNode {}
 impl EitherNode for RaftNode {}
@@ -132,8 +136,9 @@ impl Simulated for Raft {
         node.is_leader()
     }
 
-    /// Messages of one entry show a mistake that longer ones hide: a leader that commits an entry of an earlier term before one
-    /// of its own (§5.4.2). Election timeouts that hardly differ split votes, and short ones change leaders often.
+    /// Messages of one entry show a mistake that longer ones hide: a leader that commits an entry of an
+    /// earlier term before one of its own (§5.4.2). Election timeouts that hardly differ split votes, and
+    /// short ones change leaders often.
     fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
         let batch = draws.pick(&[1, 1, 2, 256]).copied().unwrap_or(256);
         let in_flight = draws.pick(&[1, 4]).copied().unwrap_or(4);
@@ -188,7 +193,8 @@ fn renamed_in(what: &StepKind<'_, impl EitherNode>) -> &'static [(&'static str, 
     }
 }
 
-/// A server emits the same event for the response to a pre-vote as to a vote. Only the message distinguishes them.
+/// A server emits the same event for the response to a pre-vote as to a vote. Only the message distinguishes
+/// them.
 pub fn renamed<C>(message: &RaftMessage<C>) -> &'static [(&'static str, &'static str)] {
     if compat::is_pre_vote_reply(&message.body) { &[("GotVote", "GotPreVote")] } else { &[] }
 }

@@ -1,12 +1,12 @@
 //! The model checker's scopes for Raft.
 //!
-//! A scope is a small cluster with a scripted opening, the calls that clients make after it, and a budget of faults. The checker explores
-//! everything that can happen within the budget. The opening leads to the state of interest. Without it, the budget would have to be so
-//! large that the search would not finish.
+//! A scope is a small cluster with a scripted opening, the calls that clients make after it, and a budget of
+//! faults. The checker explores everything that can happen within the budget. The opening leads to the state
+//! of interest. Without it, the budget would have to be so large that the search would not finish.
 //!
-//! In an opening, `Call(i, node)` sends the next request of client script `i`, `Deliver(kind, node)` delivers the messages of that kind
-//! to the node, and `Settle` delivers everything. `RaftNode` is Raft with fixed members and no snapshots, `FullNode` has all extensions,
-//! and `EitherNode` covers both.
+//! In an opening, `Call(i, node)` sends the next request of client script `i`, `Deliver(kind, node)` delivers
+//! the messages of that kind to the node, and `Settle` delivers everything. `RaftNode` is Raft with fixed
+//! members and no snapshots, `FullNode` has all extensions, and `EitherNode` covers both.
 use synod_kv::{Command, Value};
 use synod_model_check::{Budget, Opening, Scope, Symmetry};
 use synod_protocol::{Algorithm as _, NodeId};
@@ -60,8 +60,8 @@ fn of_figure_2<N: EitherNode>() -> Vec<Scope<N>> {
         votes("medium-votes", each),
         sessions("medium-sessions", doubted(), Budget { timers: 1, requests: 2, retries: 1, ..none }),
         reads("medium-reads", doubted(), Budget { timers: 1, requests: 2, ..none }),
-        // A message may stay in flight forever, which is equivalent to a loss and costs no budget. Explicit losses would only multiply the
-        // states.
+        // A message may stay in flight forever, which is equivalent to a loss and costs no budget. Explicit
+        // losses would only multiply the states.
         takeover("large", Budget { drops: 0, timers: 1, requests: 2, ..each }),
     ]
 }
@@ -77,14 +77,16 @@ fn scope<N: EitherNode>(
     opening: Vec<Opening<N>>,
     scripts: Vec<Vec<Command>>,
 ) -> Scope<N> {
-    // The other timers change nothing in an election. A leader that is not heard needs no timer: its messages may be late.
+    // The other timers change nothing in an election. A leader that is not heard needs no timer: its messages
+    // may be late.
     let fires = |timer: &Timer| *timer == Timer::Election;
     let scripts = scripts.into_iter().map(|script| script.into_iter().map(Into::into).collect()).collect();
     Scope { opening, scripts, fires, ..Scope::new(name, about, 3, Raft::config(3).into(), budget) }
 }
 
-/// n1 has copied a command to n2, but not to n3, and either of them may time out. n1 may commit the command at any moment, so n3 must
-/// not win n2's vote (§5.4.1). If n2 wins first, it commits the command together with an entry of its own term (§5.4.2).
+/// n1 has copied a command to n2, but not to n3, and either of them may time out. n1 may commit the command
+/// at any moment, so n3 must not win n2's vote (§5.4.1). If n2 wins first, it commits the command together
+/// with an entry of its own term (§5.4.2).
 fn inherited<N: EitherNode>(name: &'static str, budget: Budget) -> Scope<N> {
     let mut opening = leader();
     opening.extend([Opening::Call(0, N1), Opening::Deliver("AppendEntries", N2), Opening::Lose(N3)]);
@@ -98,7 +100,8 @@ fn boot<N: EitherNode>(name: &'static str, budget: Budget) -> Scope<N> {
     scope(name, "an election with crash and restart, from the first boot", budget, vec![], vec![])
 }
 
-/// Two servers are candidates in the same term. The opening delivers the pre-votes: safety depends only on the votes after them.
+/// Two servers are candidates in the same term. The opening delivers the pre-votes: safety depends only on
+/// the votes after them.
 fn votes<N: EitherNode>(name: &'static str, budget: Budget) -> Scope<N> {
     let mut opening = vec![Opening::Fire(N1, Timer::Election), Opening::Fire(N2, Timer::Election)];
     opening.extend([N1, N2, N3].map(|node| Opening::Deliver("PreVote", node)));
@@ -121,7 +124,8 @@ fn leader_contact_expires<N: EitherNode>() -> [Opening<N>; 2] {
     [N2, N3].map(|node| Opening::Fire(node, Timer::LeaderContact))
 }
 
-/// The candidate times out. Its pre-vote reaches the `pre_voters`, and its request for votes reaches the `voters`. It hears all replies.
+/// The candidate times out. Its pre-vote reaches the `pre_voters`, and its request for votes reaches the
+/// `voters`. It hears all replies.
 fn election<N: EitherNode>(candidate: NodeId, pre_voters: &[NodeId], voters: &[NodeId]) -> Vec<Opening<N>> {
     let mut opening = vec![Opening::Fire(candidate, Timer::Election)];
     opening.extend(pre_voters.iter().map(|voter| Opening::Deliver("PreVote", *voter)));
@@ -229,8 +233,8 @@ fn reads<N: EitherNode>(name: &'static str, opening: Vec<Opening<N>>, budget: Bu
     scope(name, "a write and a read while another leader takes over", budget, opening, scripts)
 }
 
-/// n1 leads for the second time, and n3 has replaced it and executed a write. n2's rejection of a request from n1's first term is still in
-/// flight when n1 receives a read.
+/// n1 leads for the second time, and n3 has replaced it and executed a write. n2's rejection of a request
+/// from n1's first term is still in flight when n1 receives a read.
 fn late_refusal<N: EitherNode>(name: &'static str, budget: Budget) -> Scope<N> {
     let mut opening = leader();
     // For a read, n1 asks whether it still leads. The request to n2 is delayed.

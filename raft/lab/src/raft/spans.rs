@@ -1,5 +1,6 @@
-//! Assigns the steps and messages of Raft to Jaeger traces. There is a trace for each election, for each call of a client, for each
-//! snapshot that is sent, for each server that rejoins, and for the heartbeats of each leader.
+//! Assigns the steps and messages of Raft to Jaeger traces. There is a trace for each election, for each call
+//! of a client, for each snapshot that is sent, for each server that rejoins, and for the heartbeats of each
+//! leader.
 //!
 //! A `Milestone` records an event on a trace's root span. `question` names the span of a request message.
 use std::{collections::BTreeMap, marker::PhantomData};

@@ -1,5 +1,6 @@
-//! The rows of a server in the timeline and the debugger: its log, with the term of each entry and how far the server knows it to be
-//! committed, a leader's indexes for each follower, and what the server has applied.
+//! The rows of a server in the timeline and the debugger: its log, with the term of each entry and how far
+//! the server knows it to be committed, a leader's indexes for each follower, and what the server has
+//! applied.
 use synod_kv::{Command, Store};
 use synod_protocol::StateMachine;
 use synod_raft::{Index, Payload, Server};

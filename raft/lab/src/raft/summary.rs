@@ -1,7 +1,7 @@
 //! The totals of a run of Raft: elections, changes of members, snapshots and reads.
 //!
-//! `tell` turns an event into a line of the run summary, and `watch` sees the whole step first. `Leaders` tracks the elections, and
-//! `Waits` the longest wait of a client across a change of leader.
+//! `tell` turns an event into a line of the run summary, and `watch` sees the whole step first. `Leaders`
+//! tracks the elections, and `Waits` the longest wait of a client across a change of leader.
 use std::collections::BTreeSet;
 
 use serde_json::{Map, Value, json};

@@ -1,4 +1,5 @@
-//! The fault `old-disk`: Raft survives it, and a sweep catches a node that hides `Node::fences` of the Raft inside it.
+//! The fault `old-disk`: Raft survives it, and a sweep catches a node that hides `Node::fences` of the Raft
+//! inside it.
 use std::convert::identity;
 
 use synod_kv::{Command, Output};

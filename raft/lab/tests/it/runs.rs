@@ -1,14 +1,15 @@
 //! Runs of Raft as newcomers see them: `synod run raft --seed N`.
 //!
-//! `run_size(nodes, calls, seconds)` gives the size of a run, and `failure_of` returns what is wrong with its outcome, if anything.
-//! `seeds()` is the value of `SYNOD_SEEDS`.
+//! `run_size(nodes, calls, seconds)` gives the size of a run, and `failure_of` returns what is wrong with its
+//! outcome, if anything. `seeds()` is the value of `SYNOD_SEEDS`.
 use synod_lab_core::RunDefaults;
 use synod_raft_lab::raft::Raft;
 use synod_simulator::Fault;
 
 use synod_lab_checks::{config, failure_of, failures_in_parallel, run, run_size, seeds};
 
-/// Runs five nodes under all faults. The runs are shorter than those of `synod run`, unless many seeds are requested.
+/// Runs five nodes under all faults. The runs are shorter than those of `synod run`, unless many seeds are
+/// requested.
 #[test]
 #[ignore = "slow"]
 fn raft_holds_under_all_faults() {

@@ -1,6 +1,7 @@
 //! The spans of a Raft run match the run: they include every message, and show the elections.
 //!
-//! `spans(seed, &size(nodes, calls, seconds), faults)` simulates a run, and returns its Jaeger spans and its outcome.
+//! `spans(seed, &size(nodes, calls, seconds), faults)` simulates a run, and returns its Jaeger spans and its
+//! outcome.
 use synod_lab_checks::{run_size, spans, traces_match_the_run, votes_in_notes};
 use synod_lab_core::Fault;
 use synod_protocol::StepKind;

@@ -1,7 +1,7 @@
 //! Clients that try each call until it is answered, and the history of what they saw.
 //!
-//! `World` is a simulated Raft cluster whose times are in milliseconds. Its method `plan` adds a future event to the
-//! `event_queue`. A side is one part of a partitioned network, and all servers begin on side 0.
+//! `World` is a simulated Raft cluster whose times are in milliseconds. Its method `plan` adds a future event
+//! to the `event_queue`. A side is one part of a partitioned network, and all servers begin on side 0.
 use std::collections::VecDeque;
 
 use synod_kv::{Command, Output, Value, operation};
@@ -102,7 +102,8 @@ impl World {
         }
     }
 
-    /// Waits for all clients, and checks that key 1 holds this many appends. The linearizability checker verifies their order.
+    /// Waits for all clients, and checks that key 1 holds this many appends. The linearizability checker
+    /// verifies their order.
     #[track_caller]
     pub(super) fn check_appends(&mut self, appends: usize) {
         self.finish(30_000);
@@ -122,8 +123,8 @@ impl World {
         let mut operations = Vec::new();
         for (client, id) in self.clients.iter().zip(0..) {
             for call in &client.calls {
-                // Times are doubled, so that a call sorts after the responses of the same millisecond. Its request cannot arrive before
-                // them.
+                // Times are doubled, so that a call sorts after the responses of the same millisecond. Its
+                // request cannot arrive before them.
                 let returned = call.returned.as_ref().map(|(at, output)| (Time(2 * at), output));
                 operations.push(operation(ClientId(id), &call.command, Time(2 * call.called + 1), returned));
             }

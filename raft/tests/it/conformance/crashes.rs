@@ -157,7 +157,8 @@ fn check_snapshots(network: Network, fault: Option<Fault>) {
         for round in 0..30 {
             let away = world.roles::<2>()[usize::from(round % 3 != 1)];
             fault.inspect(|fault| fault(world, &[away]));
-            // A leader keeps entries for one snapshot more, so a single burst would hardly ever make it send one.
+            // A leader keeps entries for one snapshot more, so a single burst would hardly ever make it send
+            // one.
             for _ in 0..2 {
                 let leader = world.leader();
                 let puts = 5 + world.rng.below(10);

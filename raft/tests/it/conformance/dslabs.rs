@@ -114,7 +114,8 @@ fn one_partition_delays_no_call_for_long() {
     });
 }
 
-/// Every 2.5 s two random servers are split off, and each third time none. Five clients stay with the majority.
+/// Every 2.5 s two random servers are split off, and each third time none. Five clients stay with the
+/// majority.
 fn repartition(world: &mut World, network: Network, pause_ms: u64, seconds: u64) {
     world.network = network;
     world.add_busy_clients(5, 5, pause_ms);

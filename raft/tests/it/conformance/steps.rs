@@ -1,7 +1,8 @@
 //! The steps that scripts are made of: partitions, looking for the leader, and entries that all must apply.
 //!
-//! A script is the body of a test, and `World` its simulated Raft cluster, whose times are in milliseconds. A side is one part of a
-//! partitioned network. Side 0 is the main one, and an isolated server has a side of its own.
+//! A script is the body of a test, and `World` its simulated Raft cluster, whose times are in milliseconds. A
+//! side is one part of a partitioned network. Side 0 is the main one, and an isolated server has a side of
+//! its own.
 use synod_protocol::{ClientId, Seen};
 
 use super::world::World;

@@ -148,7 +148,8 @@ enum With {
 }
 use With::{Loss, Partitions, Restarts, Snapshots};
 
-/// Clients work for three rounds of three seconds. Sides are drawn again each second, and all servers restart after each round.
+/// Clients work for three rounds of three seconds. Sides are drawn again each second, and all servers restart
+/// after each round.
 fn check_under_load(servers: u32, clients: usize, with: &[With]) {
     println!("{servers} servers, {clients} clients, {with:?}");
     play(servers, if with.contains(&Snapshots) { snapshots } else { defaults }, &|world| {

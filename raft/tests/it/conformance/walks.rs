@@ -1,4 +1,5 @@
-//! DSLabs' random searches: walks without a clock, in which any message may come next and any armed timer may fire.
+//! DSLabs' random searches: walks without a clock, in which any message may come next and any armed timer may
+//! fire.
 //!
 //! DSLabs is the University of Washington's framework for distributed systems labs. In the history, a
 //! response in step s has the time 2s, and its client's next call 2s + 1, so that the two do not overlap.
@@ -15,7 +16,8 @@ use crate::{
     extensions::servers::{TIMERS, small_snapshots, with_leader},
 };
 
-/// Two clients append and read in turn for 1,000 steps, at the first `reachable` servers. Returns how many calls were answered.
+/// Two clients append and read in turn for 1,000 steps, at the first `reachable` servers. Returns how many
+/// calls were answered.
 fn walk(servers: u32, reachable: u32, seed: u64) -> usize {
     println!("seed {seed}");
     let mut cluster = with_leader(servers, small_snapshots);

@@ -24,7 +24,8 @@ pub(super) enum Network {
     VeryLossy,
 }
 
-/// A future event of the simulation. `Sync` ends a server's fsync, and `Client` lets a client send or retry a call.
+/// A future event of the simulation. `Sync` ends a server's fsync, and `Client` lets a client send or retry a
+/// call.
 pub(super) enum Scheduled {
     Message(Envelope),
     Timer(u32, Timer),
@@ -96,7 +97,8 @@ pub(super) fn play(servers: u32, change: fn(&mut Settings), script: &dyn Fn(&mut
         let mut settings = Settings::new((1..=servers).map(n));
         change(&mut settings);
         let mut world = World {
-            // The observer checks Figure 3 by what each step changed. Comparing whole logs as well would take too long.
+            // The observer checks Figure 3 by what each step changed. Comparing whole logs as well would take
+            // too long.
             servers: Cluster(by_hand::Cluster::with(settings, servers, |_| Ok(()))),
             clients: Vec::new(),
             network: Network::Reliable,
@@ -202,7 +204,8 @@ impl World {
         }
     }
 
-    /// Schedules the timers, fsyncs, messages and responses of the servers' latest steps, which the cluster logs in `told`.
+    /// Schedules the timers, fsyncs, messages and responses of the servers' latest steps, which the cluster
+    /// logs in `told`.
     pub(super) fn take_effects(&mut self) {
         for done in mem::take(&mut self.servers.told) {
             let id = done.node.0;

@@ -1,9 +1,11 @@
 //! On any input, a server panics only by an assert that names its invariant.
 //!
-//! Random messages alone hardly ever make a leader that sends a snapshot. So they are mixed into the real traffic of a cluster.
+//! Random messages alone hardly ever make a leader that sends a snapshot. So they are mixed into the real
+//! traffic of a cluster.
 //!
-//! `catch_panic` catches a panic and returns its message, and `ALLOWED_PANICS` lists the allowed beginnings of such a message.
-//! `bad_input::number(false)` generates mostly small numbers, and `bad_input::body(false)` the basic messages of Raft with such numbers.
+//! `catch_panic` catches a panic and returns its message, and `ALLOWED_PANICS` lists the allowed beginnings
+//! of such a message. `bad_input::number(false)` generates mostly small numbers, and `bad_input::body(false)`
+//! the basic messages of Raft with such numbers.
 use std::{cell::RefCell, collections::BTreeSet, sync::Arc, time::Duration};
 
 use proptest::{
@@ -50,8 +52,8 @@ fn number() -> BoxedStrategy<u64> {
     prop_oneof![3 => bad_input::number(false), 1 => 0..70u64].boxed()
 }
 
-/// Returns one message of each kind that Figure 2 lacks. `a`, `b` and `c` are arbitrary numbers for indexes, terms, rounds and offsets,
-/// and `real` is a valid snapshot from which forged ones are derived.
+/// Returns one message of each kind that Figure 2 lacks. `a`, `b` and `c` are arbitrary numbers for indexes,
+/// terms, rounds and offsets, and `real` is a valid snapshot from which forged ones are derived.
 fn bodies([a, b, c]: [u64; 3], ids: &[u32], command: Command, real: &Chunk) -> Vec<Body<Command>> {
     let index = Index(a);
     let committed = last(b, a);
@@ -122,7 +124,8 @@ fn action() -> BoxedStrategy<Action> {
     .boxed()
 }
 
-/// Applies an action at server `id`. Then checks that each server's memory matches its disk, and that its indexes are in order.
+/// Applies an action at server `id`. Then checks that each server's memory matches its disk, and that its
+/// indexes are in order.
 fn act(cluster: &mut Unwatched, id: u32, action: Action) {
     cluster.now = cluster.now.after(Duration::from_millis(20));
     match action {
@@ -178,7 +181,8 @@ fn act(cluster: &mut Unwatched, id: u32, action: Action) {
     }
 }
 
-/// Returns four servers that n1 leads. With `sends_snapshot`, n1 has compacted its log and is adding n4, which needs the snapshot.
+/// Returns four servers that n1 leads. With `sends_snapshot`, n1 has compacted its log and is adding n4,
+/// which needs the snapshot.
 fn start(voters: u32, [send_early, has_leases, sends_snapshot]: [bool; 3]) -> Unwatched {
     let mut settings = settings(voters, small_snapshots);
     settings.spares = (voters + 1..=4).map(n).collect();

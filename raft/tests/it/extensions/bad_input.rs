@@ -82,7 +82,8 @@ fn a_snapshot_of_another_cluster_is_ignored_with_its_term() {
     assert!(matches!(event, RaftEvent::IgnoredSnapshot { why: SnapshotRefusal::OtherCluster, .. }));
 }
 
-/// Rule 6 of Figure 13; camunda 6092 cut the log. At first n2 does not know that the snapshot's last entry is committed.
+/// Rule 6 of Figure 13; camunda 6092 cut the log. At first n2 does not know that the snapshot's last entry is
+/// committed.
 #[test]
 fn a_snapshot_older_than_the_log_is_ignored() {
     let mut cluster = with_leader(3, small_snapshots);

@@ -1,6 +1,8 @@
-//! The dialogues of `tests/dialogues_beyond`, played by whole servers. `UPDATE_DIALOGUES=1` writes them again.
+//! The dialogues of `tests/dialogues_beyond`, played by whole servers. `UPDATE_DIALOGUES=1` writes them
+//! again.
 //!
-//! They have a folder of their own because `synod-tla` plays each file of `tests/dialogues` with the servers of Figure 2.
+//! They have a folder of their own because `synod-tla` plays each file of `tests/dialogues` with the servers
+//! of Figure 2.
 use std::{env, fs, path::Path};
 
 use synod_kv::{Command, Output, Store};
@@ -63,7 +65,8 @@ impl dialogue::Stage for Stage {
     }
 }
 
-/// The terms of the log with a bar behind what is committed, and the members that the server goes by. An unused spare has no line.
+/// The terms of the log with a bar behind what is committed, and the members that the server goes by. An
+/// unused spare has no line.
 fn log_line(cluster: &Servers, id: u32) -> String {
     if !cluster.is_up(id) {
         return format!("n{id}  down\n");

@@ -1,7 +1,7 @@
 //! The log names each admitted disk, and no earlier disk of that server counts.
 //!
-//! The scripted cluster has one process for each server. So n3 keeps its first disk here, and the tests send the `Join` of its
-//! replacement by hand.
+//! The scripted cluster has one process for each server. So n3 keeps its first disk here, and the tests send
+//! the `Join` of its replacement by hand.
 use synod_kv::{Command, Store};
 use synod_protocol::{ClientId, DiskId, Durable, Effect, Effects, Input, Node, NodeId, Time};
 use synod_raft::{Body, Index, Members, Outcome, RaftMessage, Record, RoleName, Server, Term, Timer};

@@ -43,7 +43,8 @@ fn writes_go_to_the_leader_and_so_do_reads_without_the_setting() {
 
 #[test]
 fn a_follower_that_lags_answers_when_entries_or_a_snapshot_have_come() {
-    // A leader keeps entries for a follower that is one snapshot behind, so it takes two until n3 is sent a snapshot.
+    // A leader keeps entries for a follower that is one snapshot behind, so it takes two until n3 is sent a
+    // snapshot.
     for snapshots in [0, 2] {
         let (mut cluster, read) = waiting(snapshots);
         cluster.settle(1);

@@ -5,7 +5,8 @@ use synod_raft::{Body, Chunk, RaftEvent, RaftMessage, SnapshotRefusal, Timer};
 use super::servers::*;
 use crate::cluster::put;
 
-/// n3 lacks entries that n1 has dropped, and a heartbeat is in flight. The state has characters of two, three and four bytes.
+/// n3 lacks entries that n1 has dropped, and a heartbeat is in flight. The state has characters of two, three
+/// and four bytes.
 pub(super) fn with_n3_behind() -> Servers {
     let mut cluster = with_leader(3, small_snapshots);
     cluster.isolate(3);

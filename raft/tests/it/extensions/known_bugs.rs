@@ -1,4 +1,5 @@
-//! Bugs of other implementations in elections and replication. Bugs in other features are tested in those features' files.
+//! Bugs of other implementations in elections and replication. Bugs in other features are tested in those
+//! features' files.
 use synod_kv::Value;
 use synod_protocol::Effect;
 use synod_raft::{Body, Index, Outcome, RoleName, Term, Timer};
@@ -106,7 +107,8 @@ fn a_candidate_that_was_cut_off_comes_back_at_the_cost_of_one_election() {
     assert_eq!(cluster.node(1).current_term(), Term(3));
 }
 
-/// tarantool 12278 told the client that the write had failed, and arcadedb 4790 never applied it at the old leader.
+/// tarantool 12278 told the client that the write had failed, and arcadedb 4790 never applied it at the old
+/// leader.
 #[test]
 fn a_write_of_a_leader_that_stepped_down_may_still_take_effect_everywhere() {
     let mut cluster = with_leader(3, defaults);

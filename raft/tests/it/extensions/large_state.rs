@@ -1,6 +1,7 @@
 //! Snapshots in pieces: what a step may cost, crashes between pieces, and what a disk may leave out.
 //!
-//! A piece is a part of a large snapshot, with some keys or sessions. An empty piece (`is_question`) only asks how much a follower has.
+//! A piece is a part of a large snapshot, with some keys or sessions. An empty piece (`is_question`) only
+//! asks how much a follower has.
 use std::{sync::Arc, time::Duration};
 
 use synod_kv::{Command, Op, Store, Value};
@@ -58,7 +59,8 @@ fn arrived(cluster: &Servers) -> Vec<usize> {
     offsets.collect()
 }
 
-/// n3 has three pieces of n1's snapshot. It has applied the first writes by itself, so its own snapshot is due.
+/// n3 has three pieces of n1's snapshot. It has applied the first writes by itself, so its own snapshot is
+/// due.
 fn in_mid_transfer() -> Servers {
     let mut cluster = with_leader(3, tiny_pieces);
     fill(&mut cluster, 1, "a");
@@ -92,7 +94,8 @@ fn a_snapshot_takes_many_steps_and_has_the_state_of_the_first() {
     cluster.fire(1, Timer::Snapshot);
     cluster.fire(1, Timer::Snapshot);
     fill(&mut cluster, 1, "b");
-    // Cutting a piece for each key and each session takes `KEYS` steps. The first timer froze the state, and the second was one of them.
+    // Cutting a piece for each key and each session takes `KEYS` steps. The first timer froze the state, and
+    // the second was one of them.
     assert_eq!(finish(&mut cluster, 1), KEYS as usize - 1);
     cluster.reboot(1);
     assert_eq!((cluster.node(1).last_applied(), cluster.node(1).replicated()), (index, &frozen));
@@ -210,7 +213,8 @@ fn a_transfer_goes_on_after_a_late_snapshot_of_one_piece() {
     assert_eq!(cluster.node(3).replicated(), cluster.node(1).replicated());
 }
 
-/// Sessions expire between the snapshots here, so the pieces must also say which are to expire next, and which have.
+/// Sessions expire between the snapshots here, so the pieces must also say which are to expire next, and
+/// which have.
 #[test]
 fn a_disk_may_shorten_records_and_split_its_checkpoints() {
     let mut cluster = in_mid_transfer();

@@ -1,6 +1,7 @@
 //! Leases among servers whose settings differ, or change at a restart. `leases.rs` describes the helpers.
 //!
-//! `reboot_with(node, change)` restarts a server with changed settings, and `reboot(node)` with those of the cluster.
+//! `reboot_with(node, change)` restarts a server with changed settings, and `reboot(node)` with those of the
+//! cluster.
 use std::time::Duration;
 
 use synod_kv::Command;
@@ -141,7 +142,8 @@ fn the_stored_length_shrinks_when_the_longer_promise_has_ended() {
     check_promise_lasts(&mut cluster, 60);
 }
 
-/// Replies to heartbeats wait for no disk. The late `Stored` is about the same length, which the disk has dropped since.
+/// Replies to heartbeats wait for no disk. The late `Stored` is about the same length, which the disk has
+/// dropped since.
 #[test]
 fn a_promise_is_granted_only_when_its_length_is_durable() {
     let mut cluster = leased();

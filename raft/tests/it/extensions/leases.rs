@@ -6,7 +6,8 @@ use synod_raft::{Request::TransferLeadership, SettingsError, Timer};
 use super::servers::*;
 use crate::cluster::{get, n, put};
 
-/// n1 has just got a lease. Clocks may be wrong by a fifth, so it lasts 100 ms of the 150 ms that followers promise.
+/// n1 has just got a lease. Clocks may be wrong by a fifth, so it lasts 100 ms of the 150 ms that followers
+/// promise.
 fn leased() -> Servers {
     let mut cluster =
         with_leader(3, |it| (it.lease_drift_ppm, it.max_entries_per_apply) = (Some(200_000), Some(1)));
@@ -92,7 +93,8 @@ fn a_lease_answers_no_read_before_all_that_is_committed_is_applied() {
     cluster.ask(1, put(0, 2));
     cluster.ask(1, put(0, 3));
     cluster.deliver_but("AppendEntriesReply");
-    // The later acknowledgements arrive first, so both writes commit in one step, which may apply only one of them.
+    // The later acknowledgements arrive first, so both writes commit in one step, which may apply only one of
+    // them.
     cluster.network.reverse();
     cluster.deliver();
     let read = cluster.read(1);

@@ -1,4 +1,5 @@
-//! Limits on what is uncommitted and on what is in flight, in entries and in bytes. A put of a number weighs 56 bytes.
+//! Limits on what is uncommitted and on what is in flight, in entries and in bytes. A put of a number weighs
+//! 56 bytes.
 use synod_kv::Store;
 use synod_raft::{AsServer, Timer};
 
@@ -37,7 +38,8 @@ fn a_message_holds_only_so_many_entries_and_bytes() {
         with_leader(3, |it| it.max_bytes_per_message = Some(4 * 56 - 1)),
     ] {
         ask_for_puts(&mut cluster, 12);
-        // Four messages may be in flight. The other eight entries wait, and are then sent in batches of at most three.
+        // Four messages may be in flight. The other eight entries wait, and are then sent in batches of at
+        // most three.
         assert_eq!(cluster.appends(1, 3), [1, 1, 1, 1]);
         cluster.deliver_link(1, 3);
         cluster.deliver_link(3, 1);

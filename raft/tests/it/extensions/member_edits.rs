@@ -1,4 +1,5 @@
-//! The leader adds, removes and cancels relative to its own members, and replicates their addresses. `membership.rs` explains the helpers.
+//! The leader adds, removes and cancels relative to its own members, and replicates their addresses.
+//! `membership.rs` explains the helpers.
 use synod_kv::Command;
 use synod_raft::{Answer, Denial, Members, Request, Response};
 

@@ -187,7 +187,8 @@ fn a_change_waits_for_the_entry_of_a_promotion_that_was_denied() {
     cluster.check(1, members(&[1, 2, 3, 4], &[]), CHANGED);
 }
 
-/// n3 knows that C_old,new is committed, so it appends two entries in the step in which it wins by false votes.
+/// n3 knows that C_old,new is committed, so it appends two entries in the step in which it wins by false
+/// votes.
 #[test]
 #[should_panic(expected = "n3 was elected in term 2 without entry 3, which a quorum stored in term 1")]
 fn the_watch_checks_a_new_leader_that_appends_c_new_at_once() {

@@ -1,7 +1,7 @@
 //! A server whose disk was replaced joins again, and makes up for what it forgot.
 //!
-//! Such a server is *blank*, and sends only `Join`. The leader then commits a new entry, the server's *floor*, and sends `Admit`. From
-//! then on the server votes as if its log reached the floor.
+//! Such a server is *blank*, and sends only `Join`. The leader then commits a new entry, the server's
+//! *floor*, and sends `Admit`. From then on the server votes as if its log reached the floor.
 use synod_protocol::Message;
 use synod_raft::{Body, Index, Request, RoleName, Term, Timer};
 
@@ -145,7 +145,8 @@ fn win_pre_vote(cluster: &mut Servers, id: u32) {
     cluster.deliver_if(|it| it.message.kind().starts_with("PreVote"));
 }
 
-/// n2 has stood in term 2, has lost its disk, and is back in term 1. Returns n3's vote for it, which is late. n3 is cut off.
+/// n2 has stood in term 2, has lost its disk, and is back in term 1. Returns n3's vote for it, which is late.
+/// n3 is cut off.
 fn with_a_vote_for_a_lost_disk() -> (Servers, Wire) {
     let mut cluster = with_leader(5, defaults);
     win_pre_vote(&mut cluster, 2);
@@ -160,7 +161,8 @@ fn with_a_vote_for_a_lost_disk() -> (Servers, Wire) {
     (cluster, late)
 }
 
-/// n3 has forgotten its vote, and gives another one to n5. With the late vote, n2 and n5 would both lead term 2.
+/// n3 has forgotten its vote, and gives another one to n5. With the late vote, n2 and n5 would both lead
+/// term 2.
 #[test]
 fn a_vote_for_a_lost_disk_does_not_count_for_the_new_one() {
     let (mut cluster, late) = with_a_vote_for_a_lost_disk();
@@ -178,9 +180,9 @@ fn a_vote_for_a_lost_disk_does_not_count_for_the_new_one() {
     assert_eq!(roles, [(RoleName::Candidate, Term(2)), (RoleName::Leader, Term(2))]);
 }
 
-/// One lost disk is enough to do harm. After a change of members, the late vote alone would elect n2, before its term is durable.
-/// n2 would send an entry of term 2 early, crash, and help n1 to commit a write of term 1 at the same index. n3 would then win with
-/// the later entry, and overwrite the write.
+/// One lost disk is enough to do harm. After a change of members, the late vote alone would elect n2, before
+/// its term is durable. n2 would send an entry of term 2 early, crash, and help n1 to commit a write of term
+/// 1 at the same index. n3 would then win with the later entry, and overwrite the write.
 #[test]
 fn a_vote_for_a_lost_disk_lets_no_entry_leave_before_its_term_is_durable() {
     let (mut cluster, late) = with_a_vote_for_a_lost_disk();

@@ -1,6 +1,7 @@
 //! Sessions expire, at the same place of every log (Ongaro's dissertation §6.3).
 //!
-//! At each `Timer::Sessions`, the leader appends an entry that drops the sessions without a write since the previous such entry.
+//! At each `Timer::Sessions`, the leader appends an entry that drops the sessions without a write since the
+//! previous such entry.
 use synod_protocol::ClientId;
 use synod_raft::{Denial, Request, Timer};
 
@@ -41,7 +42,8 @@ fn a_session_expires_on_all_servers_after_a_whole_timeout_without_a_write() {
     }
 }
 
-/// A write takes two timeouts to commit. Two entries of expiry behind it would drop its session in the step that applies it.
+/// A write takes two timeouts to commit. Two entries of expiry behind it would drop its session in the step
+/// that applies it.
 #[test]
 fn a_session_lasts_a_whole_timeout_after_its_write_is_applied() {
     let mut cluster = with_a_session();

@@ -1,8 +1,8 @@
 //! Slow disks: early sends, a disk that hangs, and elections that back off (Ongaro's dissertation §10.2.1).
 //!
-//! An early send is a message that leaves without waiting for its sender's fsync. A leader learns of its own fsync from `Stored`, a
-//! message to itself. If its disk hangs, it steps down after 3 quorum checks if the others commit without it, and after 32 if they only
-//! store more.
+//! An early send is a message that leaves without waiting for its sender's fsync. A leader learns of its own
+//! fsync from `Stored`, a message to itself. If its disk hangs, it steps down after 3 quorum checks if the
+//! others commit without it, and after 32 if they only store more.
 use synod_protocol::Effect;
 use synod_raft::{Body, Index, Timer};
 
@@ -29,7 +29,8 @@ fn followers_write_while_the_leader_does() {
     }
 }
 
-/// d-engine 329 counted the leader's copy too soon, and yugabyte 32875 a follower's, by the reply to a heartbeat.
+/// d-engine 329 counted the leader's copy too soon, and yugabyte 32875 a follower's, by the reply to a
+/// heartbeat.
 #[test]
 fn a_copy_counts_only_when_it_is_durable() {
     for slow in [1, 2] {
@@ -229,7 +230,8 @@ fn a_leader_whose_disk_is_late_but_moves_stays() {
     assert_eq!(cluster.leader(), Some(1));
 }
 
-/// Lets n1 stand in an election whose votes are lost. Returns the least milliseconds that n1 and its voter n2 then wait.
+/// Lets n1 stand in an election whose votes are lost. Returns the least milliseconds that n1 and its voter n2
+/// then wait.
 fn fail_to_elect(cluster: &mut Servers) -> [u128; 2] {
     cluster.fire(1, Timer::Election);
     cluster.deliver_but("RequestVoteReply");

@@ -7,7 +7,8 @@ use synod_rpc::Rpc;
 
 use crate::{Promise, promise::Judged};
 
-/// Clients cannot see how often a call was executed. They can see a server that forgot an execution, which then repeats a receipt.
+/// Clients cannot see how often a call was executed. They can see a server that forgot an execution, which
+/// then repeats a receipt.
 pub(super) fn promise() -> Promise<Rpc> {
     Promise::own("receipts", "Unique Receipts", check_unique_receipts, |call| {
         let outcome = call.returned.map(|(_, outcome)| outcome);

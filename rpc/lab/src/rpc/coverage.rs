@@ -1,6 +1,7 @@
 //! The settings that a sweep draws, and the coverage goals that it should reach.
 //!
-//! A system collapses when retries keep it overloaded. The ledger is a server's durable record of executed calls.
+//! A system collapses when retries keep it overloaded. The ledger is a server's durable record of executed
+//! calls.
 use std::time::Duration;
 
 use synod_protocol::{Effect, Input, Nodes, Observer, Step, StepKind};
@@ -10,13 +11,14 @@ use synod_rpc::{
 };
 use synod_simulator::{Draws, Sometimes, Tally};
 
-/// Every queue is short enough to drain within a timeout. A sweep checks liveness, and so must not draw a system that collapses.
+/// Every queue is short enough to drain within a timeout. A sweep checks liveness, and so must not draw a
+/// system that collapses.
 pub(super) fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
     let ms = Duration::from_millis;
     let service_time = ms(one_of(draws, &[1, 5, 20]));
     let fan_out = one_of(draws, &[1, 1, 1, 2]);
-    // A fan-out splits a call into parts that must all succeed. In a full queue they displace each other, so it gets a queue with room
-    // for the parts of all clients.
+    // A fan-out splits a call into parts that must all succeed. In a full queue they displace each other, so
+    // it gets a queue with room for the parts of all clients.
     let queue = if fan_out > 1 { 16 } else { one_of(draws, &[1, 2, 8]) };
     let timeout = ms(one_of(draws, &[60, 200])) + service_time * 2 * queue;
     let order = one_of(draws, &[Order::OldestFirst, Order::NewestFirst]);
@@ -74,7 +76,8 @@ impl Sometimes<Rpc> for CoverageGoals {
     }
 
     fn watch(&mut self, step: &Step<'_, Rpc>, nodes: Nodes<'_, Rpc>, tally: &mut Tally) {
-        // This monitor only counts executions. Its violations are ignored, because the run's own monitor reports them.
+        // This monitor only counts executions. Its violations are ignored, because the run's own monitor
+        // reports them.
         let _ = self.0.observe(step, nodes);
         let StepKind::Handled { input, effects, .. } = &step.what else { return };
         for effect in &**effects {

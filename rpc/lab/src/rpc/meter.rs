@@ -1,5 +1,5 @@
-//! The columns that `synod measure rpc` adds: the share of calls that succeed, attempts per call, repeated executions, calls lost in a
-//! crash, tail latency, and the time to recover after the last fault.
+//! The columns that `synod measure rpc` adds: the share of calls that succeed, attempts per call, repeated
+//! executions, calls lost in a crash, tail latency, and the time to recover after the last fault.
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,
@@ -52,8 +52,8 @@ impl Figures {
         }
     }
 
-    /// Returns the 99th percentile of one service time. As a multiple of the mean, it is ln 100 for the exponential distribution, and
-    /// 100^(2/3) / 3 for the Pareto distribution with shape 1.5.
+    /// Returns the 99th percentile of one service time. As a multiple of the mean, it is ln 100 for the
+    /// exponential distribution, and 100^(2/3) / 3 for the Pareto distribution with shape 1.5.
     fn slow(&self) -> Duration {
         self.config.service_time.mul_f64(match self.config.service {
             Service::Constant => 1.0,
@@ -65,7 +65,8 @@ impl Figures {
 
 impl Observer<Rpc> for Figures {
     fn observe(&mut self, step: &Step<'_, Rpc>, nodes: Nodes<'_, Rpc>) -> Result<(), Violation> {
-        // This monitor only counts each call's executions. Its violations are ignored, because the run's own monitor reports them.
+        // This monitor only counts each call's executions. Its violations are ignored, because the run's own
+        // monitor reports them.
         let _ = self.watch.observe(step, nodes);
         match &step.what {
             StepKind::Called { caller, .. } => {

@@ -1,4 +1,5 @@
-//! Remote calls under overload. The algorithm is the crate `synod-rpc`. This module connects it to the harnesses.
+//! Remote calls under overload. The algorithm is the crate `synod-rpc`. This module connects it to the
+//! harnesses.
 //!
 //! | file | contents |
 //! |---|---|
@@ -10,8 +11,8 @@
 //! | `scopes.rs` | the model checker's scopes |
 //! | `conform.rs` | steps as actions of the specs in `tla/rpc` |
 //!
-//! A node is a caller, which retries, or a server, which queues and executes work. Each attempt in flight holds one permit of the
-//! bulkhead, the concurrency limit for its callee.
+//! A node is a caller, which retries, or a server, which queues and executes work. Each attempt in flight
+//! holds one permit of the bulkhead, the concurrency limit for its callee.
 use std::time::Duration;
 
 use synod_protocol::{
@@ -69,8 +70,8 @@ impl Algorithm for RemoteCalls {
 }
 
 impl Simulated for RemoteCalls {
-    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `narrator` Jaeger traces, and `promise`
-    // the check of the clients' history.
+    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `narrator`
+    // Jaeger traces, and `promise` the check of the clients' history.
     crate::forward! {
         promise: clients::promise(),
         invariants: Watch::default(),
@@ -116,7 +117,8 @@ impl Simulated for RemoteCalls {
         coverage::drawn_config(nodes, draws)
     }
 
-    /// The default settings demonstrate a retry storm, so real nodes get deadlines, backoff, a retry budget and bounded queues.
+    /// The default settings demonstrate a retry storm, so real nodes get deadlines, backoff, a retry budget
+    /// and bounded queues.
     fn real_config(nodes: u32) -> Config {
         Config {
             semantics: Semantics::ExactlyOnce,

@@ -1,4 +1,5 @@
-//! Says in plain words what a caller or a server does, where an event's own caption is too terse for a student.
+//! Says in plain words what a caller or a server does, where an event's own caption is too terse for a
+//! student.
 use synod_protocol::Step;
 use synod_rpc::{Failure, Rpc, RpcEvent};
 

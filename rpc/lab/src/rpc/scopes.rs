@@ -1,11 +1,13 @@
-//! The model-checking scopes of remote calls. The checker has no clock, so no scope has deadlines or a rate limit.
+//! The model-checking scopes of remote calls. The checker has no clock, so no scope has deadlines or a rate
+//! limit.
 //!
-//! A scope is a small cluster whose executions are all explored, within a `Budget` of faults, timers and requests. Its `opening` is a
-//! fixed sequence of steps before the search. `scripts` lists each client's requests, and `Opening::Call(i, node)` sends the next one of
-//! script `i`. `ALWAYS` names the invariants, and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
+//! A scope is a small cluster whose executions are all explored, within a `Budget` of faults, timers and
+//! requests. Its `opening` is a fixed sequence of steps before the search. `scripts` lists each client's
+//! requests, and `Opening::Call(i, node)` sends the next one of script `i`. `ALWAYS` names the invariants,
+//! and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
 //!
-//! n1 is a caller, and the last nodes are servers. Each attempt in flight holds one permit of the bulkhead, the concurrency limit for its
-//! callee.
+//! n1 is a caller, and the last nodes are servers. Each attempt in flight holds one permit of the bulkhead,
+//! the concurrency limit for its callee.
 use std::time::Duration;
 
 use synod_model_check::{Budget, Moment, Opening, Scope, Seen, Watch};
@@ -105,15 +107,16 @@ impl Watch<Rpc> for Memory {
     ];
     const SOMETIMES: &'static [&'static str] = &[RETRY_SUCCEEDS, TWICE, LOST, REPLAYED, CLOSES];
 
-    /// Returns "Every Call Ends", and the prefix of `History::PROPERTIES` that the configured semantics promise.
+    /// Returns "Every Call Ends", and the prefix of `History::PROPERTIES` that the configured semantics
+    /// promise.
     fn always(config: &Config) -> Vec<&'static str> {
         Self::ALWAYS[..=History::properties(config).len()].to_vec()
     }
 
     fn watch(&mut self, moment: &Moment<'_, Rpc>, seen: &mut Seen) -> Result<(), Violation> {
         self.0.follow(moment.after, moment.effects)?;
-        // No scope backs off, so an open call without an attempt in flight would wait forever. There must therefore be a permit for each
-        // call, and none when all calls have ended.
+        // No scope backs off, so an open call without an attempt in flight would wait forever. There must
+        // therefore be a permit for each call, and none when all calls have ended.
         let calls = moment.after.view().calls;
         let permits = u64::from(moment.after.permits());
         if permits < calls || calls == 0 && permits > 0 {

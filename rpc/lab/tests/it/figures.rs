@@ -1,10 +1,12 @@
-//! The figures of the README, on shorter runs. A collapse is no violation, so only these tests notice if it stops happening.
+//! The figures of the README, on shorter runs. A collapse is no violation, so only these tests notice if it
+//! stops happening.
 //!
-//! A collapse is an overload that retries sustain after its cause has ended. In `OUTAGE`, a server with a capacity of 300 calls a second
-//! is offered 240, and its link stalls from 5 s to 15 s. Callers retry once, after 1 s. `safety` sets the length of the run.
+//! A collapse is an overload that retries sustain after its cause has ended. In `OUTAGE`, a server with a
+//! capacity of 300 calls a second is offered 240, and its link stalls from 5 s to 15 s. Callers retry once,
+//! after 1 s. `safety` sets the length of the run.
 //!
-//! Of the columns, `attempts` is per call (or per part of a fan-out), and `slow` is the share of successful calls that take longer than
-//! the 99th percentile of one service time.
+//! Of the columns, `attempts` is per call (or per part of a fan-out), and `slow` is the share of successful
+//! calls that take longer than the 99th percentile of one service time.
 use synod_lab_core::{
     Subject,
     meter::Readings,
@@ -63,7 +65,8 @@ fn with_a_short_queue_the_server_recovers_at_once() {
     assert!(took <= 3.0, "{took}");
 }
 
-/// If one part in 100 is slow, 63 % of the fan-outs to 100 are. A hedge after the 95th percentile costs 5 % (Dean and Barroso).
+/// If one part in 100 is slow, 63 % of the fan-outs to 100 are. A hedge after the 95th percentile costs 5 %
+/// (Dean and Barroso).
 #[test]
 #[ignore = "slow"]
 fn hedges_cut_the_tail_of_a_fan_out() {

@@ -1,7 +1,7 @@
 //! The breaker under all orders of calls, outcomes, lost calls and timers.
 //!
-//! The circuit is the breaker's state: closed, open or half open. A period is the time between two changes of that state. An outcome
-//! counts only if its call was admitted in the current period.
+//! The circuit is the breaker's state: closed, open or half open. A period is the time between two changes of
+//! that state. An outcome counts only if its call was admitted in the current period.
 use proptest::{collection::vec, prelude::*};
 use synod_rpc_policies::{Breaker, BreakerSettings, Circuit, Ticket, Time};
 
@@ -56,8 +56,8 @@ impl Caller {
     }
 }
 
-/// Checks a law after each step of random histories. The law gets the settings, the caller after the step, the step, the circuit before
-/// it, and the outcome that counted, if any.
+/// Checks a law after each step of random histories. The law gets the settings, the caller after the step,
+/// the step, the circuit before it, and the outcome that counted, if any.
 fn check(law: impl Fn(BreakerSettings, &Caller, Step, Circuit, Option<bool>) -> bool) {
     let settings = (1..4u32, 0..3u32, 1..4u32).prop_map(|(failures, more, probes)| BreakerSettings {
         failures,
@@ -115,7 +115,8 @@ fn a_breaker_closes_again_from_every_state() {
     check(|settings, caller, _, _, _| {
         let mut caller = Caller { open: vec![], ..caller.clone() };
         let calls = [Step::Call, Step::End(0, Some(true))].repeat(settings.probes as usize);
-        // The worst case takes two timers: one gives up on a lost probe, and the next makes the breaker half open again.
+        // The worst case takes two timers: one gives up on a lost probe, and the next makes the breaker half
+        // open again.
         for step in [Step::Timer, Step::Timer].into_iter().chain(calls) {
             caller.take(step);
         }

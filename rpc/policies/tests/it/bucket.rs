@@ -22,7 +22,8 @@ fn drain(bucket: &mut Bucket, now: u64) -> u64 {
 proptest! {
     #![proptest_config(seeded())]
 
-    /// A call is admitted exactly if no span that ends with it would then have more than `burst + rate * span`.
+    /// A call is admitted exactly if no span that ends with it would then have more than
+    /// `burst + rate * span`.
     #[test]
     fn a_bucket_admits_all_that_the_bound_allows_and_no_more(
         settings in settings(),

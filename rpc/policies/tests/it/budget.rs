@@ -1,8 +1,9 @@
 //! How many retries each budget allows.
 //!
-//! A budget starts full, with `ceiling` tokens. Each success (with `per_call`, each call) earns `share` thousandths of a token, and a
-//! retry costs one. `throttle` charges failures instead, and allows retries while more than half of its tokens are left. A `WindowBudget`
-//! takes a window, a reserve of retries per second, and a share; its tokens expire in ten slots.
+//! A budget starts full, with `ceiling` tokens. Each success (with `per_call`, each call) earns `share`
+//! thousandths of a token, and a retry costs one. `throttle` charges failures instead, and allows retries
+//! while more than half of its tokens are left. A `WindowBudget` takes a window, a reserve of retries per
+//! second, and a share; its tokens expire in ten slots.
 use proptest::{collection::vec, prelude::*};
 use synod_rpc_policies::{Budget, Time, WindowBudget};
 
@@ -53,7 +54,8 @@ proptest! {
         prop_assert_eq!(retries_in_outage(&mut budget, 50), share * successes / 1_000);
     }
 
-    /// A slot lasts 100 ms or more, so what is 0.9 s old has not expired. After a long silence, only the reserve is left.
+    /// A slot lasts 100 ms or more, so what is 0.9 s old has not expired. After a long silence, only the
+    /// reserve is left.
     #[test]
     fn a_window_allows_its_share_and_forgets(reserve in 0..20u32, pauses in vec(0..9u32, 0..100)) {
         let mut budget = WindowBudget::new(SECOND, reserve, 250, Time::ZERO).unwrap();

@@ -1,6 +1,7 @@
 //! W3C's trace context, as it comes with a client's request and travels between nodes.
 //!
-//! A `traceparent` has four hexadecimal fields, with dashes between them. The parser and the writer use their byte ranges:
+//! A `traceparent` has four hexadecimal fields, with dashes between them. The parser and the writer use their
+//! byte ranges:
 //!
 //! ```text
 //! version 0..2    trace id 3..35 (two halves of 64 bits)    span id 36..52    flags 53..55
@@ -37,7 +38,8 @@ pub struct Headers {
 }
 
 impl Context {
-    /// Parses a `traceparent`. As W3C requires, an invalid header gives `None`, and the extra fields of later versions are ignored.
+    /// Parses a `traceparent`. As W3C requires, an invalid header gives `None`, and the extra fields of later
+    /// versions are ignored.
     pub fn parse(traceparent: &str) -> Option<Context> {
         let (fields, rest) =
             traceparent.trim_matches([' ', '\t']).as_bytes().split_at_checked(TRACEPARENT_LENGTH)?;
@@ -61,7 +63,8 @@ impl Context {
         is_valid.then_some(Context { trace, span, is_sampled: flags & 1 == 1 })
     }
 
-    /// Reads `traceparent`, `tracestate` and `baggage`. `values` returns all values that the request has for a name.
+    /// Reads `traceparent`, `tracestate` and `baggage`. `values` returns all values that the request has for
+    /// a name.
     pub fn from_request<'a, I: Iterator<Item = &'a str>>(
         values: impl Fn(&'static str) -> I,
     ) -> Option<Context> {
@@ -88,7 +91,8 @@ impl Context {
         Some(context)
     }
 
-    /// Writes the `traceparent` for a peer. The headers follow after a dash, where nodes of earlier releases stop reading.
+    /// Writes the `traceparent` for a peer. The headers follow after a dash, where nodes of earlier releases
+    /// stop reading.
     pub fn to_envelope(self) -> String {
         let traceparent = self.traceparent();
         match self.headers() {
@@ -99,7 +103,8 @@ impl Context {
         }
     }
 
-    /// Formats the `traceparent`. Each traced message needs one, and padded formatting takes several times as long as this loop.
+    /// Formats the `traceparent`. Each traced message needs one, and padded formatting takes several times as
+    /// long as this loop.
     fn traceparent(self) -> String {
         let mut text = vec![b'-'; TRACEPARENT_LENGTH];
         let high = (self.trace >> 64) as u64;
@@ -116,14 +121,16 @@ impl Context {
         String::from_utf8(text).unwrap_or_default()
     }
 
-    /// Returns the headers that were set for this span. The process forgets them after some thousand later ones.
+    /// Returns the headers that were set for this span. The process forgets them after some thousand later
+    /// ones.
     pub fn headers(self) -> Option<Headers> {
         let cache = header_cache();
         let key = (self.trace, self.span);
         cache.current.get(&key).or_else(|| cache.previous.get(&key)).cloned()
     }
 
-    /// Replaces the headers that this process keeps for the span. Headers of more than 32 KiB in all are dropped.
+    /// Replaces the headers that this process keeps for the span. Headers of more than 32 KiB in all are
+    /// dropped.
     pub fn set_headers(self, headers: Headers) {
         let mut cache = header_cache();
         let key = (self.trace, self.span);
@@ -150,12 +157,13 @@ impl fmt::Display for Context {
 
 /// Longer headers are dropped. W3C asks for 512 bytes of `tracestate` and 8,192 of `baggage`.
 const MAX_HEADER_BYTES: usize = 32 << 10;
-/// A generation ends at this many entries or bytes. An entry has to last only while its message waits in a queue of the node.
+/// A generation ends at this many entries or bytes. An entry has to last only while its message waits in a
+/// queue of the node.
 const GENERATION_ENTRIES: usize = 4_096;
 const GENERATION_BYTES: usize = 8 << 20;
 
-/// A [`Context`] is `Copy`, so its headers are kept here, under the ids of its span. Two generations bound the memory: when `current`
-/// is full, it replaces `previous`.
+/// A [`Context`] is `Copy`, so its headers are kept here, under the ids of its span. Two generations bound
+/// the memory: when `current` is full, it replaces `previous`.
 struct HeaderCache {
     current: BTreeMap<(u128, u64), Headers>,
     previous: BTreeMap<(u128, u64), Headers>,

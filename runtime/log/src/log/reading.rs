@@ -1,11 +1,13 @@
 //! Reads the snapshot and the write-ahead log of a data folder, and changes nothing.
 //!
-//! The log is a series of segment files, each named after its first record. A segment has a header, and then one checksummed frame per
-//! record. The header says how many records are known to be durable, or holds `SEALED` once the segment has a successor. A sealed segment
-//! must be complete. The last segment must have its durable records, and may end in a torn one.
+//! The log is a series of segment files, each named after its first record. A segment has a header, and then
+//! one checksummed frame per record. The header says how many records are known to be durable, or holds
+//! `SEALED` once the segment has a successor. A sealed segment must be complete. The last segment must have
+//! its durable records, and may end in a torn one.
 //!
-//! The caller's `Replay` receives the contents. `segment::scan` passes on each intact record, and reports `Damage` if fewer than the
-//! required number exist. A failed read looks like damage too, so each segment's file remembers its I/O errors for `io_error_or_damage`.
+//! The caller's `Replay` receives the contents. `segment::scan` passes on each intact record, and reports
+//! `Damage` if fewer than the required number exist. A failed read looks like damage too, so each segment's
+//! file remembers its I/O errors for `io_error_or_damage`.
 use super::{
     SEALED, SEGMENT, SNAPSHOT, damage_error, disk_error, file_name, file_numbers, io_error_or_damage,
     open_tracking_errors,
@@ -29,7 +31,8 @@ pub(super) struct Contents {
     pub(super) end: Position,
 }
 
-/// Remembers whether `replay` has refused a frame. That frame's checksum was right, so the disk is not at fault.
+/// Remembers whether `replay` has refused a frame. That frame's checksum was right, so the disk is not at
+/// fault.
 pub(super) struct RefusalTracker<'a> {
     pub(super) replay: &'a mut dyn Replay,
     pub(super) has_refused: bool,
@@ -58,7 +61,8 @@ impl Replay for RefusalTracker<'_> {
     }
 }
 
-/// Replays the snapshot and all later records. `names` lists the folder, and `snapshot` is the number of records that the snapshot covers.
+/// Replays the snapshot and all later records. `names` lists the folder, and `snapshot` is the number of
+/// records that the snapshot covers.
 pub(super) fn read_all(
     dir: &dyn Folder,
     names: &[String],
@@ -111,8 +115,9 @@ fn read_sealed(
     Ok(end.offset - HEADER_BYTES)
 }
 
-/// Checks the header of the last segment, and returns how many records are known to be durable. Every segment is created with a header,
-/// so a blank one means that the file was emptied. A seal means that a later segment is missing.
+/// Checks the header of the last segment, and returns how many records are known to be durable. Every segment
+/// is created with a header, so a blank one means that the file was emptied. A seal means that a later
+/// segment is missing.
 fn check_last_header(file: &dyn File) -> Result<u64, Damage> {
     let is_blank = file
         .read(0..HEADER_BYTES)

@@ -1,4 +1,5 @@
-//! A disk in memory. It fails after a set number of operations, and a power failure keeps any subset of what was not synced.
+//! A disk in memory. It fails after a set number of operations, and a power failure keeps any subset of what
+//! was not synced.
 use std::{
     borrow::Cow,
     collections::BTreeMap,
@@ -61,7 +62,8 @@ impl Disk {
         state.synced_names.retain(|name, _| state.names.contains_key(name) || !keeps());
         state.synced_names.extend(state.names.clone().into_iter().filter(|_| keeps()));
         state.names = state.synced_names.clone();
-        // The log writes `NAME.new` and renames it to `NAME`. A rename is atomic, so no file keeps both names.
+        // The log writes `NAME.new` and renames it to `NAME`. A rename is atomic, so no file keeps both
+        // names.
         let renamed =
             |name: &str, file: &usize| state.synced_names.get(name.trim_end_matches(".new")) == Some(file);
         state.names.retain(|name, file| !name.ends_with(".new") || !renamed(name, file));

@@ -1,7 +1,8 @@
-//! Tests the write-ahead log's snapshots that are written in several parts: opening the log replays all parts or none, and reports damage.
+//! Tests the write-ahead log's snapshots that are written in several parts: opening the log replays all parts
+//! or none, and reports damage.
 //!
-//! `Disk` is a folder in memory. It fails after `operations_left` more operations, and `lose_power(seed)` drops a random part of what was
-//! not synced.
+//! `Disk` is a folder in memory. It fails after `operations_left` more operations, and `lose_power(seed)`
+//! drops a random part of what was not synced.
 use std::sync::Arc;
 
 use synod_runtime_log::{FORMAT, Folder, Log, LogError, Opened, Owner, Replay, frame};
@@ -12,7 +13,8 @@ const SEGMENT_BYTES: usize = 3_000;
 
 const SNAPSHOT: &str = "snapshot-00000000000000000001";
 
-/// Collects what the log replays. A snapshot's first part arrives as the state, and its other parts arrive as records.
+/// Collects what the log replays. A snapshot's first part arrives as the state, and its other parts arrive as
+/// records.
 #[derive(Default)]
 struct Replayed(Vec<String>);
 
@@ -40,8 +42,8 @@ fn replayed(disk: &Disk) -> Vec<String> {
     contents
 }
 
-/// Commits the record `old`, and replaces it by a snapshot of these parts. `None` is a part whose encoding fails. Returns
-/// the total length of the parts.
+/// Commits the record `old`, and replaces it by a snapshot of these parts. `None` is a part whose encoding
+/// fails. Returns the total length of the parts.
 fn write_snapshot(disk: &Disk, parts: &[Option<&str>]) -> Result<u64, LogError> {
     let (opened, _) = open(disk)?;
     let mut log = opened.log;

@@ -1,9 +1,10 @@
 //! A log recovers everything that it has committed, or refuses to open.
 //!
-//! `Disk` is a folder in memory. It fails after `operations_left` more operations, and `lose_power(seed)` drops a random part of what was
-//! not synced.
+//! `Disk` is a folder in memory. It fails after `operations_left` more operations, and `lose_power(seed)`
+//! drops a random part of what was not synced.
 //!
-//! A log has segments `log-N`, which begin with record N, and a file `snapshot-N`, which replaces the first N records.
+//! A log has segments `log-N`, which begin with record N, and a file `snapshot-N`, which replaces the first N
+//! records.
 use std::{fs, path::PathBuf, sync::Arc, time::Duration};
 
 use proptest::{prelude::*, test_runner::RngSeed};
@@ -54,7 +55,8 @@ fn commit(log: &mut Log) -> Result<(), LogError> {
     log.commit(&frames, first + 2)
 }
 
-/// Appends 24 words over several segments, with a snapshot after 8 of them. `committed` counts all words that were acknowledged.
+/// Appends 24 words over several segments, with a snapshot after 8 of them. `committed` counts all words that
+/// were acknowledged.
 fn fill(folder: impl Folder + 'static, committed: &mut usize) -> Result<(), LogError> {
     let mut log = open(folder)?.0.log;
     for round in 0..12 {

@@ -1,11 +1,13 @@
 //! Admission control in virtual time, in front of an algorithm that answers 200 writes a second, in order.
 //!
-//! `Calls` is under test. It refuses a call if `MAX_CALLS` are open, or if its `Backlog` expects a wait of over half the call's remaining
-//! time. Once the node is full, the `Shedder` repeats a cached refusal, so that further calls do not reach the event loop. The event loop
-//! calls `expire` periodically, which ends old calls and clears that cache.
+//! `Calls` is under test. It refuses a call if `MAX_CALLS` are open, or if its `Backlog` expects a wait of
+//! over half the call's remaining time. Once the node is full, the `Shedder` repeats a cached refusal, so
+//! that further calls do not reach the event loop. The event loop calls `expire` periodically, which ends old
+//! calls and clears that cache.
 //!
-//! `MAX_CALLS` is 1,024, and `CALL_TIMEOUT` is 10 s. `Calls` counts the calls that it has `refused` for overload, and those that `expired`
-//! because their clients had given up. A `Session` identifies a call across its tries, and the node assigns one to a call that has none.
+//! `MAX_CALLS` is 1,024, and `CALL_TIMEOUT` is 10 s. `Calls` counts the calls that it has `refused` for
+//! overload, and those that `expired` because their clients had given up. A `Session` identifies a call
+//! across its tries, and the node assigns one to a call that has none.
 use std::collections::{HashSet, VecDeque};
 
 use super::*;
@@ -15,7 +17,8 @@ const MILLIS_PER_WRITE: u32 = 5;
 
 type ReplyReceiver = oneshot::Receiver<Result<(Session, Option<Answer<String>>), Status>>;
 
-/// For `millis`, clients offer `rate` writes a second, and before each write `reads` reads, which are answered at once.
+/// For `millis`, clients offer `rate` writes a second, and before each write `reads` reads, which are
+/// answered at once.
 struct Load {
     millis: u32,
     rate: u32,
@@ -220,7 +223,8 @@ fn a_call_past_its_deadline_does_not_reach_the_algorithm() {
     assert_eq!((node.calls.expired, node.calls.len()), (2, 0));
 }
 
-/// Offers writes as the server does, and returns how many of them reach the event loop. The shedder refuses the others before that.
+/// Offers writes as the server does, and returns how many of them reach the event loop. The shedder refuses
+/// the others before that.
 fn count_reaching_loop(node: &mut TestNode, writes: usize) -> usize {
     let mut reached = 0;
     for _ in 0..writes {
@@ -255,7 +259,8 @@ fn each_answer_of_a_full_node_makes_room_for_one_call() {
     assert_eq!(count_reaching_loop(&mut node, 100), 10);
 }
 
-/// The pushback header tells a gRPC client when to retry. Its value must vary, so that refused clients do not all return together.
+/// The pushback header tells a gRPC client when to retry. Its value must vary, so that refused clients do not
+/// all return together.
 #[test]
 fn a_repeated_refusal_has_the_same_facts_and_its_own_pushback() {
     let wait = Some(600 * MS);

@@ -6,11 +6,13 @@ use tonic::Status;
 use super::EventLoop;
 use crate::{error::printable, error_reason::Reason, kv_json, node::calls::QueuedCall};
 
-/// From this request length on, `check_store_limit` asks for the store's current size. Below it, the size at the last check will do.
+/// From this request length on, `check_store_limit` asks for the store's current size. Below it, the size at
+/// the last check will do.
 const LONG_REQUEST_BYTES: usize = 1 << 10;
 
 impl EventLoop {
-    /// Refuses a write that could take the store past `store_limit`. A follower leaves that to its leader, whose store is newer.
+    /// Refuses a write that could take the store past `store_limit`. A follower leaves that to its leader,
+    /// whose store is newer.
     fn check_store_limit(&self, request: &str) -> Result<(), Status> {
         let enforces_limit = self.last_report.leader.is_none_or(|leader| leader == self.info.id);
         let Some(limit) = self.info.store_limit.filter(|_| enforces_limit) else { return Ok(()) };
@@ -66,7 +68,8 @@ impl EventLoop {
             session = Some(self.outputs.calls.sessions.open(true));
         }
 
-        // `admit` itself replies to a call that has expired, has an unusable session, or would overload the node.
+        // `admit` itself replies to a call that has expired, has an unusable session, or would overload the
+        // node.
         let Some(caller) = self.outputs.calls.admit(session, deadline, reply, Instant::now()) else { return };
         if is_typed || is_read.is_some() {
             self.outputs.calls.describe(caller, is_typed, is_read);

@@ -1,5 +1,5 @@
-//! `Greeting`: the handshake, in gRPC metadata, with which a node opens a stream to a peer. A *probe* sends it only to ask whether the
-//! peer would admit the node.
+//! `Greeting`: the handshake, in gRPC metadata, with which a node opens a stream to a peer. A *probe* sends
+//! it only to ask whether the peer would admit the node.
 use std::time::Duration;
 
 use prost::Message;
@@ -67,7 +67,8 @@ impl Greeting {
         // `deliver` opens the stream of messages, which a probe leaves empty.
         let answer = client.deliver(self.request(tokio_stream::empty::<Envelope>())).await;
         let peer = self.hello.to;
-        // The reply is the profile of the peer's data folder, or an error. `check_answer` fails if a newer disk has replaced that peer.
+        // The reply is the profile of the peer's data folder, or an error. `check_answer` fails if a newer
+        // disk has replaced that peer.
         Some((NodeId(peer), answer.and_then(|answer| self.peer_table.check_answer(peer, answer.metadata()))))
     }
 

@@ -1,13 +1,14 @@
-//! The rules by which a node admits or refuses a peer's handshake, and decides whether a peer's refusal must stop this node. Both sides
-//! send a `DiskProfile`, with their own disk and what they know of the other's.
+//! The rules by which a node admits or refuses a peer's handshake, and decides whether a peer's refusal must
+//! stop this node. Both sides send a `DiskProfile`, with their own disk and what they know of the other's.
 //!
-//! Two processes can claim one id: a replaced machine that boots again, a copy of a data folder, or a node of another cluster with the
-//! same name. The rules tell them apart by `disk`, which counts a node's replacements, by the random id of each `folder`, and by the
-//! [`Lineage`], which has the earliest known folder of every node. The status `DataLoss` tells a process that its folder is the wrong
-//! one.
+//! Two processes can claim one id: a replaced machine that boots again, a copy of a data folder, or a node of
+//! another cluster with the same name. The rules tell them apart by `disk`, which counts a node's
+//! replacements, by the random id of each `folder`, and by the [`Lineage`], which has the earliest known
+//! folder of every node. The status `DataLoss` tells a process that its folder is the wrong one.
 //!
-//! In a peer's `Hello`, `from` is the peer and `to` is this node. Its `origin` describes the folder's past: the data that it began with,
-//! the length of its log at this boot (`records`), and a random stamp for each recent boot. Nodes of Synod's first release send no origin.
+//! In a peer's `Hello`, `from` is the peer and `to` is this node. Its `origin` describes the folder's past:
+//! the data that it began with, the length of its log at this boot (`records`), and a random stamp for each
+//! recent boot. Nodes of Synod's first release send no origin.
 use synod_protocol::{DiskId, NodeId};
 use tonic::{Code, Status, metadata::MetadataMap};
 
@@ -26,11 +27,13 @@ use crate::{
 /// The number of a disk that has replaced no other.
 const ORIGINAL_DISK: u64 = 0;
 
-/// The checks of an incoming handshake. They compare it with `self.folders`, which has each peer's data folder as this node last saw it.
+/// The checks of an incoming handshake. They compare it with `self.folders`, which has each peer's data
+/// folder as this node last saw it.
 impl TableState {
     /// Refuses the peer, or returns what has to be persisted about it.
     ///
-    /// `takes_replaced_disks` says whether a replaced disk is safe to admit while some node still runs the first release.
+    /// `takes_replaced_disks` says whether a replaced disk is safe to admit while some node still runs the
+    /// first release.
     pub(super) fn check(
         &self,
         handshake: &PeerHandshake,
@@ -41,8 +44,9 @@ impl TableState {
         self.check_disk(&handshake.hello, handshake.has_records())?;
         self.check_folder(handshake, takes_replaced_disks)?;
         self.check_first_data(handshake)?;
-        // The operator may have started a replacement by mistake, and persisting its number before the cluster admits it would lock out
-        // the node's real disk. Raft's replacement is empty until then, and that of a chain says that it waits.
+        // The operator may have started a replacement by mistake, and persisting its number before the
+        // cluster admits it would lock out the node's real disk. Raft's replacement is empty until then, and
+        // that of a chain says that it waits.
         let is_unconfirmed = match self.first_members.changes_are_in_log() {
             true => !handshake.has_records(),
             false => handshake.profile.as_ref().is_some_and(|profile| profile.awaits_admission),
@@ -67,11 +71,13 @@ impl TableState {
     fn check_cluster(&self, handshake: &PeerHandshake) -> Result<(), Status> {
         let Hello { from, to, cluster, disk, .. } = &handshake.hello;
         let Some(DiskProfile { lineage, has_records, .. }) = &handshake.profile else { return Ok(()) };
-        // A peer whose original disk is empty, or has never met another node, has lost its folder. Such a peer is no second cluster.
-        // `first_members` lists the nodes that the cluster began with. A node that began alone had no peer to meet.
+        // A peer whose original disk is empty, or has never met another node, has lost its folder. Such a
+        // peer is no second cluster. `first_members` lists the nodes that the cluster began with. A node that
+        // began alone had no peer to meet.
         let has_met_peers = !lineage.has_only(*from) || self.first_members.ids.len() == 1;
         let has_cluster = has_met_peers && (*has_records || *disk > ORIGINAL_DISK);
-        // Two lineages are foreign if they disagree on more folders than they agree on, so that one wrong entry decides nothing.
+        // Two lineages are foreign if they disagree on more folders than they agree on, so that one wrong
+        // entry decides nothing.
         if has_cluster && lineage.is_foreign_to(&self.lineage()) {
             return Err(Status::failed_precondition(format!(
                 "n{to} and n{from} belong to two clusters that are both named {cluster}, and began with different data folders. \
@@ -81,14 +87,16 @@ impl TableState {
         Ok(())
     }
 
-    /// Refuses a disk that an admitted one has replaced. `has_records` says whether the peer's log is non-empty, and selects the advice.
+    /// Refuses a disk that an admitted one has replaced. `has_records` says whether the peer's log is
+    /// non-empty, and selects the advice.
     fn check_disk(
         &self,
         &Hello { from, to, disk, folder, .. }: &Hello,
         has_records: bool,
     ) -> Result<(), Status> {
         let admitted = self.admitted_disk(from);
-        // A disk supersedes each disk with a lower number. A replacement also supersedes another folder that claims its own number.
+        // A disk supersedes each disk with a lower number. A replacement also supersedes another folder that
+        // claims its own number.
         if !admitted.supersedes(disk_id(disk, folder)) {
             return Ok(());
         }
@@ -110,18 +118,21 @@ impl TableState {
         let is_newer_disk = disk > known.map_or(ORIGINAL_DISK, |known| known.disk);
         let is_wrong_folder = match known {
             Some(known) => {
-                // A folder continues the known one if it has the same disk and id, and is at the same boot or at a later one. A later boot
-                // must have at least as many records, and no other stamp for the known boot. An outdated copy fails this test.
+                // A folder continues the known one if it has the same disk and id, and is at the same boot or
+                // at a later one. A later boot must have at least as many records, and no other stamp for the
+                // known boot. An outdated copy fails this test.
                 !is_newer_disk && !known.is_continued_by(&handshake.folder(), handshake.origin.as_ref())
             }
-            // This node has never met the peer, and knows its folder only through others. That suffices to refuse an empty folder.
+            // This node has never met the peer, and knows its folder only through others. That suffices to
+            // refuse an empty folder.
             None => {
                 !handshake.has_records() && self.lineage().folder(from, disk).is_some_and(|it| it != folder)
             }
         };
-        // A node without stamps runs the first release, which can mistake a peer's replaced disk for its first one.
-        // `takes_replaced_disks` is false where that applies: in chain replication that has run without `rejoins`, the setting with which
-        // even a server's first disk waits for the master's welcome.
+        // A node without stamps runs the first release, which can mistake a peer's replaced disk for its
+        // first one. `takes_replaced_disks` is false where that applies: in chain replication that has run
+        // without `rejoins`, the setting with which even a server's first disk waits for the master's
+        // welcome.
         let has_first_release_node = handshake.origin.is_none()
             || self.folders.iter().any(|(id, it)| *id != from && it.stamp.is_none());
         if (is_newer_disk || is_wrong_folder) && has_first_release_node && !takes_replaced_disks {
@@ -169,9 +180,11 @@ fn wrong_folder_message(peer: u32, node: u32, remedy: &str) -> String {
     )
 }
 
-/// Queries about the disks and members that this node knows. `self.report` is the algorithm's latest status, or `None` before its boot.
+/// Queries about the disks and members that this node knows. `self.report` is the algorithm's latest status,
+/// or `None` before its boot.
 impl TableState {
-    /// Returns the earliest known folder of each node. An earlier release stored no lineage, so the peers that were met count too.
+    /// Returns the earliest known folder of each node. An earlier release stored no lineage, so the peers
+    /// that were met count too.
     fn lineage(&self) -> Lineage {
         let mut lineage = Lineage::default();
         let Hello { from: own_id, disk: own_disk, folder: own_folder, .. } = self.hello;
@@ -185,7 +198,8 @@ impl TableState {
         lineage
     }
 
-    /// Returns the later of the disk that the algorithm has committed, and the one that this node has seen take part.
+    /// Returns the later of the disk that the algorithm has committed, and the one that this node has seen
+    /// take part.
     fn admitted_disk(&self, node: u32) -> DiskId {
         let seen_in_handshake = self.folders.get(&node).map(|known| disk_id(known.disk, known.folder));
         let committed = self.report.as_ref().and_then(|report| disk_of(&report.admitted_disks, node));
@@ -270,7 +284,8 @@ impl PeerTable {
         sender.disk > self.lock().admitted_disk(sender.from).number
     }
 
-    /// Reads the profile of a process that has accepted this node's call. Fails if a newer disk has replaced that process as the peer.
+    /// Reads the profile of a process that has accepted this node's call. Fails if a newer disk has replaced
+    /// that process as the peer.
     pub(in crate::node) fn check_answer(
         &self,
         peer: u32,
@@ -281,7 +296,8 @@ impl PeerTable {
         if table.admitted_disk(peer).supersedes(disk_id(profile.disk, profile.folder)) {
             return Err(Status::failed_precondition(format!("the process there{WAS_REPLACED} as n{peer}")));
         }
-        // A node that waits to join belongs to the cluster that has answered it, and another of that name cannot take it.
+        // A node that waits to join belongs to the cluster that has answered it, and another of that name
+        // cannot take it.
         if !table.has_records
             && table.hello.disk > ORIGINAL_DISK
             && !profile.lineage.is_foreign_to(&table.lineage())
@@ -299,8 +315,9 @@ impl PeerTable {
 
     /// Returns the refusal in a peer's error, if this node has to stop for it.
     ///
-    /// A node with an empty folder stops for any refusal. A node with records stops only if a current member refuses it, or if it learns
-    /// that its disk was replaced. Any peer may report the latter, because the old disk's log may name none of the current members.
+    /// A node with an empty folder stops for any refusal. A node with records stops only if a current member
+    /// refuses it, or if it learns that its disk was replaced. Any peer may report the latter, because the
+    /// old disk's log may name none of the current members.
     pub(in crate::node) fn refusal_in(&self, peer: NodeId, error: &Status) -> Option<Refusal> {
         if error.code() != Code::DataLoss {
             return None;
@@ -312,7 +329,8 @@ impl PeerTable {
         let replacement = profile.as_ref().map(|it| it.your_disk).filter(|disk| disk.supersedes(own_disk));
         let is_genuine_peer = match &profile {
             Some(it) => it.is_member && !table.admitted_disk(peer.0).supersedes(disk_id(it.disk, it.folder)),
-            // An earlier release does not check the lineage, so it may be a stranger unless this cluster has met it.
+            // An earlier release does not check the lineage, so it may be a stranger unless this cluster has
+            // met it.
             None => table.last_disk(peer.0).is_some() || table.first_members.ids.contains(&peer),
         };
         let must_stop =

@@ -1,4 +1,5 @@
-//! Compares a replica's latest digests with those of its peers, and reports the result in the log, the status and the metrics.
+//! Compares a replica's latest digests with those of its peers, and reports the result in the log, the status
+//! and the metrics.
 use std::collections::{BTreeMap, VecDeque};
 
 use synod_protocol::{NodeId, state_digest::Comparison};

@@ -1,7 +1,7 @@
 //! Sends a replica's commands and its leader to the program's handles.
 //!
-//! An algorithm may apply a command, or begin to lead, before its own record of that is durable. So an update waits for the disk, as a reply
-//! does. Only the end of a leadership does not wait for the disk.
+//! An algorithm may apply a command, or begin to lead, before its own record of that is durable. So an update
+//! waits for the disk, as a reply does. Only the end of a leadership does not wait for the disk.
 use std::{any::Any, collections::VecDeque, mem, sync::mpsc};
 
 use synod_protocol::host::{AnyValue, MachineFunctions, Progress};
@@ -43,7 +43,8 @@ impl Publisher {
         self.executed.push((self.functions.clone_command)(command));
     }
 
-    /// Keeps the executed commands if they continue the earlier ones, which they do not after a snapshot was installed.
+    /// Keeps the executed commands if they continue the earlier ones, which they do not after a snapshot was
+    /// installed.
     pub(super) fn advanced(&mut self, from: u64, to: u64) {
         if self.position == Some(from) {
             self.position = Some(to);

@@ -1,7 +1,8 @@
 //! Chooses the positions of the log at which a replica takes a digest, and computes it on another thread.
 //!
-//! Replicas must choose the same positions without agreeing on them. An idle one takes the end of its log. A busy one takes the multiples
-//! of a power of two that fits its rate. If two replicas choose different powers, they still share the multiples of the larger.
+//! Replicas must choose the same positions without agreeing on them. An idle one takes the end of its log. A
+//! busy one takes the multiples of a power of two that fits its rate. If two replicas choose different
+//! powers, they still share the multiples of the larger.
 use std::{
     any::Any,
     env,
@@ -22,7 +23,8 @@ use crate::{spawn_thread, warn};
 const MIN_PERIOD: Duration = Duration::from_secs(1);
 /// A period is at least this many times as long as the last digest took.
 const COSTS_PER_PERIOD: u32 = 50;
-/// A clone that takes this long may cause an election, so such a state gets the long period. A small one is slow only on a busy machine.
+/// A clone that takes this long may cause an election, so such a state gets the long period. A small one is
+/// slow only on a busy machine.
 const SLOW_CLONE: Duration = Duration::from_millis(50);
 const SMALL_BYTES: u64 = 1 << 20;
 const LONG_PERIOD: Duration = Duration::from_secs(600);

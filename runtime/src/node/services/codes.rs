@@ -1,7 +1,8 @@
-//! Decides the final status code of a call, and measures the call. A deadline that has passed gives DEADLINE_EXCEEDED, and a request
-//! that is too long gives RESOURCE_EXHAUSTED, as in gRPC's table.
+//! Decides the final status code of a call, and measures the call. A deadline that has passed gives
+//! DEADLINE_EXCEEDED, and a request that is too long gives RESOURCE_EXHAUSTED, as in gRPC's table.
 //!
-//! `Reason::status(message, metadata)` builds an error with the reason's code: `NoAnswer` has the former, and `RequestTooLong` the latter.
+//! `Reason::status(message, metadata)` builds an error with the reason's code: `NoAnswer` has the former, and
+//! `RequestTooLong` the latter.
 use std::{sync::Mutex, time::Duration};
 
 use tokio::time::{Instant, timeout_at};
@@ -74,7 +75,8 @@ pub(in crate::node) async fn answer_by_deadline(
     timeout_at(deadline, answer).await.unwrap_or_else(|_| Reason::NoAnswer.status(why, []).into_http())
 }
 
-/// Replaces tonic's OUT_OF_RANGE for a request that is too long. No service of a node gives that code by itself.
+/// Replaces tonic's OUT_OF_RANGE for a request that is too long. No service of a node gives that code by
+/// itself.
 pub(in crate::node) fn with_standard_code(response: Response<Body>) -> Response<Body> {
     // Other statuses are not decoded, so that a refusal stays cheap.
     if code(&response) == Code::OutOfRange

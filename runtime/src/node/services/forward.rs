@@ -1,7 +1,7 @@
 //! Forwards a client's call from a follower to the leader, over a separate connection.
 //!
-//! The forwarded call says `synod-forward: never`, so it makes one hop at most. It has the session that the follower saw or gave out, so
-//! it takes effect once.
+//! The forwarded call says `synod-forward: never`, so it makes one hop at most. It has the session that the
+//! follower saw or gave out, so it takes effect once.
 use std::{collections::HashMap, error::Error as _, sync::Mutex, time::Duration};
 
 use prost::Message;

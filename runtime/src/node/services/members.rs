@@ -1,11 +1,12 @@
-//! Validates each change of a cluster's members at the leader. The gRPC calls `Members` and `EditMembers`, and requests in JSON, all
-//! become an `Edit`, and pass through `change_members`.
+//! Validates each change of a cluster's members at the leader. The gRPC calls `Members` and `EditMembers`,
+//! and requests in JSON, all become an `Edit`, and pass through `change_members`.
 //!
-//! This module finds out what only the transport can know: which nodes answer, and at which addresses. Raft gets these facts with the
-//! edit. In one step it then applies the edit to its members, and checks that a majority of the new voters is live.
+//! This module finds out what only the transport can know: which nodes answer, and at which addresses. Raft
+//! gets these facts with the edit. In one step it then applies the edit to its members, and checks that a
+//! majority of the new voters is live.
 //!
-//! `info.config` is the config file as the node read it at its start, and `info.live_config` has the nodes and addresses that it knows now.
-//! `info.node_config` has the algorithm's own settings as JSON.
+//! `info.config` is the config file as the node read it at its start, and `info.live_config` has the nodes
+//! and addresses that it knows now. `info.node_config` has the algorithm's own settings as JSON.
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use serde::{Deserialize, Serialize};
@@ -31,11 +32,12 @@ use crate::{
     proto::{Done, EditMembersRequest, MemberList, MembersRequest, member_list::Roles},
 };
 
-/// A node counts as live if it answers within the shortest election timeout, or at least this long. A refusal then arrives within the
-/// first try of any call.
+/// A node counts as live if it answers within the shortest election timeout, or at least this long. A refusal
+/// then arrives within the first try of any call.
 const MIN_PROBE_TIMEOUT: Duration = Duration::from_millis(700);
 
-/// A change of members, which serializes like Raft's `MembersEdit`. A client cannot set the fields that the leader fills in.
+/// A change of members, which serializes like Raft's `MembersEdit`. A client cannot set the fields that the
+/// leader fills in.
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub(super) struct Edit {
@@ -83,7 +85,8 @@ impl Edit {
         Edit { voters, learners, remove_others: true, ..Edit::default() }
     }
 
-    /// Returns the change of members that a call in JSON asks for, if it does. A malformed one is refused, because Raft might read it.
+    /// Returns the change of members that a call in JSON asks for, if it does. A malformed one is refused,
+    /// because Raft might read it.
     pub(super) fn of_call(json: &str) -> Result<Option<Edit>, Status> {
         #[derive(Deserialize)]
         #[serde(rename_all = "snake_case")]
@@ -121,7 +124,8 @@ pub(super) fn is_forced<T>(rpc: &Request<T>) -> bool {
     rpc.metadata().get(FORCE).is_some_and(|value| value == "true")
 }
 
-/// Builds the response with which Raft itself would deny a change. `why` is one of its reasons, such as `Stranger` for an unknown node.
+/// Builds the response with which Raft itself would deny a change. `why` is one of its reasons, such as
+/// `Stranger` for an unknown node.
 fn denial_json(why: Json) -> String {
     json!({ "denied_by_raft": why }).to_string()
 }
@@ -248,8 +252,9 @@ impl Services {
         Ok(answer)
     }
 
-    /// Returns the algorithm's report and the connected peers, or redirects the call if this node does not lead. If the algorithm
-    /// redirected it, this node could become the leader first, and apply the change unchecked.
+    /// Returns the algorithm's report and the connected peers, or redirects the call if this node does not
+    /// lead. If the algorithm redirected it, this node could become the leader first, and apply the change
+    /// unchecked.
     pub(super) async fn report_of_leader(
         &self,
         rpc: &Request<impl SessionRequest>,
@@ -268,8 +273,8 @@ impl Services {
         Err(Unanswered::Elsewhere(rpc.get_ref().session().unwrap_or(new_session), report.leader))
     }
 
-    /// Asks these peers whether they would admit this node. The connection to a frozen peer stays open for seconds, so only a fresh
-    /// probe shows that a peer is live.
+    /// Asks these peers whether they would admit this node. The connection to a frozen peer stays open for
+    /// seconds, so only a fresh probe shows that a peer is live.
     pub(super) async fn probe(
         &self,
         config: &Config,
@@ -320,7 +325,8 @@ impl Services {
         Ok(config)
     }
 
-    /// Refuses an address that is evidently wrong. One at which nothing answers may be that of a node which has yet to start.
+    /// Refuses an address that is evidently wrong. One at which nothing answers may be that of a node which
+    /// has yet to start.
     fn check_new_addresses(
         &self,
         edit: &Edit,
@@ -340,7 +346,8 @@ impl Services {
                     )
                 }
                 Some(Ok(_)) => continue,
-                // These codes mean that a process answers at the address, but the handshake with it is refused.
+                // These codes mean that a process answers at the address, but the handshake with it is
+                // refused.
                 Some(Err(refusal))
                     if [Code::FailedPrecondition, Code::Aborted, Code::DataLoss]
                         .contains(&refusal.code()) =>
@@ -363,8 +370,9 @@ impl Services {
         Ok(())
     }
 
-    /// Routes the messages for each added node only to its given address, so that the process there is the one that catches up. Each
-    /// route lasts until its returned token is dropped. Returns `None` if another change has pinned such a node elsewhere.
+    /// Routes the messages for each added node only to its given address, so that the process there is the
+    /// one that catches up. Each route lasts until its returned token is dropped. Returns `None` if another
+    /// change has pinned such a node elsewhere.
     fn pin_addresses(&self, edit: &Edit, report: &Report) -> Option<Vec<Arc<()>>> {
         let is_added = |id: &NodeId| edit.added().any(|it| it == *id) && !report.voters.contains(id);
         let mut tokens = Vec::new();
@@ -380,8 +388,9 @@ impl Services {
         Some(tokens)
     }
 
-    /// Adds the addresses that this node knows to the edit, so that Raft's log replicates them. They are left out while a member runs an
-    /// earlier release that cannot read them, and an edit that needs them is then refused.
+    /// Adds the addresses that this node knows to the edit, so that Raft's log replicates them. They are left
+    /// out while a member runs an earlier release that cannot read them, and an edit that needs them is then
+    /// refused.
     fn fill_in_addresses(
         &self,
         edit: &mut Edit,
@@ -389,14 +398,16 @@ impl Services {
         report: &Report,
         involved: &BTreeSet<NodeId>,
     ) -> Result<(), Status> {
-        // The table says whether a peer's release can read addresses in the log, or `None` if the peer was never seen.
+        // The table says whether a peer's release can read addresses in the log, or `None` if the peer was
+        // never seen.
         let peer_with_support = |support| {
             involved
                 .iter()
                 .find(|it| **it != self.info.id && self.shared.peer_table.reads_addresses(**it) == support)
         };
         let Some(old_peer) = peer_with_support(Some(false)) else {
-            // A node that was never seen may have an earlier release too, so it must not meet addresses that nobody has asked for.
+            // A node that was never seen may have an earlier release too, so it must not meet addresses that
+            // nobody has asked for.
             let is_outside_file = |node: &NodeId| self.info.config.member(*node).is_none();
             // `report.addresses` are those that Raft's log already has.
             let are_needed = !edit.addresses.is_empty()
@@ -408,7 +419,8 @@ impl Services {
             }
             return Ok(());
         };
-        // `old_peer` knows only the nodes in its config file. This node cannot see that file, and assumes that it equals its own.
+        // `old_peer` knows only the nodes in its config file. This node cannot see that file, and assumes
+        // that it equals its own.
         let is_new = |node: &NodeId| members(report).all(|member| member != *node);
         let needs_addresses =
             |node: NodeId| !report.addresses.is_empty() || self.info.config.member(node).is_none();
@@ -422,7 +434,8 @@ impl Services {
     }
 }
 
-/// Returns whether a majority of `voters` is live. An empty list passes, so that the algorithm can refuse it with its own error.
+/// Returns whether a majority of `voters` is live. An empty list passes, so that the algorithm can refuse it
+/// with its own error.
 fn has_majority(voters: &[NodeId], live: &[NodeId]) -> bool {
     voters.is_empty() || voters.iter().filter(|voter| live.contains(voter)).count() >= majority(voters.len())
 }

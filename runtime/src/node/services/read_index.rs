@@ -1,4 +1,5 @@
-//! Gets read indexes for the handles of an embedded node. Such a request takes the path of a client's call, so a follower forwards it.
+//! Gets read indexes for the handles of an embedded node. Such a request takes the path of a client's call,
+//! so a follower forwards it.
 use std::time::Duration;
 
 use tokio::{sync::mpsc, time::timeout};

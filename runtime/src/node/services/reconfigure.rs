@@ -1,7 +1,9 @@
-//! Guards each change of the voters of Multi-Paxos, whether it comes from `synod admin members` or as a `Reconfigure` in JSON.
+//! Guards each change of the voters of Multi-Paxos, whether it comes from `synod admin members` or as a
+//! `Reconfigure` in JSON.
 //!
-//! The algorithm enacts any valid change, also one after which it can never choose a value again. So the leader first checks what only the
-//! transport knows: that a quorum of the new voters answers, and that each added voter has caught up.
+//! The algorithm enacts any valid change, also one after which it can never choose a value again. So the
+//! leader first checks what only the transport knows: that a quorum of the new voters answers, and that each
+//! added voter has caught up.
 use std::{collections::BTreeSet, time::Duration};
 
 use serde::{Deserialize, Serialize};
@@ -22,7 +24,8 @@ use crate::{
     proto::{Done, StatusRequest, admin_client::AdminClient},
 };
 
-/// One try of a call waits this long for nodes to execute a slot. The client then hears who lags, and tries again.
+/// One try of a call waits this long for nodes to execute a slot. The client then hears who lags, and tries
+/// again.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(2);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
@@ -58,7 +61,8 @@ impl Reconfiguration {
         Reconfiguration { after, members, quorums: Quorums { phase_1: size, phase_2: size } }
     }
 
-    /// Returns the change that a call in JSON asks for, if it does. A malformed one is refused, because the algorithm might read it.
+    /// Returns the change that a call in JSON asks for, if it does. A malformed one is refused, because the
+    /// algorithm might read it.
     pub(super) fn of_call(json: &str) -> Result<Option<Reconfiguration>, Status> {
         let call: Json = serde_json::from_str(json).unwrap_or_default();
         call.get("Reconfigure").map(Reconfiguration::deserialize).transpose().map_err(|why| {
@@ -113,8 +117,9 @@ impl Services {
             None => self.check_new_voters(&change, &report, &connected_peers).await,
         };
 
-        // An earlier try of this call may have made the change, and only the log knows that. So a refusal goes through the log too, as a
-        // change to no members, and the call's session gives the first outcome.
+        // An earlier try of this call may have made the change, and only the log knows that. So a refusal
+        // goes through the log too, as a change to no members, and the call's session gives the first
+        // outcome.
         let (change, refusal) = match checked {
             Ok(()) => (change, None),
             Err(lag) if lag.code() == tonic::Code::Unavailable => return Err(lag.into()),
@@ -176,7 +181,8 @@ impl Services {
         Ok(voters.into_iter().collect())
     }
 
-    /// Refuses a change without a live quorum, and waits for the added voters. The status is `Unavailable` while they catch up.
+    /// Refuses a change without a live quorum, and waits for the added voters. The status is `Unavailable`
+    /// while they catch up.
     async fn check_new_voters(
         &self,
         change: &Reconfiguration,
@@ -229,7 +235,8 @@ impl Services {
         self.wait_until_executed(report.commit_index.unwrap_or(0), added.len(), &added, advice).await
     }
 
-    /// Asks a peer which nodes its config has. Returns `None` for this node, and for a peer that does not say.
+    /// Asks a peer which nodes its config has. Returns `None` for this node, and for a peer that does not
+    /// say.
     async fn nodes_in_config_of(&self, peer: NodeId) -> Option<Vec<NodeId>> {
         let current = self.info.live_config.get();
         let (_, endpoint) = self.info.greeting.for_peer(peer, &current.config, current.tls.as_ref())?.ok()?;

@@ -1,6 +1,8 @@
-//! The first half of the gRPC call `Admin/Snapshot`: has Raft compact its log before the node writes a snapshot.
+//! The first half of the gRPC call `Admin/Snapshot`: has Raft compact its log before the node writes a
+//! snapshot.
 //!
-//! Raft's log is part of the durable state, so without this step the snapshot would still hold deleted values.
+//! Raft's log is part of the durable state, so without this step the snapshot would still hold deleted
+//! values.
 use std::time::Duration;
 
 use synod_protocol::deployment::Need;
@@ -11,20 +13,22 @@ use tonic::{Request, Status};
 use super::{Services, Unanswered, codes};
 use crate::{kv_json, proto::CallRequest};
 
-/// The time between checks of whether the log is committed. The node waits at least once, so that its followers receive the entries in
-/// flight, and need no snapshot to catch up.
+/// The time between checks of whether the log is committed. The node waits at least once, so that its
+/// followers receive the entries in flight, and need no snapshot to catch up.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 const MAX_POLLS: usize = 10;
 
 impl Services {
-    /// Waits up to two seconds for the current log to be committed, and then asks Raft to compact it. Does nothing for other algorithms.
+    /// Waits up to two seconds for the current log to be committed, and then asks Raft to compact it. Does
+    /// nothing for other algorithms.
     pub(super) async fn compact_log(&self) -> Result<(), Status> {
         // Only Raft keeps the list of members in its log.
         let is_raft = self.info.members.changes_are_in_log();
         if !is_raft {
             return Ok(());
         }
-        // The node's status report lists its conditions for readiness, and Raft's condition includes the end of its log.
+        // The node's status report lists its conditions for readiness, and Raft's condition includes the end
+        // of its log.
         let Some(&Need::Leader { last_index }) = self.report().await?.needs.last() else { return Ok(()) };
         for _ in 0..MAX_POLLS {
             sleep(POLL_INTERVAL).await;
@@ -32,7 +36,8 @@ impl Services {
                 break;
             }
         }
-        // The request takes the path of a client's call, which needs a gRPC request, and names for the method and status of its span.
+        // The request takes the path of a client's call, which needs a gRPC request, and names for the method
+        // and status of its span.
         let empty_rpc = Request::new(CallRequest::default());
         let request = kv_json::Request::CompactLog(last_index);
         let grpc_method: Method = ("synod.v1.Admin/Snapshot", codes::code_name_of_answer);

@@ -1,13 +1,15 @@
 //! Decides whether a node keeps its data folder, and which number a new disk gets.
 //!
-//! A node's first disk has the number 0, and each replacement a higher one, which shuts the earlier ones out. So a folder is replaced
-//! only if the operator declares it lost with `--replaced-disk`, and it is indeed empty, damaged or refused by a peer. Peers recognise a
-//! folder by its `Identity`, which has that `disk` number, a random `folder` id, and a count of `boots`.
+//! A node's first disk has the number 0, and each replacement a higher one, which shuts the earlier ones out.
+//! So a folder is replaced only if the operator declares it lost with `--replaced-disk`, and it is indeed
+//! empty, damaged or refused by a peer. Peers recognise a folder by its `Identity`, which has that `disk`
+//! number, a random `folder` id, and a count of `boots`.
 //!
-//! At startup the node greets its peers. Each replies with a `DiskProfile`, which describes its own disk, and has the highest disk
-//! number that it knows of this node (`your_last_disk`). The profile also says whether the peer's log lists the peer (`is_member`) and
-//! this node (`you_are_member`) as members. A peer refuses a folder if it knows the node with a different or newer one.
-//! The node stores such a `Refusal` in the folder's metadata file (`Meta`), so that it outlasts a restart.
+//! At startup the node greets its peers. Each replies with a `DiskProfile`, which describes its own disk, and
+//! has the highest disk number that it knows of this node (`your_last_disk`). The profile also says whether
+//! the peer's log lists the peer (`is_member`) and this node (`you_are_member`) as members. A peer refuses a
+//! folder if it knows the node with a different or newer one. The node stores such a `Refusal` in the
+//! folder's metadata file (`Meta`), so that it outlasts a restart.
 use std::{fs, io, path::Path};
 
 use synod_runtime_log::{Identity, LogError};
@@ -36,10 +38,11 @@ enum FolderCondition {
 }
 
 impl Startup<'_> {
-    /// Says whether the node enters a cluster of Raft later than its first members. A removed node may have had its id, so
-    /// even its first disk is admitted like a replacement.
+    /// Says whether the node enters a cluster of Raft later than its first members. A removed node may have
+    /// had its id, so even its first disk is admitted like a replacement.
     pub(super) fn is_newcomer(&self) -> bool {
-        // `members.ids` are the first members. An algorithm either replicates later changes in its log, or takes them from the config.
+        // `members.ids` are the first members. An algorithm either replicates later changes in its log, or
+        // takes them from the config.
         self.members.changes_are_in_log() && !self.members.ids.contains(&self.options.id)
     }
 
@@ -55,8 +58,9 @@ impl Startup<'_> {
         if is_empty && (self.is_declared_lost() || self.is_newcomer()) { self.new_disk() } else { Ok(None) }
     }
 
-    /// Returns a number that is higher than those of the node's earlier disks. Returns `None` if neither the operator nor a member says
-    /// that those are out of use. Peers that know an earlier disk then refuse the node.
+    /// Returns a number that is higher than those of the node's earlier disks. Returns `None` if neither the
+    /// operator nor a member says that those are out of use. Peers that know an earlier disk then refuse the
+    /// node.
     fn new_disk(&self) -> Result<Option<u64>, Error> {
         let (id, config, given_disk) = (self.options.id, &self.options.config, self.options.replaced_disk);
         let has_fixed_members = !self.members.changes_are_in_log();
@@ -64,8 +68,8 @@ impl Startup<'_> {
             return Ok(Some(disk));
         }
         let records = 0;
-        // The probe claims the highest possible disk number. Its algorithm is left empty so that peers of earlier releases refuse it,
-        // because a peer of the first release would otherwise store that number.
+        // The probe claims the highest possible disk number. Its algorithm is left empty so that peers of
+        // earlier releases refuse it, because a peer of the first release would otherwise store that number.
         let mut probe =
             self.greeting(Hello { disk: u32::MAX.into(), ..Hello::default() }, &Meta::default(), records);
         probe.hello.algorithm.clear();
@@ -82,7 +86,8 @@ impl Startup<'_> {
         if !self.is_declared_lost() && profiles.iter().all(|(_, it)| !it.is_member) {
             return Ok(None);
         }
-        // Raft refuses a number that was used before. Other algorithms would take the new disk for that earlier one.
+        // Raft refuses a number that was used before. Other algorithms would take the new disk for that
+        // earlier one.
         let silent_peer =
             config.nodes.iter().find(|peer| peer.id != id && profiles.iter().all(|(it, _)| *it != peer.id));
         if let Some(peer) = silent_peer.filter(|_| has_fixed_members) {
@@ -99,19 +104,22 @@ impl Startup<'_> {
         Ok(Some(next_by_local_folders.max(next_by_peers)).max(given_disk))
     }
 
-    /// Clears a stored refusal if the refusing peer had the wrong folder itself, and now runs with another one that admits this node.
+    /// Clears a stored refusal if the refusing peer had the wrong folder itself, and now runs with another
+    /// one that admits this node.
     ///
-    /// The greeting does not raise the boot count. Otherwise, enough restarts would make an old copy of a folder look newer than the one
-    /// that the peers remember.
+    /// The greeting does not raise the boot count. Otherwise, enough restarts would make an old copy of a
+    /// folder look newer than the one that the peers remember.
     pub(super) fn review_refusal(&self, identity: &Identity, meta: &mut Meta) -> Result<(), Error> {
-        // `meta.refused` is the text of a stored refusal. `meta.refusal` has its details, which an earlier release does not store.
+        // `meta.refused` is the text of a stored refusal. `meta.refusal` has its details, which an earlier
+        // release does not store.
         let Some(refusal) = meta.refusal.as_ref().filter(|_| meta.refused.is_some()) else { return Ok(()) };
         // These are the disk number and folder id that the peer itself had when it refused.
         let Some((peer_disk, peer_folder)) = refusal.peer_folder else { return Ok(()) };
         let &Identity { disk, folder, boots, .. } = identity;
         let greeting =
             self.greeting(Hello { disk, folder, boots, ..Hello::default() }, meta, refusal.records);
-        // The peer must now run on another folder, which is not a later replacement, and which knows this node.
+        // The peer must now run on another folder, which is not a later replacement, and which knows this
+        // node.
         let lifts_refusal = |(peer, answer): &GreetingReply| {
             let Ok(Some(profile)) = answer else { return false };
             *peer == refusal.peer
@@ -126,21 +134,25 @@ impl Startup<'_> {
         Ok(())
     }
 
-    /// Sets a damaged or refused log aside if the operator has declared it lost, and returns the number of the new disk.
+    /// Sets a damaged or refused log aside if the operator has declared it lost, and returns the number of
+    /// the new disk.
     pub(super) fn replace_if_unsound(
         &self,
         identity: &Identity,
         mut meta: Meta,
     ) -> Result<Option<u64>, Error> {
         let given_disk = self.options.replaced_disk;
-        // `--replaced-disk N` declares a new loss only if N exceeds the number of earlier ones; otherwise the option is left over. The
-        // first disk of a newcomer is numbered like a replacement, but does not count as a loss.
+        // `--replaced-disk N` declares a new loss only if N exceeds the number of earlier ones; otherwise the
+        // option is left over. The first disk of a newcomer is numbered like a replacement, but does not
+        // count as a loss.
         let earlier_losses = identity.disk.saturating_sub(self.is_newcomer().into());
         let mut is_declared = self.has_lost_disk || given_disk > Some(earlier_losses);
-        // A refusal notes how many records this node had, and the number of the disk that has replaced this one, if any.
+        // A refusal notes how many records this node had, and the number of the disk that has replaced this
+        // one, if any.
         let mut is_empty =
             meta.refusal.as_ref().is_some_and(|it| it.records == 0 && it.replaced_by.is_none());
-        // An empty folder may have been refused only for a number that it took while no peer answered. Raft asks for a better one.
+        // An empty folder may have been refused only for a number that it took while no peer answered. Raft
+        // asks for a better one.
         is_declared |= is_empty && given_disk.is_some() && self.members.changes_are_in_log();
         if meta.refused.is_none() {
             if !is_declared {
@@ -159,8 +171,8 @@ impl Startup<'_> {
         }
         if let Some(why) = meta.refused {
             match meta.refusal {
-                // This disk was already replaced. If its machine is started with the successor's `--replaced-disk`, it must not shut the
-                // successor out.
+                // This disk was already replaced. If its machine is started with the successor's
+                // `--replaced-disk`, it must not shut the successor out.
                 Some(Refusal { replaced_by: Some(disk), .. }) if given_disk <= Some(disk) => {
                     return Err(Error::Refused(why));
                 }
@@ -169,7 +181,8 @@ impl Startup<'_> {
             }
         }
         if is_empty {
-            // A node without records may have met only other empty nodes, so it discards what it has stored about its peers' folders.
+            // A node without records may have met only other empty nodes, so it discards what it has stored
+            // about its peers' folders.
             self.peer_table.forget().map_err(Error::file(self.data))?;
         }
         let disk = self.new_disk()?;
@@ -206,8 +219,8 @@ impl Startup<'_> {
     }
 }
 
-/// Moves the log into a folder `replaced-N`. The identity goes last, so that another start with the same option finishes what a crash has
-/// interrupted.
+/// Moves the log into a folder `replaced-N`. The identity goes last, so that another start with the same
+/// option finishes what a crash has interrupted.
 fn set_aside(data: &Path, disk: u64) -> io::Result<()> {
     let aside = data.join(format!("replaced-{disk}"));
     fs::create_dir_all(&aside)?;

@@ -1,8 +1,9 @@
 //! The clients of an untimed cluster: their calls, tries and answers.
 //!
-//! Actions refer to a client by a fixed `name`, while nodes see its `id`, which changes whenever it abandons a call.
-//! `self.clients` is keyed by name, and `self.names` maps each id back to its name. A `Client` has the `number` of its latest call. While
-//! that call is unanswered, `open` has its index in `self.calls` and the node that was asked last.
+//! Actions refer to a client by a fixed `name`, while nodes see its `id`, which changes whenever it abandons
+//! a call. `self.clients` is keyed by name, and `self.names` maps each id back to its name. A `Client` has
+//! the `number` of its latest call. While that call is unanswered, `open` has its index in `self.calls` and
+//! the node that was asked last.
 use std::borrow::Cow;
 
 use synod_protocol::{
@@ -14,7 +15,8 @@ use crate::untimed::Address;
 use crate::untimed::flights::{Content, digest};
 
 impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
-    /// Begins a call, and sends its first attempt to the node `via`. A client whose previous call is still open gives that up.
+    /// Begins a call, and sends its first attempt to the node `via`. A client whose previous call is still
+    /// open gives that up.
     pub(super) fn call(&mut self, name: ClientId, via: NodeId, request: &N::Request, arrives_at_once: bool) {
         let client = match self.clients.get(&name).copied() {
             Some(Client { id, number, open: Some((_, via)) }) => {
@@ -39,8 +41,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         self.send_attempt(name, via, arrives_at_once);
     }
 
-    /// A client that gives up is replaced by one whose id has the same remainder modulo the number of nodes. Some algorithms give each
-    /// client a node by its id, and this keeps the node.
+    /// A client that gives up is replaced by one whose id has the same remainder modulo the number of nodes.
+    /// Some algorithms give each client a node by its id, and this keeps the node.
     fn free_id(&self, name: ClientId) -> ClientId {
         let is_free = |id: &u32| self.names.get(&ClientId(*id)).is_none();
         (name.0..=u32::MAX).step_by(self.size().max(1)).find(is_free).map_or(name, ClientId)
@@ -81,7 +83,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         Client { id, number: 0, open: None }
     }
 
-    /// Sends the client's open call to the node `via`. The request stays in flight unless it `arrives_at_once` and that node is up.
+    /// Sends the client's open call to the node `via`. The request stays in flight unless it
+    /// `arrives_at_once` and that node is up.
     pub(super) fn send_attempt(&mut self, name: ClientId, via: NodeId, arrives_at_once: bool) {
         let Some(Client { id, number, open: Some((call, asked_last)) }) = self.clients.get_mut(&name) else {
             return;
@@ -100,7 +103,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         } else {
             let digest = digest(&input);
             let link = (Place::Client(name), Place::Node(via));
-            // The request joins the packets in flight, where a later action finds it by its link, its kind and the hash of its content.
+            // The request joins the packets in flight, where a later action finds it by its link, its kind
+            // and the hash of its content.
             self.flights.add(link, Address::REQUEST, digest, Some(packet), Content::Input(input));
         }
     }

@@ -1,14 +1,15 @@
-//! Models TCP-like connections ([`Node::reconnected`]) in a cluster that executes a list of actions without times.
-//! No list can reorder the messages of a connection:
+//! Models TCP-like connections ([`Node::reconnected`]) in a cluster that executes a list of actions without
+//! times. No list can reorder the messages of a connection:
 //!
 //! - Delivering a message delivers all earlier ones of its connection first.
 //! - Dropping a message breaks its connection.
-//! - A break replaces all messages in both directions by a notice for each end. Delivering a notice that is not in flight breaks the
-//!   connection first, so a break needs no action of its own.
+//! - A break replaces all messages in both directions by a notice for each end. Delivering a notice that is
+//!   not in flight breaks the connection first, so a break needs no action of its own.
 //!
-//! A notice is the message that tells a node of a new connection to its peer. A flight is a message that has not arrived. It has no
-//! `packet` while it waits for its sender's disk records to be synced, which an early send need not do. `flights.index.on(link)` lists a
-//! link's flights, oldest first, and a flight's `ticket` is its id.
+//! A notice is the message that tells a node of a new connection to its peer. A flight is a message that has
+//! not arrived. It has no `packet` while it waits for its sender's disk records to be synced, which an early
+//! send need not do. `flights.index.on(link)` lists a link's flights, oldest first, and a flight's `ticket`
+//! is its id.
 use synod_protocol::{Input, Loss, Message, Node, NodeId, Observer, Place, StepKind};
 
 use super::UntimedCluster;
@@ -46,7 +47,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         first.zip(self.reconnect_notice.as_ref()).is_some_and(|(first, notice)| first.kind == notice.kind())
     }
 
-    /// If the action delivers a message that has older ones ahead of it on its connection, returns the delivery of the oldest.
+    /// If the action delivers a message that has older ones ahead of it on its connection, returns the
+    /// delivery of the oldest.
     pub(in crate::untimed) fn delivered_before(&self, action: &Action<N>) -> Option<Action<N>> {
         let Action::Deliver(address) = action else { return None };
         self.connection(address)?;
@@ -95,7 +97,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         }
     }
 
-    /// Breaks the connections of a node that is about to boot again. The node needs no notice, because a boot implies new connections.
+    /// Breaks the connections of a node that is about to boot again. The node needs no notice, because a boot
+    /// implies new connections.
     #[cold]
     pub(super) fn reconnect(&mut self, node: NodeId) {
         for peer in self.peers(node) {
@@ -105,19 +108,22 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         }
     }
 
-    /// Loses what a node has sent on connections that broke without its knowledge, which are those with a pending notice for it.
+    /// Loses what a node has sent on connections that broke without its knowledge, which are those with a
+    /// pending notice for it.
     #[cold]
     pub(super) fn lose_sent_on_broken(&mut self, node: NodeId) {
         self.lose_sent_from(node, |_| false);
     }
 
-    /// Also loses the messages that still wait for records, and the early sends behind them, because a connection has no gaps.
+    /// Also loses the messages that still wait for records, and the early sends behind them, because a
+    /// connection has no gaps.
     #[cold]
     pub(super) fn lose_sent_at_crash(&mut self, node: NodeId) {
         self.lose_sent_from(node, |flight| flight.packet.is_none());
     }
 
-    /// Loses the node's messages on each connection from the first one that `is_lost`, and all those on a broken connection.
+    /// Loses the node's messages on each connection from the first one that `is_lost`, and all those on a
+    /// broken connection.
     fn lose_sent_from(&mut self, node: NodeId, is_lost: fn(&Flight) -> bool) {
         for peer in self.peers(node) {
             let notices = usize::from(self.has_pending_notice(node, peer));
@@ -135,7 +141,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         peers
     }
 
-    /// Loses all but the first `kept` flights of a link. A message that waits for records is dropped when it leaves.
+    /// Loses all but the first `kept` flights of a link. A message that waits for records is dropped when it
+    /// leaves.
     fn truncate_link(&mut self, from: NodeId, to: NodeId, kept: usize) {
         let link = (Place::Node(from), Place::Node(to));
         while let Some(&Flight { ticket, packet, .. }) = self.flights.index.on(link).get(kept) {

@@ -1,10 +1,13 @@
-//! Runs the nodes of an `UntimedCluster`, which is driven by a list of actions (deliver, crash, boot) instead of a queue of timed events.
+//! Runs the nodes of an `UntimedCluster`, which is driven by a list of actions (deliver, crash, boot) instead
+//! of a queue of timed events.
 //!
-//! `nodes` has the algorithm's state of each running node, and `hosts` has its disk, timers and unsent outputs. `flights` has the packets
-//! in flight, of which an `Address` selects one. `emit` reports a step to the observer, and returns its number.
+//! `nodes` has the algorithm's state of each running node, and `hosts` has its disk, timers and unsent
+//! outputs. `flights` has the packets in flight, of which an `Address` selects one. `emit` reports a step to
+//! the observer, and returns its number.
 //!
-//! An output (message or reply) is in flight at once, but gets its packet id only when it leaves its node. It leaves after the disk records
-//! before it are synced, and the cluster syncs lazily, such as when the output is delivered. An early send waits for no record.
+//! An output (message or reply) is in flight at once, but gets its packet id only when it leaves its node. It
+//! leaves after the disk records before it are synced, and the cluster syncs lazily, such as when the output
+//! is delivered. An early send waits for no record.
 use std::{borrow::Cow, mem::discriminant};
 
 use synod_protocol::{
@@ -19,8 +22,8 @@ use crate::untimed::flights::{Content, Flight, digest};
 use crate::{Draws, Site};
 
 impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
-    /// Removes a packet from the network, and returns its metadata and its content. If the packet still waits for the disk of its sender,
-    /// that node syncs and sends it first.
+    /// Removes a packet from the network, and returns its metadata and its content. If the packet still waits
+    /// for the disk of its sender, that node syncs and sends it first.
     fn take_from_network(&mut self, address: &Address) -> Option<(Flight, Content<N>)> {
         let Flight { ticket, packet, .. } = self.flights.index.find(address)?;
         let ticket = *ticket;
@@ -53,7 +56,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             self.set_sender_disk(link, flight.disk);
         }
         match (address.to, content) {
-            // If a replaced disk has booted again, two processes have the sender's id. The receiver may fence one off by its disk number.
+            // If a replaced disk has booted again, two processes have the sender's id. The receiver may fence
+            // one off by its disk number.
             (Place::Node(to), Content::Input(input)) if self.is_fenced(to, flight.disk, &input) => {
                 self.emit(Place::Network, StepKind::Dropped { packet, why: Loss::Lost });
             }
@@ -70,7 +74,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         }
     }
 
-    /// Lets a node handle one input, unless it is down, and carries out the effects. A panic of the node fails the run.
+    /// Lets a node handle one input, unless it is down, and carries out the effects. A panic of the node
+    /// fails the run.
     pub(super) fn handle(&mut self, id: NodeId, packet: Option<PacketId>, input: &Input<N>) {
         self.prepare_choices(id);
         let Some(node) = &mut self.nodes[node_index(id)] else { return };
@@ -99,11 +104,13 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
 
     pub(super) fn boot(&mut self, id: NodeId) {
         self.prepare_choices(id);
-        // A synchronised clock may be behind, but cannot be negative. Time starts at the maximum error, so that no clock is stuck at zero.
+        // A synchronised clock may be behind, but cannot be negative. Time starts at the maximum error, so
+        // that no clock is stuck at zero.
         let max_clock_error = N::clock_bound(&self.config);
         self.now = self.now.max(synod_protocol::Time::ZERO.after(max_clock_error.unwrap_or_default()));
         let host = &mut self.hosts[node_index(id)];
-        // Restart the clock with a new disk, as on a real node, so that an algorithm cannot use its reading to tell the disks apart.
+        // Restart the clock with a new disk, as on a real node, so that an algorithm cannot use its reading
+        // to tell the disks apart.
         let has_replaced_disk = host.wipes > 0;
         if has_replaced_disk {
             host.clock_origin = self.now;
@@ -134,7 +141,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         self.effects = effects;
     }
 
-    /// Seeds the random choices of the node's next step, and forces those whose values the list of actions specifies.
+    /// Seeds the random choices of the node's next step, and forces those whose values the list of actions
+    /// specifies.
     fn prepare_choices(&mut self, id: NodeId) {
         let (seed, pinned) = self.random_choices.of_step(id);
         self.effects.seed_choices(seed);
@@ -179,19 +187,22 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
                     } else {
                         self.queue_output(id, cause, effect_index, to, kind, content);
                     }
-                    // The message may outlast its sender's disk, so it carries that disk's number for fencing.
+                    // The message may outlast its sender's disk, so it carries that disk's number for
+                    // fencing.
                     self.set_sender_disk((Place::Node(id), to), disk_number);
                 }
                 Effect::Reply(caller, answer) => {
-                    // Actions refer to a client by a name that stays when the client gets a new id. A node that calls others has none.
+                    // Actions refer to a client by a name that stays when the client gets a new id. A node
+                    // that calls others has none.
                     let name = self.names.get(&caller.client).copied().unwrap_or(caller.client);
                     let content = Content::Answer(caller, answer);
                     self.queue_output(id, cause, effect_index, Place::Client(name), Address::ANSWER, content);
                 }
                 Effect::Persist(record) => host.unsynced.push_back(record),
                 Effect::SetTimer(timer, after) => {
-                    // An action fires the timer at the start of its range. The fault-free end of a run needs jitter, and uses a
-                    // pseudo-random delay that is derived from the numbers of the step and the effect.
+                    // An action fires the timer at the start of its range. The fault-free end of a run needs
+                    // jitter, and uses a pseudo-random delay that is derived from the numbers of the step and
+                    // the effect.
                     let drawn = Draws::new(0, Site::Timer, cause, effect_index.into()).within(&after);
                     let armed =
                         ArmedTimer { earliest: self.now.after(after.start), drawn: self.now.after(drawn) };
@@ -212,7 +223,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         self.release_outputs(id, &|waiting| waiting.after_records <= synced);
     }
 
-    /// Adds an output that leaves once all records written so far are durable. `effect` is its index among the effects of step `cause`.
+    /// Adds an output that leaves once all records written so far are durable. `effect` is its index among
+    /// the effects of step `cause`.
     fn queue_output(
         &mut self,
         id: NodeId,
@@ -230,8 +242,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         host.waiting.push_back(PendingOutput { link, ticket, after_records, cause, effect });
     }
 
-    /// Lets outputs of a node leave, oldest first, as long as `may_leave` says so, and syncs the records that they wait for. Outputs
-    /// keep their order, so that one can only leave after those before it.
+    /// Lets outputs of a node leave, oldest first, as long as `may_leave` says so, and syncs the records that
+    /// they wait for. Outputs keep their order, so that one can only leave after those before it.
     fn release_outputs(&mut self, id: NodeId, may_leave: &dyn Fn(&PendingOutput) -> bool) {
         while let Some(output) = self.hosts[node_index(id)].waiting.pop_front_if(|waiting| may_leave(waiting))
         {
@@ -270,8 +282,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         self.emit(Place::Node(id), StepKind::Synced { records });
     }
 
-    /// Crashes a node. Every output that waits for no lost record is sent, because an undelivered output is equivalent to an unsent one. So
-    /// the number of lost records fully describes the crash.
+    /// Crashes a node. Every output that waits for no lost record is sent, because an undelivered output is
+    /// equivalent to an unsent one. So the number of lost records fully describes the crash.
     pub(super) fn crash(&mut self, id: NodeId, lost_records: u64) {
         let host = &self.hosts[node_index(id)];
         let records = host.written() - lost_records.min(host.unsynced.len() as u64);
@@ -291,8 +303,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         self.emit(Place::Node(id), StepKind::Crashed { records });
     }
 
-    /// Replaces the disk of a node that is down. Nodes that were given new disks before sync first: an operator waits until they have
-    /// joined durably, and a later crash must not take that back.
+    /// Replaces the disk of a node that is down. Nodes that were given new disks before sync first: an
+    /// operator waits until they have joined durably, and a later crash must not take that back.
     pub(super) fn wipe(&mut self, id: NodeId) {
         for other in self.ids() {
             let host = &self.hosts[node_index(other)];
@@ -309,8 +321,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     }
 }
 
-/// Hashes the kind of an effect to one of 64 bits, which the guided search observes. Timers are left out, because nodes set them in almost
-/// every step.
+/// Hashes the kind of an effect to one of 64 bits, which the guided search observes. Timers are left out,
+/// because nodes set them in almost every step.
 fn kind_bit<N: Node>(effect: &Effect<N>) -> u64 {
     let kind = match effect {
         Effect::Send(_, message) => digest(&message.kind()),

@@ -1,8 +1,10 @@
-//! The fault `old-disk`: a machine whose disk was replaced boots again from the old disk, and runs beside its replacement.
+//! The fault `old-disk`: a machine whose disk was replaced boots again from the old disk, and runs beside its
+//! replacement.
 //!
-//! For example, if n2 of three nodes was replaced, the old disk runs as process 4. Processes 2 and 4 send as n2, and each message to n2
-//! is in flight to both. A correct algorithm must ignore the old process. So before each later delivery, the cluster asks the receiver
-//! whether it rejects messages from the sender's disk ([`Node::fences`]). A node's disks are numbered from 0.
+//! For example, if n2 of three nodes was replaced, the old disk runs as process 4. Processes 2 and 4 send as
+//! n2, and each message to n2 is in flight to both. A correct algorithm must ignore the old process. So
+//! before each later delivery, the cluster asks the receiver whether it rejects messages from the sender's
+//! disk ([`Node::fences`]). A node's disks are numbered from 0.
 use synod_protocol::{
     DiskId, Input, Node, NodeId, Observer, Place, StepKind, compat,
     fault::{FaultEvent, FaultKind, InjectedFault},
@@ -36,7 +38,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         // Byzantine twins are also two processes with one id, so their routing is reused.
         self.effects.set_liars(&Liars::with_twins(self.nodes.len() as u32, &[id]));
         self.old_disk_of = Some(id);
-        // `nodes` has the algorithm's state of each process that is up, and `hosts` has each machine with its disk.
+        // `nodes` has the algorithm's state of each process that is up, and `hosts` has each machine with its
+        // disk.
         self.nodes.push(None);
         self.hosts.push(old_machine);
         let event = FaultEvent::Began(InjectedFault::new(FaultKind::OldDisk, &[id]));
@@ -44,7 +47,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         self.emit_with(Place::Network, what, Some(&event));
     }
 
-    /// Tags the message that was just sent with its sender's disk, because that disk may be replaced before the message arrives.
+    /// Tags the message that was just sent with its sender's disk, because that disk may be replaced before
+    /// the message arrives.
     pub(super) fn set_sender_disk(&mut self, link: Link, disk_number: u64) {
         let in_flight = &mut self.flights.index;
         // Tickets number the packets in the order of sending.

@@ -1,7 +1,8 @@
 //! The armed timers of an untimed cluster, and the order in which they may fire.
 //!
-//! A node sets a timer with a range of delays, such as 150 to 300 ms. An untimed cluster fires a timer when an action says so, and never
-//! by itself. The deadlines here let the code that generates actions pick the timer that would expire next.
+//! A node sets a timer with a range of delays, such as 150 to 300 ms. An untimed cluster fires a timer when
+//! an action says so, and never by itself. The deadlines here let the code that generates actions pick the
+//! timer that would expire next.
 use std::fmt::Debug;
 
 use synod_protocol::{Node, NodeId, Observer, Time};
@@ -12,7 +13,8 @@ use super::{UntimedCluster, node_index};
 pub(super) struct ArmedTimer {
     /// The start of the timer's range. A list of actions fires it then.
     pub(super) earliest: Time,
-    /// A moment that is drawn from the range, for the fault-free end of a run: an algorithm may rely on this jitter.
+    /// A moment that is drawn from the range, for the fault-free end of a run: an algorithm may rely on this
+    /// jitter.
     pub(super) drawn: Time,
 }
 
@@ -63,17 +65,19 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     }
 }
 
-/// Returns the indices of these times in ascending order. A sort is a lot of code, so it is kept out of the generic methods.
+/// Returns the indices of these times in ascending order. A sort is a lot of code, so it is kept out of the
+/// generic methods.
 fn sorted_indices(times: Vec<Time>) -> Vec<usize> {
     let mut order: Vec<_> = times.into_iter().zip(0..).collect();
     order.sort_unstable();
     order.into_iter().map(|(_, index)| index).collect()
 }
 
-/// Returns whether two timers differ at most in their fields. A field may be the number of a call, which changes when earlier calls are
-/// removed.
+/// Returns whether two timers differ at most in their fields. A field may be the number of a call, which
+/// changes when earlier calls are removed.
 ///
-/// The name is the first word of the `Debug` text. A discriminant would not do, because a timer may also be a number.
+/// The name is the first word of the `Debug` text. A discriminant would not do, because a timer may also be a
+/// number.
 pub(in crate::untimed) fn have_same_name(one: &dyn Debug, other: &dyn Debug) -> bool {
     fn first_word(text: &str) -> Option<&str> {
         text.split(|c: char| !c.is_alphanumeric()).next()

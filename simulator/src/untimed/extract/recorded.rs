@@ -1,5 +1,5 @@
-//! Feeds the lines of a trace file to [`ActionExtractor`], which turns a run into a list of actions. Only the fields that it needs are
-//! decoded to the algorithm's types.
+//! Feeds the lines of a trace file to [`ActionExtractor`], which turns a run into a list of actions. Only the
+//! fields that it needs are decoded to the algorithm's types.
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::Value;
@@ -16,8 +16,8 @@ pub struct RecordedStep<N: Node> {
     what: Recorded<N>,
 }
 
-/// Mirrors `StepKind`, whose JSON a trace file holds. `Ended` means that a node's disk failed for good, `Wiped` that it was erased, and
-/// `Chose` lists the random choices of the node's next step.
+/// Mirrors `StepKind`, whose JSON a trace file holds. `Ended` means that a node's disk failed for good,
+/// `Wiped` that it was erased, and `Chose` lists the random choices of the node's next step.
 #[derive(Deserialize)]
 #[serde(bound = "", rename_all = "snake_case")]
 enum Recorded<N: Node> {

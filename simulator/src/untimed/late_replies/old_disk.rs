@@ -1,14 +1,17 @@
-//! Generates untimed runs in which a replaced disk boots again beside its replacement, so that two processes claim to be the same node.
+//! Generates untimed runs in which a replaced disk boots again beside its replacement, so that two processes
+//! claim to be the same node.
 //!
-//! 1. **Replace.** A node gets a new disk, and usually has the time to rejoin. A minority may hear nothing of that.
+//! 1. **Replace.** A node gets a new disk, and usually has the time to rejoin. A minority may hear nothing of
+//!    that.
 //! 2. **Return.** The old disk boots as an extra process, which a cluster of three addresses as n4.
-//! 3. **Split.** Some nodes talk to the old process and the others to the new one, so that both sides may seem to have a quorum. Clients
-//!    call both sides. The sides change a few times.
+//! 3. **Split.** Some nodes talk to the old process and the others to the new one, so that both sides may
+//!    seem to have a quorum. Clients call both sides. The sides change a few times.
 //!
 //! A random walk may follow, in which the messages of both processes mix.
 //!
-//! `RunGenerator` drives the cluster. Its `collect_sent` queues the new messages for delivery. A method that takes a group of nodes,
-//! such as `fire_timers`, delivers only the messages within that group. The others are lost.
+//! `RunGenerator` drives the cluster. Its `collect_sent` queues the new messages for delivery. A method that
+//! takes a group of nodes, such as `fire_timers`, delivers only the messages within that group. The others
+//! are lost.
 use synod_protocol::{Node, NodeId, Observer, majority};
 
 use super::{LostDisks, RunGenerator, without};
@@ -17,8 +20,8 @@ use crate::untimed::erased::{ActionRecorder, ErasedCluster};
 use crate::untimed::seeds::Purpose;
 use crate::untimed::{Action, UntimedCluster, WalkOptions, WalkSegment, Walker};
 
-/// Draws a run with an old disk, up to its first violation, and returns the actions that happened. `repeats` lets a request reuse an
-/// earlier response, and `lost_disks` says when a node may lose its disk.
+/// Draws a run with an old disk, up to its first violation, and returns the actions that happened. `repeats`
+/// lets a request reuse an earlier response, and `lost_disks` says when a node may lose its disk.
 pub fn with_old_disk<N: Node, O: Observer<N>>(
     cluster: &mut UntimedCluster<N, O>,
     seed: u64,
@@ -58,7 +61,8 @@ fn run(cluster: &mut dyn ErasedCluster, seed: u64) {
 }
 
 impl RunGenerator<'_> {
-    /// Replaces the disk of this node or of any, and returns the node. Returns `None` if the cluster cannot spare the disk.
+    /// Replaces the disk of this node or of any, and returns the node. Returns `None` if the cluster cannot
+    /// spare the disk.
     fn replace_a_disk(&mut self, wanted: Option<NodeId>) -> Option<NodeId> {
         let all_nodes = self.all_nodes.clone();
         // The cluster first does some work, so that the old disk has something on it.
@@ -67,7 +71,8 @@ impl RunGenerator<'_> {
         let max_calls = 3;
         self.make_calls(&all_nodes, &all_nodes, max_calls);
         let mut victims = wanted.map_or(all_nodes.clone(), |node| vec![node]);
-        // A spared node must never crash. `may_wipe` says whether the algorithm must survive the loss of this disk now.
+        // A spared node must never crash. `may_wipe` says whether the algorithm must survive the loss of this
+        // disk now.
         victims.retain(|node| !self.cluster.is_spared(*node) && self.cluster.may_wipe(*node));
         if victims.is_empty() {
             return None;
@@ -82,11 +87,13 @@ impl RunGenerator<'_> {
         connected.truncate(self.one_of(&[majority(all_nodes.len()), all_nodes.len()]));
         connected.push(victim);
         if self.draws.chance(0.75) {
-            // A large cluster has many timers to fire before it notices the new disk, and each wait gives up after 40 of them.
+            // A large cluster has many timers to fire before it notices the new disk, and each wait gives up
+            // after 40 of them.
             self.wait_until_joined(victim, &connected);
             self.wait_until_joined(victim, &connected);
         } else {
-            // The protocol that admits the new disk may stop at any message. A hop delivers the queued messages, but not their replies.
+            // The protocol that admits the new disk may stop at any message. A hop delivers the queued
+            // messages, but not their replies.
             for _ in 0..self.draws.below(8) {
                 self.cluster.fire_next(&connected);
                 self.collect_sent();
@@ -100,7 +107,8 @@ impl RunGenerator<'_> {
     fn split(&mut self, old_process: NodeId, new_process: NodeId) {
         let mut others = without(&self.all_nodes, &[new_process]);
         self.draws.shuffle(&mut others);
-        // An algorithm that needs more than a majority makes progress only if all nodes turn from one process to the other.
+        // An algorithm that needs more than a majority makes progress only if all nodes turn from one process
+        // to the other.
         let peer_count = self.one_of(&[majority(self.all_nodes.len()) - 1, others.len()]);
         let mut sides = [
             [&others[..peer_count], &[new_process]].concat(),

@@ -2,12 +2,13 @@
 //!
 //! Exact states hardly ever repeat, because terms and logs grow. A feature is a hash of something coarser:
 //!
-//! - A step: its cause, how stale its message was, the node's role before and after, which numbers of its `Node::View` rose or fell, the
-//!   kinds of its effects, and a summary of the node's past.
-//! - A cluster after a move, which is one stimulus with its deliveries: the roles of its nodes, and in which numbers each lags
-//!   behind another node.
+//! - A step: its cause, how stale its message was, the node's role before and after, which numbers of its
+//!   `Node::View` rose or fell, the kinds of its effects, and a summary of the node's past.
+//! - A cluster after a move, which is one stimulus with its deliveries: the roles of its nodes, and in which
+//!   numbers each lags behind another node.
 //!
-//! The enum variants in a node's view stand for its role, and the integers in it, such as a term, are its numbers.
+//! The enum variants in a node's view stand for its role, and the integers in it, such as a term, are its
+//! numbers.
 use std::hash::Hash;
 use std::mem;
 
@@ -40,12 +41,14 @@ struct NodeHistory {
     past_roles: u64,
     /// Whether the node has had its present role before.
     has_old_role: bool,
-    /// A set of bits for the numbers that have ever fallen without a restart, such as the length of a truncated log.
+    /// A set of bits for the numbers that have ever fallen without a restart, such as the length of a
+    /// truncated log.
     fallen: u32,
     is_booting: bool,
 }
 
-/// The feature of a step is a hash of these fields. Numbers and effects are sets of bits. Seeds depend on the order of the fields.
+/// The feature of a step is a hash of these fields. Numbers and effects are sets of bits. Seeds depend on the
+/// order of the fields.
 #[derive(Hash)]
 struct StepFeature<C> {
     cause: C,
@@ -84,7 +87,8 @@ impl Features {
         self.recorded.as_deref().unwrap_or_default()
     }
 
-    /// Starts the next segment of the walk, which is a series of moves with its own seed, and discards the previous segment's features.
+    /// Starts the next segment of the walk, which is a series of moves with its own seed, and discards the
+    /// previous segment's features.
     pub(super) fn begin_segment(&mut self, cluster: &mut dyn ErasedCluster, all: &[NodeId]) {
         if self.histories.is_empty() {
             self.histories = all
@@ -94,7 +98,8 @@ impl Features {
         }
         if let Some(recorded) = &mut self.recorded {
             recorded.clear();
-            // `take_effect_kinds` makes the cluster collect the kinds of the nodes' effects, and discards those from before the segment.
+            // `take_effect_kinds` makes the cluster collect the kinds of the nodes' effects, and discards
+            // those from before the segment.
             cluster.take_effect_kinds();
         }
         self.moves = 0;

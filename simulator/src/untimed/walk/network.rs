@@ -1,10 +1,12 @@
 //! Decides which messages arrive in a random walk, which is an untimed run that draws its actions.
 //!
-//! Each move of the walk applies one stimulus, such as a timer or a call. The messages that it causes enter `walker.deliverable`, and
-//! `deliver_within` delivers them hop by hop. Some go to `walker.held` instead, and may arrive in a later move, when they are stale.
-//! The numbers in `style` are the probabilities of these decisions.
+//! Each move of the walk applies one stimulus, such as a timer or a call. The messages that it causes enter
+//! `walker.deliverable`, and `deliver_within` delivers them hop by hop. Some go to `walker.held` instead, and
+//! may arrive in a later move, when they are stale. The numbers in `style` are the probabilities of these
+//! decisions.
 //!
-//! A held message is still in flight in the cluster. The walk only remembers its address, and may forget it, which loses the message.
+//! A held message is still in flight in the cluster. The walk only remembers its address, and may forget it,
+//! which loses the message.
 use std::hash::Hash;
 use std::mem;
 
@@ -28,7 +30,8 @@ const ENOUGH_COPIES: f64 = 16.0;
 /// The largest number of stale replies to one request.
 const MAX_STALE_REPLIES: usize = 8;
 
-/// With this probability, a paused broadcast is held entirely. Otherwise the number of its receivers is drawn.
+/// With this probability, a paused broadcast is held entirely. Otherwise the number of its receivers is
+/// drawn.
 const HOLD_WHOLE_BROADCAST: f64 = 0.6;
 
 /// A message from before a crash is drawn among this many of the latest ones.
@@ -39,9 +42,11 @@ pub(super) struct Packet {
     pub(super) address: Address,
     /// A hash of the kind of message.
     kind: u64,
-    /// The number of the step that sent the packet. `resume` releases the held packets of one step together, and skips those with `None`.
+    /// The number of the step that sent the packet. `resume` releases the held packets of one step together,
+    /// and skips those with `None`.
     step: Option<u64>,
-    /// How often its sender had changed its role or disk when it was sent. Later changes make the packet stale.
+    /// How often its sender had changed its role or disk when it was sent. Later changes make the packet
+    /// stale.
     sender_changes: ChangeCounts,
     receiver_changes: ChangeCounts,
 }
@@ -62,7 +67,8 @@ pub(super) struct HeldMessages {
     kinds: Vec<(u64, Vec<Packet>)>,
     /// The messages that nodes sent right before they crashed, oldest first.
     pre_crash: Vec<Packet>,
-    /// Pairs of a kind of request and a kind of reply. A reply is whatever a node sent back when it got the request.
+    /// Pairs of a kind of request and a kind of reply. A reply is whatever a node sent back when it got the
+    /// request.
     reply_kinds: Vec<(u64, u64)>,
 }
 
@@ -107,7 +113,8 @@ impl PendingFaults {
         PendingFaults { crashes_left: 2, stale_replies_left: 3, ..PendingFaults::default() }
     }
 
-    /// Returns the limits that apply while a restarted node recovers. No step triggers a further crash in that time.
+    /// Returns the limits that apply while a restarted node recovers. No step triggers a further crash in
+    /// that time.
     pub(super) fn of_a_recovery(is_network_healthy: bool) -> PendingFaults {
         PendingFaults { stale_replies_left: 2, is_network_healthy, ..PendingFaults::default() }
     }
@@ -115,7 +122,8 @@ impl PendingFaults {
 
 /// These methods inject the faults that a node's step triggers.
 impl Walk<'_> {
-    /// Collects the messages of a node's step, and draws the faults that the step triggers. `cause` identifies its input for coverage.
+    /// Collects the messages of a node's step, and draws the faults that the step triggers. `cause`
+    /// identifies its input for coverage.
     pub(super) fn after_step(&mut self, node: NodeId, cause: &impl Hash) {
         // `features` follows each node's changes of role and disk, and records coverage for a guided search.
         let has_new_role = self.walker.features.after_step(self.cluster, node, cause);
@@ -154,8 +162,9 @@ impl Walk<'_> {
         }
     }
 
-    /// Holds some of the deliverable messages from index `first_new` on, if they are a broadcast. A paused broadcast reaches less
-    /// than a majority, until a later move resumes it. Any other may be cut to the smallest majority (`style.bare_majority`).
+    /// Holds some of the deliverable messages from index `first_new` on, if they are a broadcast. A paused
+    /// broadcast reaches less than a majority, until a later move resumes it. Any other may be cut to the
+    /// smallest majority (`style.bare_majority`).
     fn limit_broadcast(&mut self, sender: NodeId, first_new: usize, pause_probability: f64) {
         if pause_probability == 0.0 && self.style.bare_majority == 0.0 {
             return;
@@ -201,7 +210,8 @@ impl Walk<'_> {
                     self.hold(packet);
                 }
             }
-            // The node crashes, perhaps loses its disk, and boots. The other messages stay aside during its recovery.
+            // The node crashes, perhaps loses its disk, and boots. The other messages stay aside during its
+            // recovery.
             let may_wipe = true;
             self.restart(node, may_wipe);
             self.walker.deliverable.extend(set_aside);
@@ -227,8 +237,9 @@ impl Walk<'_> {
 
 /// These methods deliver and hold messages.
 impl Walk<'_> {
-    /// Delivers the new messages within the group, and those that they cause, until the group is silent. The group is one side
-    /// of the partition, or all nodes. A message between two nodes is held if either is outside the group.
+    /// Delivers the new messages within the group, and those that they cause, until the group is silent. The
+    /// group is one side of the partition, or all nodes. A message between two nodes is held if either is
+    /// outside the group.
     pub(super) fn deliver_within(&mut self, group: &[NodeId]) {
         let is_inside = |place| node_at(place).is_none_or(|id| group.contains(&id));
         let mut deliveries = 0;
@@ -265,7 +276,8 @@ impl Walk<'_> {
         if self.pending.is_network_healthy || packet.receiver().is_none() {
             return false;
         }
-        // While a message that waits for its sender's fsync is held, a crash can still lose the unsynced records.
+        // While a message that waits for its sender's fsync is held, a crash can still lose the unsynced
+        // records.
         let waits_for_disk = self.style.slow_disks > 0.0 && self.cluster.waits_for_disk(&packet.address);
         self.draws.chance(if waits_for_disk {
             self.style.slow_disks
@@ -274,7 +286,8 @@ impl Walk<'_> {
         })
     }
 
-    /// Holds the deliverable messages between nodes. A node's messages to itself stay deliverable, because it may not work without them.
+    /// Holds the deliverable messages between nodes. A node's messages to itself stay deliverable, because it
+    /// may not work without them.
     pub(super) fn hold_deliverable(&mut self) {
         let is_between_nodes = |it: &mut Packet| it.receiver().is_some() && it.address.from != it.address.to;
         for packet in self.walker.deliverable.extract_if(.., is_between_nodes) {
@@ -286,7 +299,8 @@ impl Walk<'_> {
         self.walker.held.add(packet, &mut self.draws);
     }
 
-    /// Delivers a packet for the first time. The walk may hold a copy, and may follow up with an older packet that this one has overtaken.
+    /// Delivers a packet for the first time. The walk may hold a copy, and may follow up with an older packet
+    /// that this one has overtaken.
     fn deliver_new(&mut self, packet: Packet) {
         let Address { from, to, .. } = packet.address;
         if from == to || packet.receiver().is_none() {
@@ -314,8 +328,8 @@ impl Walk<'_> {
         self.deliver(packet, leaves_copy);
     }
 
-    /// Delivers a packet, and learns which kinds of message answer it. With `leaves_copy`, a copy stays in flight if the fault model has
-    /// duplicates.
+    /// Delivers a packet, and learns which kinds of message answer it. With `leaves_copy`, a copy stays in
+    /// flight if the fault model has duplicates.
     fn deliver(&mut self, packet: &Packet, leaves_copy: bool) {
         self.cluster.deliver(Address { again: leaves_copy, ..packet.address.clone() });
         let Some(receiver) = packet.receiver() else { return };
@@ -334,7 +348,8 @@ impl Walk<'_> {
         }
     }
 
-    /// Delivers a held message, and returns its receiver. The kind is drawn first, so that rare kinds get their turn.
+    /// Delivers a held message, and returns its receiver. The kind is drawn first, so that rare kinds get
+    /// their turn.
     pub(super) fn deliver_old(&mut self) -> Option<NodeId> {
         let kinds = &mut self.walker.held.kinds;
         kinds.retain(|(_, packets)| !packets.is_empty());
@@ -380,7 +395,8 @@ impl Walk<'_> {
     }
 }
 
-/// Draws an index below `len`, with a bias to the end. With 3 `window_sizes`, it is among the last 1, 2 or 4, with equal probability.
+/// Draws an index below `len`, with a bias to the end. With 3 `window_sizes`, it is among the last 1, 2 or 4,
+/// with equal probability.
 fn draw_recent_index(len: usize, window_sizes: u64, draws: &mut Draws) -> Option<usize> {
     let window = len.min(1 << draws.below(window_sizes));
     len.checked_sub(1 + draws.below(window as u64) as usize)

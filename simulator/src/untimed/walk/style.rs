@@ -1,8 +1,9 @@
-//! A [`Style`] is the set of probabilities that shapes a random untimed run, a walk. Each move of a walk applies one [`Stimulus`], and then
-//! delivers the resulting messages or holds them for later.
+//! A [`Style`] is the set of probabilities that shapes a random untimed run, a walk. Each move of a walk
+//! applies one [`Stimulus`], and then delivers the resulting messages or holds them for later.
 //!
-//! A deep bug needs several kinds of event often, and the others almost never. With independent probabilities, such a combination is
-//! rare. So there are seven styles, each for one class of bug, and a walk draws only the details. `scripts/bench-detection` measures them.
+//! A deep bug needs several kinds of event often, and the others almost never. With independent
+//! probabilities, such a combination is rare. So there are seven styles, each for one class of bug, and a
+//! walk draws only the details. `scripts/bench-detection` measures them.
 use crate::untimed::flights::digest;
 use crate::untimed::seeds::Purpose;
 use crate::{Draws, Site};
@@ -153,7 +154,8 @@ impl Style {
         pick_weighted(options, draws).unwrap_or(Stimulus::Call)
     }
 
-    /// Returns the index of one of these kinds of timer or message. The style prefers some kinds up to eight times over others.
+    /// Returns the index of one of these kinds of timer or message. The style prefers some kinds up to eight
+    /// times over others.
     pub(super) fn choose(&self, kinds: impl Iterator<Item = u64>, draws: &mut Draws) -> Option<usize> {
         pick_weighted(kinds.map(|kind| 1 << (digest(&(self.seed, kind)) % 4)).enumerate(), draws)
     }
@@ -163,7 +165,8 @@ impl Style {
         if self.slow_kinds == 0.0 {
             return 0.0;
         }
-        // The arguments only select a random stream. Each kind has its own, and so gets the same answer throughout the walk.
+        // The arguments only select a random stream. Each kind has its own, and so gets the same answer
+        // throughout the walk.
         let draws = &mut Draws::new(self.seed, Site::Strike, kind, 1);
         if draws.chance(self.slow_kinds) { one_of(draws, &[0.3, 0.9]) } else { 0.0 }
     }

@@ -1,11 +1,13 @@
-//! Turns the steps of a process into actions of its spec, as `tla/snapshot/ChandyLamportTrace.tla` reads them.
+//! Turns the steps of a process into actions of its spec, as `tla/snapshot/ChandyLamportTrace.tla` reads
+//! them.
 //!
-//! An action includes its record, and all that it sends and answers. The processes pass money or a token around. The spec has only
-//! money, so the token is `worth` 1.
+//! An action includes its record, and all that it sends and answers. The processes pass money or a token
+//! around. The spec has only money, so the token is `worth` 1.
 //!
-//! `puts`, `takes` and `forgets` are the changes of the reliable channels: messages that are queued, delivered, and dropped once
-//! acknowledged. A message's `colour` is the number of its sender's latest snapshot, and a marker's `white` counts the messages sent
-//! before it. A part is one process's share of a snapshot.
+//! `puts`, `takes` and `forgets` are the changes of the reliable channels: messages that are queued,
+//! delivered, and dropped once acknowledged. A message's `colour` is the number of its sender's latest
+//! snapshot, and a marker's `white` counts the messages sent before it. A part is one process's share of a
+//! snapshot.
 use serde_json::{Map, Value as Json, json};
 use synod_protocol::{Answer, Effect, Event as _, Input, NodeId, link};
 use synod_snapshot::{Application, Body, Change, Config, Marks, Part, Record, Request, Response, View};
@@ -13,7 +15,8 @@ use synod_snapshot::{Application, Body, Change, Config, Marks, Part, Record, Req
 use super::{Cargo, Example, Kind, Packet, Snapshot, SnapshotNode};
 use crate::conform::{Conforms, Done, are_all_nodes, names};
 
-/// The action for effects that belong to no spec action: acknowledgements, packets that are sent again, and answers that change nothing.
+/// The action for effects that belong to no spec action: acknowledgements, packets that are sent again, and
+/// answers that change nothing.
 const TELL: &str = "Tell";
 
 impl Conforms for Snapshot {
@@ -77,10 +80,12 @@ impl Conforms for Snapshot {
             if let Some(Record { change: Some(Change::Received { to, .. }), .. }) = record
                 && !to.is_empty()
             {
-                // The token is passed on in the step that receives it. These are two actions, which a crash undoes together.
+                // The token is passed on in the step that receives it. These are two actions, which a crash
+                // undoes together.
                 let mut receive = to_spec(name, record, &[], None);
                 receive["puts"] = set([]);
-                // The record has only the state after both actions, so -1 stands for the unknown state between them.
+                // The record has only the state after both actions, so -1 stands for the unknown state
+                // between them.
                 receive["written"]["state"] = json!(-1);
                 actions.push((at, receive));
                 action["action"] = json!("Send");

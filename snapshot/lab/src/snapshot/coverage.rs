@@ -1,8 +1,10 @@
-//! The coverage goals of snapshots. A sweep counts the seeds that reach each goal, and reports unreached goals as untested.
+//! The coverage goals of snapshots. A sweep counts the seeds that reach each goal, and reports unreached
+//! goals as untested.
 //!
-//! The colour of a process is the number of its latest snapshot. A message is white for a snapshot if its sender sent it before recording
-//! that snapshot, and red otherwise. `view.recorded` is that colour, and `view.open` counts the snapshots for which the process still
-//! records its channels. `kept_by` lists the snapshots in which a message was in flight.
+//! The colour of a process is the number of its latest snapshot. A message is white for a snapshot if its
+//! sender sent it before recording that snapshot, and red otherwise. `view.recorded` is that colour, and
+//! `view.open` counts the snapshots for which the process still records its channels. `kept_by` lists the
+//! snapshots in which a message was in flight.
 use synod_protocol::{Answer, Effect, Nodes, Place, Step, StepKind, link::LinkEvent};
 use synod_simulator::{Predicates, Sometimes, Tally};
 use synod_snapshot::Response;
@@ -72,7 +74,8 @@ impl Sometimes<SnapshotNode> for SnapshotCoverage {
             }
             has_just_recorded = matches!(event, Event::Recorded { .. });
             if let Event::Sent { .. } | Event::Received { .. } = event {
-                // The cut has this step and lacks an earlier one, so the run never passed through the recorded state.
+                // The cut has this step and lacks an earlier one, so the run never passed through the
+                // recorded state.
                 if view.recorded < self.acted_in {
                     tally.reach("recorded_state_never_was");
                 }

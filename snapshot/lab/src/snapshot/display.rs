@@ -1,9 +1,10 @@
 //! Formats messages, events, requests and responses, and places the line of each cut in the timeline.
 //!
-//! A part is the state and the incoming channels that one process records. The collector, which is the first member, assembles the parts
-//! into a cut (a global snapshot). The colour of a process is the number of its latest snapshot. A message is white for a snapshot if its
-//! sender sent it before recording that snapshot, and red otherwise. A `Note` is the text of an event: `major` puts it into the run
-//! summary, `routine` keeps it out of timelines, and `answers` labels a reply in traces.
+//! A part is the state and the incoming channels that one process records. The collector, which is the first
+//! member, assembles the parts into a cut (a global snapshot). The colour of a process is the number of its
+//! latest snapshot. A message is white for a snapshot if its sender sent it before recording that snapshot,
+//! and red otherwise. A `Note` is the text of an event: `major` puts it into the run summary, `routine` keeps
+//! it out of timelines, and `answers` labels a reply in traces.
 use synod_protocol::{Effect, Input, NodeId, Note, Step, StepKind, link::LinkEvent, note};
 use synod_snapshot::{Body, Cut, Pay, Request, Response};
 
@@ -125,8 +126,8 @@ pub(super) fn arrow(packet: &Packet) -> Option<(String, Look)> {
 /// Returns what a step adds to the lines that the timeline draws across the lanes.
 pub(super) fn snapshots(step: &Step<'_, SnapshotNode>) -> Vec<InSnapshot> {
     let StepKind::Handled { input, effects, .. } = &step.what else { return Vec::new() };
-    // One packet may release further messages that had overtaken it. Only the first message that the step delivers belongs to this step's
-    // arrow.
+    // One packet may release further messages that had overtaken it. Only the first message that the step
+    // delivers belongs to this step's arrow.
     let mut is_first =
         matches!(&**input, Input::Message(_, Packet::Data { body: Body::Application { .. }, .. }));
     let name = |snapshot: &u64| format!("snapshot {snapshot}");

@@ -1,5 +1,5 @@
-//! Snapshots of a bank or of a token, as `node.application` says. The algorithm is the crate `synod-snapshot`. This module connects it to
-//! the harnesses.
+//! Snapshots of a bank or of a token, as `node.application` says. The algorithm is the crate
+//! `synod-snapshot`. This module connects it to the harnesses.
 //!
 //! | file | contents |
 //! |---|---|
@@ -13,8 +13,8 @@
 //! | `scopes.rs` | the model checker's scopes |
 //! | `conform.rs` | steps as actions of the spec `tla/snapshot/ChandyLamport.tla` |
 //!
-//! A part is the state and the incoming channels that one process records. The collector, which is the first member, assembles the parts
-//! into a cut (a global snapshot).
+//! A part is the state and the incoming channels that one process records. The collector, which is the first
+//! member, assembles the parts into a cut (a global snapshot).
 use std::time::Duration;
 
 use synod_protocol::{
@@ -73,8 +73,8 @@ impl Algorithm for Snapshot {
 }
 
 impl Simulated for Snapshot {
-    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a node's rows in the timeline,
-    // and `narrator` Jaeger traces.
+    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a
+    // node's rows in the timeline, and `narrator` Jaeger traces.
     crate::forward! {
         properties: Watch::<Example>::PROPERTIES,
         sometimes: coverage::SnapshotCoverage::default(),
@@ -98,14 +98,15 @@ impl Simulated for Snapshot {
         }
     }
 
-    /// A client stays with its process, and would soon spend its whole balance. A refused client is replaced by a client of any process, so
-    /// that the money and the token keep moving.
+    /// A client stays with its process, and would soon spend its whole balance. A refused client is replaced
+    /// by a client of any process, so that the money and the token keep moving.
     fn ends_session(response: &Response<Example>) -> bool {
         matches!(response, Response::Refused(_))
     }
 
     fn invariants() -> Box<dyn Invariants<SnapshotNode>> {
-        // All properties but the first, exactly-once delivery, count as unchecked until a snapshot is complete.
+        // All properties but the first, exactly-once delivery, count as unchecked until a snapshot is
+        // complete.
         let of_snapshots = &Watch::<Example>::PROPERTIES[1..];
         let none_is_complete =
             Exemption::<SnapshotNode>::until(of_snapshots, "no snapshot was completed", |event| {
@@ -140,8 +141,8 @@ impl Simulated for Snapshot {
         !node.recorder().open.is_empty()
     }
 
-    /// Picks random settings for one seed. Markers (Chandy and Lamport) need FIFO channels. Coloured messages (Lai and Yang) do not, and
-    /// mostly get unordered ones.
+    /// Picks random settings for one seed. Markers (Chandy and Lamport) need FIFO channels. Coloured messages
+    /// (Lai and Yang) do not, and mostly get unordered ones.
     fn drawn_config(nodes: u32, draws: &mut Draws) -> Config<Kind> {
         let marks = if draws.chance(0.5) { Marks::Markers } else { Marks::Colours };
         Config {

@@ -1,11 +1,12 @@
 //! The model checker's scopes for snapshots.
 //!
-//! A scope is a small cluster whose executions are all explored, within a `Budget` of faults, timers and requests. Its `opening` is a
-//! fixed sequence of steps before the search. `scripts` lists each client's requests, and `Opening::Call(i, node)` sends the next one of
-//! script `i`. `ALWAYS` names the invariants, and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
+//! A scope is a small cluster whose executions are all explored, within a `Budget` of faults, timers and
+//! requests. Its `opening` is a fixed sequence of steps before the search. `scripts` lists each client's
+//! requests, and `Opening::Call(i, node)` sends the next one of script `i`. `ALWAYS` names the invariants,
+//! and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
 //!
-//! Markers (Chandy and Lamport) need FIFO channels. Colours (Lai and Yang) tag each message with its sender's latest snapshot, and do
-//! not.
+//! Markers (Chandy and Lamport) need FIFO channels. Colours (Lai and Yang) tag each message with its sender's
+//! latest snapshot, and do not.
 use synod_model_check::{Budget, Moment, Opening, Scope, Search, Seen, Watch};
 use synod_protocol::{Algorithm as _, NodeId, Violation};
 use synod_snapshot::{Channels, Config, Marks, Pay, Request};
@@ -80,7 +81,8 @@ impl Explored for Snapshot {
 const COMPLETE: &str = "a snapshot is complete";
 const IN_FLIGHT: &str = "a snapshot has a message in flight";
 
-/// The invariant monitor. It is part of each explored state, because it remembers the messages that a snapshot may find in flight.
+/// The invariant monitor. It is part of each explored state, because it remembers the messages that a
+/// snapshot may find in flight.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Memory(synod_snapshot::Watch<Example>);
 

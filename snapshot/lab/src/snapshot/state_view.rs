@@ -1,7 +1,8 @@
 //! A process in the timeline: its band, and the rows of what it has recorded.
 //!
-//! The band is the coloured strip along a process's lane; `Rank::Tries` selects its hatched style. A part is the state and the incoming
-//! channels that one process records. The collector, which is the first member, assembles the parts into a cut (a global snapshot).
+//! The band is the coloured strip along a process's lane; `Rank::Tries` selects its hatched style. A part is
+//! the state and the incoming channels that one process records. The collector, which is the first member,
+//! assembles the parts into a cut (a global snapshot).
 use synod_protocol::NodeId;
 use synod_snapshot::View;
 
@@ -14,8 +15,8 @@ pub(super) fn role(_: NodeId, view: &View<Example>) -> Role {
     Role::new(view.application.to_string(), rank).of(format_args!("colour {}", view.recorded))
 }
 
-/// Returns rows for the current state, each snapshot that is being recorded, and the collector's last complete one. `…` marks a channel
-/// that is still open.
+/// Returns rows for the current state, each snapshot that is being recorded, and the collector's last
+/// complete one. `…` marks a channel that is still open.
 pub(super) fn rows(node: &SnapshotNode) -> Vec<Row> {
     let recorder = node.recorder();
     let mut rows = vec![Row::list("has", [node.state()])];

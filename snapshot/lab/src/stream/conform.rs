@@ -2,10 +2,10 @@
 //!
 //! An action includes its record and all that it sends and answers, except the acknowledgements of its link.
 //!
-//! Log entries flow as items from the source through mappers to a join, which pairs left and right entries by key, and on to a sink,
-//! which counts the pairs. An epoch is the number of a checkpoint, and a copy is the state that one operator saves for it. An attempt is
-//! one run of the pipeline, from a checkpoint (its `base`) to the next crash. The constant `Turn` gives each mapper's position in the
-//! source's round robin.
+//! Log entries flow as items from the source through mappers to a join, which pairs left and right entries by
+//! key, and on to a sink, which counts the pairs. An epoch is the number of a checkpoint, and a copy is the
+//! state that one operator saves for it. An attempt is one run of the pipeline, from a checkpoint (its
+//! `base`) to the next crash. The constant `Turn` gives each mapper's position in the source's round robin.
 use serde_json::{Map, Value as Json, json};
 use synod_protocol::{Answer, Effect, Event, Input, NodeId, link::Packet};
 use synod_snapshot::stream::{
@@ -16,7 +16,8 @@ use synod_snapshot::stream::{
 use super::{Stream, StreamNode};
 use crate::conform::{Conforms, Done, are_all_nodes};
 
-/// The action for effects that belong to no spec action: packets that the link sends later or again, and answers that change nothing.
+/// The action for effects that belong to no spec action: packets that the link sends later or again, and
+/// answers that change nothing.
 const TELL: &str = "Tell";
 
 impl Conforms for Stream {

@@ -1,5 +1,6 @@
-//! A stream with checkpoints by barriers, aligned or unaligned as `node.barriers` says. The algorithm is `synod_snapshot::stream`. This
-//! module connects it to the harnesses. n1 is the source, the last two nodes are the join and the sink, and the others are mappers.
+//! A stream with checkpoints by barriers, aligned or unaligned as `node.barriers` says. The algorithm is
+//! `synod_snapshot::stream`. This module connects it to the harnesses. n1 is the source, the last two nodes
+//! are the join and the sink, and the others are mappers.
 //!
 //! | file | contents |
 //! |---|---|
@@ -11,9 +12,9 @@
 //! | `scopes.rs` | the model checker's scopes |
 //! | `conform.rs` | steps as actions of the spec `tla/snapshot/Stream.tla` |
 //!
-//! Log entries flow as items from the source through mappers to a join, which pairs left and right entries by key, and on to a sink,
-//! which counts the pairs. A copy is the state that one operator saves for a checkpoint. `skew` is the time that the one slow mapper
-//! takes for an entry.
+//! Log entries flow as items from the source through mappers to a join, which pairs left and right entries by
+//! key, and on to a sink, which counts the pairs. A copy is the state that one operator saves for a
+//! checkpoint. `skew` is the time that the one slow mapper takes for an entry.
 use std::time::Duration;
 
 use synod_protocol::{
@@ -67,8 +68,8 @@ impl Algorithm for Stream {
 }
 
 impl Simulated for Stream {
-    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a node's rows in the timeline,
-    // and `narrator` Jaeger traces.
+    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a
+    // node's rows in the timeline, and `narrator` Jaeger traces.
     crate::forward! {
         properties: Watch::PROPERTIES,
         sometimes: coverage::StreamCoverage,
@@ -101,7 +102,8 @@ impl Simulated for Stream {
         Box::new((Watch::default(), none_is_complete))
     }
 
-    /// In the end, clients can read the counts of the whole log. The invariants say that they are the right ones.
+    /// In the end, clients can read the counts of the whole log. The invariants say that they are the right
+    /// ones.
     fn unsettled(node: &StreamNode) -> Option<String> {
         let counted = &node.disk().complete;
         let all = node.disk().log.len();
@@ -118,8 +120,8 @@ impl Simulated for Stream {
         Tolerance { needed: Some(nodes), ..Tolerance::default() }
     }
 
-    /// Faults prefer operators in the middle of a checkpoint. An operator with more than one copy does not know yet whether the later
-    /// checkpoint is complete.
+    /// Faults prefer operators in the middle of a checkpoint. An operator with more than one copy does not
+    /// know yet whether the later checkpoint is complete.
     fn is_favourite(node: &StreamNode) -> bool {
         node.disk().copies.len() > 1
     }

@@ -1,12 +1,13 @@
-//! The model checker's scopes for a stream. Each acknowledgement in flight doubles the states, so a scope begins in the middle of a
-//! checkpoint.
+//! The model checker's scopes for a stream. Each acknowledgement in flight doubles the states, so a scope
+//! begins in the middle of a checkpoint.
 //!
-//! A scope is a small cluster whose executions are all explored, within a `Budget` of faults, timers and requests. Its `opening` is a
-//! fixed sequence of steps before the search. `scripts` lists each client's requests, and `Opening::Call(i, node)` sends the next one of
-//! script `i`. `ALWAYS` names the invariants, and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
+//! A scope is a small cluster whose executions are all explored, within a `Budget` of faults, timers and
+//! requests. Its `opening` is a fixed sequence of steps before the search. `scripts` lists each client's
+//! requests, and `Opening::Call(i, node)` sends the next one of script `i`. `ALWAYS` names the invariants,
+//! and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
 //!
-//! n1 is the source, n2 and n3 are mappers, n4 is the join, and n5 the sink. `Copied` tells the source that an operator has saved its
-//! state.
+//! n1 is the source, n2 and n3 are mappers, n4 is the join, and n5 the sink. `Copied` tells the source that
+//! an operator has saved its state.
 use std::time::Duration;
 
 use synod_model_check::{Budget, Moment, Opening, Scope, Search, Seen, Watch};
@@ -39,7 +40,8 @@ impl Explored for Stream {
     }
 }
 
-/// The source has sent a left entry, a barrier and a right entry, and the mappers have passed them on. Nothing has reached the join.
+/// The source has sent a left entry, a barrier and a right entry, and the mappers have passed them on.
+/// Nothing has reached the join.
 fn race(name: &'static str, about: &'static str, barriers: Barriers, budget: Budget) -> Scope<StreamNode> {
     let source = NodeId(1);
     let append = |side| vec![Request::Append(Entry { side, value: 0 })];

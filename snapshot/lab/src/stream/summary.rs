@@ -1,4 +1,5 @@
-//! The summary of a stream: its checkpoints and recoveries, how long inputs were blocked, and how much was stored.
+//! The summary of a stream: its checkpoints and recoveries, how long inputs were blocked, and how much was
+//! stored.
 use std::time::Duration;
 
 use serde_json::{Map, Value, json};
@@ -8,7 +9,8 @@ use synod_snapshot::stream::StreamEvent;
 use super::{StreamNode, display};
 use crate::summary::{Line, Summary};
 
-/// Reports the first checkpoint step by step and the later ones in a line each, and adds up what the complete ones cost.
+/// Reports the first checkpoint step by step and the later ones in a line each, and adds up what the complete
+/// ones cost.
 #[derive(Debug, Default)]
 pub(super) struct StreamSummary {
     /// When the checkpoint in progress began.
@@ -24,8 +26,8 @@ pub(super) struct StreamSummary {
 }
 
 impl StreamSummary {
-    /// Returns the means over complete checkpoints: their duration and the time that the join blocked an input, in ms, and the items
-    /// stored.
+    /// Returns the means over complete checkpoints: their duration and the time that the join blocked an
+    /// input, in ms, and the items stored.
     fn means(&self) -> [f64; 3] {
         let sums = [self.took.as_secs_f64() * 1e3, self.blocked.as_secs_f64() * 1e3, self.stored as f64];
         sums.map(|sum| (sum * 10.0 / self.complete.max(1) as f64).round() / 10.0)

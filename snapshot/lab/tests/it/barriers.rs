@@ -1,15 +1,17 @@
-//! The figures of `snapshot/README.md` keep their shape: a slow mapper makes aligned barriers block, and unaligned ones store.
+//! The figures of `snapshot/README.md` keep their shape: a slow mapper makes aligned barriers block, and
+//! unaligned ones store.
 //!
-//! The skew is the time that the slow mapper takes for an entry. An aligned checkpoint barrier blocks an input until the others have
-//! theirs. An unaligned one overtakes queued entries, which the checkpoint must store. `SummaryCollector` collects the run's summary, which
-//! has the means.
+//! The skew is the time that the slow mapper takes for an entry. An aligned checkpoint barrier blocks an
+//! input until the others have theirs. An unaligned one overtakes queued entries, which the checkpoint must
+//! store. `SummaryCollector` collects the run's summary, which has the means.
 use std::{cell::RefCell, time::Duration};
 
 use synod_lab_checks::config;
 use synod_lab_core::{Algorithm, RunDefaults, Simulated, simulation, summary::SummaryCollector};
 use synod_snapshot_lab::stream::Stream;
 
-/// Returns the means of a checkpoint when each mapper gets about 50 entries a second: how long it takes and blocks, and what it stores.
+/// Returns the means of a checkpoint when each mapper gets about 50 entries a second: how long it takes and
+/// blocks, and what it stores.
 fn cost(barriers: &str, skew_ms: u64) -> [f64; 3] {
     let size = RunDefaults {
         clients: 8,

@@ -1,4 +1,5 @@
-//! A list of entries in a log and a snapshot. Both files hold records: a mark, the entry's index, its length, a checksum, and its bytes.
+//! A list of entries in a log and a snapshot. Both files hold records: a mark, the entry's index, its length,
+//! a checksum, and its bytes.
 use synod_storage_crash::{Durability, Error, File, Folder, Rng, SimFolder, Subject};
 
 pub(crate) const BUGS: &str = "log-not-synced creation-not-synced rename-before-sync rename-not-synced no-checksum \
@@ -50,7 +51,8 @@ impl Subject for Log<'_> {
         let bytes = log.read(0..usize::MAX)?.into_owned();
         let whole = self.replay(&bytes, &mut entries)?;
         let end = if self.0 == "append-after-torn-tail" { bytes.len() } else { whole };
-        // A failed sync may have left these records only in the cache, and only a new write makes them dirty again.
+        // A failed sync may have left these records only in the cache, and only a new write makes them dirty
+        // again.
         self.unless("cache-trusted", || log.write(0, &bytes[..end]))?;
         self.unless("stale-tail", || log.cut(end))?;
         log.sync()?;

@@ -1,4 +1,5 @@
-//! Tests a store with a planted bug on one seed, without shrinking. `bench/detection/stores.toml` describes the bugs.
+//! Tests a store with a planted bug on one seed, without shrinking. `bench/detection/stores.toml` describes
+//! the bugs.
 //!
 //! `cargo run --release -p synod-storage-crash --example planted log rename-before-sync 0`
 use std::{env, process::ExitCode};

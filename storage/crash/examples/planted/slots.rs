@@ -1,7 +1,8 @@
-//! A value and its label in two alternating slots of a file. A slot has a sector for its header, one for the label, and then the value.
+//! A value and its label in two alternating slots of a file. A slot has a sector for its header, one for the
+//! label, and then the value.
 //!
-//! A commit takes one sync, so recovery must check all of a slot against its header. Value and label repeat one number, and the header has
-//! that number in the place of a checksum.
+//! A commit takes one sync, so recovery must check all of a slot against its header. Value and label repeat
+//! one number, and the header has that number in the place of a checksum.
 use synod_storage_crash::{Durability, Error, File, Folder, Rng, SimFolder, Subject};
 
 pub(crate) const BUGS: &str = "overwrite-in-place unchecked-label only-ends-checked";

@@ -1,4 +1,5 @@
-//! The tester drives the log of Synod's nodes, which was written without it. The model is the list of the records' lengths.
+//! The tester drives the log of Synod's nodes, which was written without it. The model is the list of the
+//! records' lengths.
 use std::sync::Arc;
 
 use synod_runtime_log::{Log, Owner, Replay, frame};
@@ -28,7 +29,8 @@ impl Replay for Lengths {
 }
 
 impl Subject for NodeLog {
-    /// A log must be dropped after an error, so an operation takes it out and puts it back only if it succeeds.
+    /// A log must be dropped after an error, so an operation takes it out and puts it back only if it
+    /// succeeds.
     type Store = Option<(Log, Vec<usize>)>;
     type Op = Op;
     type Model = Vec<usize>;

@@ -2,8 +2,9 @@
 use insta::assert_snapshot;
 use synod_storage_crash::{CrashTest, Durability, Error, Fault, Folder, Rng, SimFolder, Subject, Tester};
 
-/// A store that keeps a list of nonzero bytes in one sector of one file. The string selects a variant, usually a bug. A variant such as
-/// `__##` also writes pages of two sectors without a sync, and cannot recover if exactly the sectors marked `#` survive.
+/// A store that keeps a list of nonzero bytes in one sector of one file. The string selects a variant,
+/// usually a bug. A variant such as `__##` also writes pages of two sectors without a sync, and cannot
+/// recover if exactly the sectors marked `#` survive.
 struct List<const SYNCS: bool>(&'static str);
 
 fn list(variant: &'static str) -> List<true> {

@@ -1,4 +1,5 @@
-//! A counterexample says only what is true about lost records, nodes that are cut off, and the values of writes.
+//! A counterexample says only what is true about lost records, nodes that are cut off, and the values of
+//! writes.
 use insta::assert_snapshot;
 use serde_json::json;
 use synod::{

@@ -1,4 +1,5 @@
-//! A spec that covers only a part of the state accepts right runs and rejects wrong ones, whichever other records a crash loses.
+//! A spec that covers only a part of the state accepts right runs and rejects wrong ones, whichever other
+//! records a crash loses.
 use std::{cell::RefCell, path::Path};
 
 use insta::assert_snapshot;

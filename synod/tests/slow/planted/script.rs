@@ -27,7 +27,8 @@ pub(crate) fn prove<A: Simulated>(
     violation(with_bug).expect("the script shows the bug")
 }
 
-/// A cluster in which only scripted things happen. An action that is not enabled is skipped, so one script serves both variants.
+/// A cluster in which only scripted things happen. An action that is not enabled is skipped, so one script
+/// serves both variants.
 pub(crate) struct Script<A: Simulated> {
     world: UntimedCluster<A::Node, Box<dyn Invariants<A::Node>>>,
     nodes: u32,
@@ -54,14 +55,15 @@ impl<A: Simulated> Script<A> {
         self.deliver_older(from, to, kind, 0, false);
     }
 
-    /// Delivers the message that has `older` newer ones of its kind on its link. With `again`, a duplicate stays in flight.
+    /// Delivers the message that has `older` newer ones of its kind on its link. With `again`, a duplicate
+    /// stays in flight.
     pub(crate) fn deliver_older(&mut self, from: u32, to: u32, kind: &'static str, older: u32, again: bool) {
         let address = Address::new(Place::Node(NodeId(from)), Place::Node(NodeId(to)), kind);
         self.world.act(&Action::Deliver(Address { older, again, ..address }));
     }
 
-    /// Delays everything that is in flight, so that [`Script::settle`] leaves it alone. On links like TCP, a later message still
-    /// delivers those before it.
+    /// Delays everything that is in flight, so that [`Script::settle`] leaves it alone. On links like TCP, a
+    /// later message still delivers those before it.
     pub(crate) fn delay_all(&mut self) {
         self.seen = self.world.in_flight().last().map_or(self.seen, |(number, _)| number + 1);
     }

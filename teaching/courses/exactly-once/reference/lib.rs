@@ -1,5 +1,5 @@
-//! A remote call that takes effect once. n1 is the server, and sells numbered tickets. All other nodes are stubs: they carry the calls of
-//! clients to the server.
+//! A remote call that takes effect once. n1 is the server, and sells numbered tickets. All other nodes are
+//! stubs: they carry the calls of clients to the server.
 #![no_std]
 extern crate alloc;
 

@@ -1,4 +1,5 @@
-//! A checker of linearizability in its plainest form, for registers that can be read, written, and compared and set.
+//! A checker of linearizability in its plainest form, for registers that can be read, written, and compared
+//! and set.
 #![no_std]
 extern crate alloc;
 
@@ -39,7 +40,8 @@ pub struct Call {
     pub returned: Option<(u64, Output)>,
 }
 
-/// A register that does one thing at a time. It counts its steps, so that a limit does not depend on the speed of a machine.
+/// A register that does one thing at a time. It counts its steps, so that a limit does not depend on the
+/// speed of a machine.
 #[derive(Debug)]
 pub struct Model {
     steps: u64,
@@ -53,7 +55,8 @@ impl Model {
         Model { steps: 0 }
     }
 
-    /// Returns the value of the register after `call`, if it held `value` before. `None`: the call would then have returned something else.
+    /// Returns the value of the register after `call`, if it held `value` before. `None`: the call would then
+    /// have returned something else.
     ///
     /// # Panics
     /// The steps are used up.
@@ -104,7 +107,8 @@ pub fn linearize(history: &[Call], model: &mut Model) -> Option<Vec<usize>> {
             let (mut order, mut placed) = (order.clone(), placed.clone());
             order.push(next);
             placed[next] = true;
-            // The rest of the search depends on which calls are placed and on the value, and not on the order that led there.
+            // The rest of the search depends on which calls are placed and on the value, and not on the order
+            // that led there.
             if tried.insert((placed.clone(), after)) {
                 stack.push((order, placed, after));
             }

@@ -1,4 +1,5 @@
-//! A roll call. A client asks a server whether everybody is there. That server pings all the others, and answers when each has sent a pong.
+//! A roll call. A client asks a server whether everybody is there. That server pings all the others, and
+//! answers when each has sent a pong.
 #![no_std]
 extern crate alloc;
 

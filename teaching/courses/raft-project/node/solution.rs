@@ -1,4 +1,5 @@
-//! Our solution of all five milestones. Section numbers refer to the extended Raft paper (Ongaro and Ousterhout 2014).
+//! Our solution of all five milestones. Section numbers refer to the extended Raft paper (Ongaro and
+//! Ousterhout 2014).
 use synod::prelude::*;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -91,7 +92,8 @@ impl Durable for Persistent {
                 self.entries.extend_from_slice(entries);
             }
             Record::Compact(snapshot) => {
-                // The server may have acknowledged the entries after a matching one, so it must keep them (§7).
+                // The server may have acknowledged the entries after a matching one, so it must keep them
+                // (§7).
                 let matches = self.term_at(snapshot.index) == Some(snapshot.term);
                 self.entries = if matches { self.after(snapshot.index).to_vec() } else { Vec::new() };
                 self.snapshot = snapshot.clone();
@@ -105,7 +107,8 @@ impl Persistent {
         self.snapshot.index + self.entries.len()
     }
 
-    /// Returns the term and the index of the last entry. The more up-to-date log has the greater pair (§5.4.1).
+    /// Returns the term and the index of the last entry. The more up-to-date log has the greater pair
+    /// (§5.4.1).
     fn end(&self) -> (Term, Index) {
         (self.entries.last().map_or(self.snapshot.term, |entry| entry.term), self.last_index())
     }
@@ -312,7 +315,8 @@ impl Server {
         if self.disk.term_at(prev) != Some(prev_term) {
             return Rpc::Mismatch { term, prev, commit: self.commit_index };
         }
-        // Only a conflict truncates, because a late message must not remove entries that were acknowledged since.
+        // Only a conflict truncates, because a late message must not remove entries that were acknowledged
+        // since.
         let is_held = |(entry, index): &(&Entry, Index)| self.disk.term_at(*index) == Some(entry.term);
         let held = entries.iter().zip(prev + 1..).take_while(is_held).count();
         if held < entries.len() {
@@ -420,7 +424,8 @@ impl Node for Server {
 
     fn on_request(&mut self, caller: Caller, command: &Command, out: &mut Effects<Self>) {
         match self.role {
-            // Reads go through the log too, because this server may have been deposed without knowing it (§8).
+            // Reads go through the log too, because this server may have been deposed without knowing it
+            // (§8).
             Role::Leader(_) => self.propose(Some((caller, command.clone())), out),
             _ => out.redirect(caller, self.leader()),
         }

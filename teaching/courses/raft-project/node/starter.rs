@@ -7,7 +7,8 @@ use synod::prelude::*;
 pub struct Server {
     id: NodeId,
     config: Config,
-    /// Only this field survives a crash. Read it like a `Persistent`, and change it with `self.disk.write(record, out)`.
+    /// Only this field survives a crash. Read it like a `Persistent`, and change it with
+    /// `self.disk.write(record, out)`.
     disk: Stable<Persistent>,
     role: RoleName,
     store: Store,

@@ -36,12 +36,15 @@ pub type Index = usize;
 pub struct Config {
     /// All servers, including this one. There are 3 to 7.
     pub members: Vec<NodeId>,
-    /// Draw each timeout between this time and twice this time. The tests have 150 ms, and a heartbeat interval of 50 ms.
+    /// Draw each timeout between this time and twice this time. The tests have 150 ms, and a heartbeat
+    /// interval of 50 ms.
     pub election_timeout: Duration,
     pub heartbeat_interval: Duration,
-    /// One message should carry at most this many entries. It may be 1, because some bugs show only with short messages.
+    /// One message should carry at most this many entries. It may be 1, because some bugs show only with
+    /// short messages.
     pub max_entries: usize,
-    /// Take a snapshot when the log holds this many applied entries, which may be 1. It is `None` before the milestone `snapshots`.
+    /// Take a snapshot when the log holds this many applied entries, which may be 1. It is `None` before the
+    /// milestone `snapshots`.
     pub snapshot_after: Option<usize>,
 }
 
@@ -50,19 +53,21 @@ pub struct Config {
 pub struct View {
     pub role: RoleName,
     pub current_term: Term,
-    /// The index and the term of the last entry. If the snapshot covers the whole log, they are those of the snapshot's last entry.
+    /// The index and the term of the last entry. If the snapshot covers the whole log, they are those of the
+    /// snapshot's last entry.
     pub last_log_index: Index,
     pub last_log_term: Term,
     /// The server knows that the entries up to here are committed.
     pub commit_index: Index,
     /// The store has the effects of exactly the entries up to here.
     pub last_applied: Index,
-    /// The entries up to here were discarded, because a snapshot covers them. If a server keeps some of the covered entries, this
-    /// may be the index before the first of those, or the snapshot's own.
+    /// The entries up to here were discarded, because a snapshot covers them. If a server keeps some of the
+    /// covered entries, this may be the index before the first of those, or the snapshot's own.
     pub snapshot_index: Index,
     /// The candidate that got this server's vote in `current_term`.
     pub voted_for: Option<NodeId>,
-    /// The leader of `current_term`, if the server knows it. Only the status and the traces of a real cluster read this.
+    /// The leader of `current_term`, if the server knows it. Only the status and the traces of a real cluster
+    /// read this.
     pub leader: Option<NodeId>,
 }
 
@@ -78,8 +83,8 @@ pub enum RoleName {
 
 /// A Raft server that replicates the store. Its messages, timers, records and events are its own.
 pub trait Raft: Node<Config = Config, Request = Command, Response = Output, View = View> {
-    /// Returns the term of an entry. The judge asks only about indexes from 1 on, and from `snapshot_index` to `last_log_index`, both
-    /// included.
+    /// Returns the term of an entry. The judge asks only about indexes from 1 on, and from `snapshot_index`
+    /// to `last_log_index`, both included.
     fn term_at(&self, index: Index) -> Term;
 
     /// Returns the store, after the entries up to `last_applied`.

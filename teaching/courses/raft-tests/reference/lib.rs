@@ -8,7 +8,8 @@ use synod_kv::{Command, Store, Value};
 use synod_protocol::{Message, NodeId, by_hand};
 use synod_raft::{Config, Index, RaftMessage, Server, Settings, Timer};
 
-/// Servers that do nothing unless the test says so. No invariant watches them: the test has to see what is wrong.
+/// Servers that do nothing unless the test says so. No invariant watches them: the test has to see what is
+/// wrong.
 pub type Cluster = by_hand::Cluster<Server<Store>, ()>;
 
 /// Returns `count` servers, from n1 on, whose messages carry at most one entry.
@@ -17,10 +18,11 @@ pub fn servers(count: u32) -> Cluster {
     Cluster::with(Settings::from(config), count, |_| Ok(()))
 }
 
-/// A server stands for election, and only these voters hear of it. All earlier messages are lost. If it wins, it appends a no-op, and
-/// its first AppendEntries are on their way.
+/// A server stands for election, and only these voters hear of it. All earlier messages are lost. If it wins,
+/// it appends a no-op, and its first AppendEntries are on their way.
 ///
-/// A leader that stands again is restarted first. A candidate that has missed a term learns that, and stands once more.
+/// A leader that stands again is restarted first. A candidate that has missed a term learns that, and stands
+/// once more.
 pub fn campaign(cluster: &mut Cluster, candidate: u32, voters: &[u32]) {
     for _ in 0..2 {
         cluster.network.clear();

@@ -1,8 +1,10 @@
 //! The parts of `open-broadcast`.
 //!
-//! Each part is one graded check of the student's program. `trial.test(workload, nodes, seconds, requests per second, seed offset)` sets
-//! up a run, and `trial.play` executes a plan of requests and faults, checks the history, and then applies the closure's further check.
-//! `with_faults(.., n)` ends the faults n seconds before the requests. `traffic` limits the messages and the bytes per operation.
+//! Each part is one graded check of the student's program.
+//! `trial.test(workload, nodes, seconds, requests per second, seed offset)` sets up a run, and `trial.play`
+//! executes a plan of requests and faults, checks the history, and then applies the closure's further check.
+//! `with_faults(.., n)` ends the faults n seconds before the requests. `traffic` limits the messages and the
+//! bytes per operation.
 use std::{ops::Range, time::Duration};
 
 use serde_json::json;
@@ -36,7 +38,8 @@ fn run_with_faults(trial: &Trial, nemeses: &[Nemesis], seeds: u64) -> Result {
     })
 }
 
-/// Fails unless each chosen call succeeds within 100 ms. A node that held its replies back could hide how slowly values spread.
+/// Fails unless each chosen call succeeds within 100 ms. A node that held its replies back could hide how
+/// slowly values spread.
 fn answers(result: &CheckedRun, is_chosen: &dyn Fn(&Call) -> bool) -> Result {
     let is_prompt =
         |call: &Call| call.outcome == Outcome::Ok && call.ended - call.began <= Duration::from_millis(100);
@@ -46,7 +49,8 @@ fn answers(result: &CheckedRun, is_chosen: &dyn Fn(&Call) -> bool) -> Result {
     }
 }
 
-/// Plays a script without a seed: the nodes get a value each in turn at these times, and the faults last for these times, all in ms.
+/// Plays a script without a seed: the nodes get a value each in turn at these times, and the faults last for
+/// these times, all in ms.
 fn scripted(trial: &Trial, values: impl Iterator<Item = u64>, faults: &[(Fault, Range<u64>)]) -> Result {
     let value = |(nth, ms): (usize, u64)| Planned {
         at: 1000 * ms,
@@ -82,7 +86,8 @@ fn crashes(trial: &Trial) -> Result {
     let down = |nodes| (Fault::Kill(nodes), 1001..1500);
     // Each node crashes a millisecond after it has acknowledged a value that no other node has.
     scripted(trial, [1000; 5].into_iter(), &[all_apart(0..1500), vec![down(all.clone())]].concat())?;
-    // The crash finds values at every stage of their way, so some are confirmed to a peer and have not been passed on yet.
+    // The crash finds values at every stage of their way, so some are confirmed to a peer and have not been
+    // passed on yet.
     for nodes in [vec![0], vec![4], all] {
         scripted(trial, (500..=1000).step_by(10), &[down(nodes)])?;
     }

@@ -1,11 +1,12 @@
-//! The moves of a scripted fault schedule, for a store with an elected leader whose messages the judge does not know.
+//! The moves of a scripted fault schedule, for a store with an elected leader whose messages the judge does
+//! not know.
 //!
-//! No timer fires and no message arrives unless a move says so. A move only delays timers, delays, loses or duplicates messages, restarts
-//! nodes and makes requests, and only the clients' history decides the verdict. A wrong guess about the program can therefore hide a bug,
-//! but it cannot make a correct program show one.
+//! No timer fires and no message arrives unless a move says so. A move only delays timers, delays, loses or
+//! duplicates messages, restarts nodes and makes requests, and only the clients' history decides the verdict.
+//! A wrong guess about the program can therefore hide a bug, but it cannot make a correct program show one.
 //!
-//! A `Held` is a message that the simulated network holds until a move delivers or loses it. A *point* is the moment before a move, at
-//! which an attack may add a fault. This file has the moves for time and messages.
+//! A `Held` is a message that the simulated network holds until a move delivers or loses it. A *point* is the
+//! moment before a move, at which an attack may add a fault. This file has the moves for time and messages.
 mod profile;
 mod elections;
 mod leases;
@@ -31,7 +32,8 @@ const HOP: Duration = Duration::from_millis(6);
 /// A client waits this long.
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(1);
 
-/// The result of a move that waits for an outcome. The error says which outcome did not come, and what happened instead.
+/// The result of a move that waits for an outcome. The error says which outcome did not come, and what
+/// happened instead.
 pub(crate) type Reached<T = ()> = Result<T, String>;
 
 pub(crate) struct Cluster<'a, 'b> {
@@ -70,7 +72,8 @@ struct Node {
     has_stood: bool,
     /// Whether the node has won an election, and has neither restarted nor stood again since.
     may_lead: bool,
-    /// The time of its start or of its latest message, unless it has been given the time to forget its leader since.
+    /// The time of its start or of its latest message, unless it has been given the time to forget its leader
+    /// since.
     heard_at: Option<Duration>,
     /// Whether the node has got or sent a message since the latest point.
     has_acted: bool,
@@ -92,7 +95,8 @@ impl<'a, 'b> Cluster<'a, 'b> {
         size: usize,
         attack: Option<Attack>,
     ) -> Self {
-        // A run without any note would count as free of faults, and then a second reply to a request would be an error.
+        // A run without any note would count as free of faults, and then a second reply to a request would be
+        // an error.
         run.note(format!(
             "{size} nodes start. A message is lost and a timer is late, unless a line below needs it"
         ));
@@ -128,7 +132,8 @@ impl<'a, 'b> Cluster<'a, 'b> {
         self.run.note(what.into());
     }
 
-    /// Advances virtual time, and collects the messages that become due. Only the timers of the `awake` nodes fire.
+    /// Advances virtual time, and collects the messages that become due. Only the timers of the `awake` nodes
+    /// fire.
     pub(crate) fn pass(&mut self, time: Duration, awake: &[usize]) {
         for held in self.run.pass(time, awake) {
             self.seen.push((self.run.now(), held.from, held.body.clone()));
@@ -209,15 +214,16 @@ impl<'a, 'b> Cluster<'a, 'b> {
                 }
                 self.hand_over(held);
             }
-            // The node's timers run only after a hop without messages, because an overdue timer can make a leader resign. Nodes that are
-            // never quiet get them after a few round trips.
+            // The node's timers run only after a hop without messages, because an overdue timer can make a
+            // leader resign. Nodes that are never quiet get them after a few round trips.
             let is_awake = was_quiet || self.run.now() + time > until + 10 * HOP;
             self.pass(HOP, &[node][..usize::from(is_awake)]);
             was_quiet = self.due.is_empty();
         }
     }
 
-    /// Lets a leader and its peers talk for a few heartbeats, and for a round trip more for each entry of a backlog.
+    /// Lets a leader and its peers talk for a few heartbeats, and for a round trip more for each entry of a
+    /// backlog.
     pub(crate) fn connect(&mut self, node: usize, peers: &[usize], backlog: u32) {
         self.point();
         let but = self.withheld.map(|value| format!(", except for those with the value {value}"));

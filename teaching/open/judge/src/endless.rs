@@ -1,7 +1,8 @@
 //! Stops a run whose messages multiply, and shows the exchange that does not end.
 //!
-//! Many messages alone prove nothing, because a right node may be chatty. A busy run is therefore stopped, and its latest messages are
-//! followed up while the clock stands still and no client calls. If their consequences die out, the run is played again.
+//! Many messages alone prove nothing, because a right node may be chatty. A busy run is therefore stopped,
+//! and its latest messages are followed up while the clock stands still and no client calls. If their
+//! consequences die out, the run is played again.
 use std::{
     cell::RefCell,
     collections::{BTreeMap, VecDeque},
@@ -27,7 +28,8 @@ use crate::{
 const BUSY: usize = 5_000;
 /// A run with more messages in one second fails in any case, because it would take minutes.
 const MAX_PER_SECOND: usize = 50_000;
-/// An exchange counts as endless if one message causes this many. Repairing the longest log entry by entry takes less than half.
+/// An exchange counts as endless if one message causes this many. Repairing the longest log entry by entry
+/// takes less than half.
 const ENDLESS: usize = 5_000;
 /// This many of the latest messages are followed up, and this many messages of each step.
 const FOLLOWED: usize = 32;
@@ -97,7 +99,8 @@ impl Watch {
         format!("Do timers pile up? These are some of the last messages:\n{}", diagram(&arrows))
     }
 
-    /// Delivers a message and its consequences, the latest first. Returns the start of the longest chain, unless they come to an end.
+    /// Delivers a message and its consequences, the latest first. Returns the start of the longest chain,
+    /// unless they come to an end.
     fn follow(&self, line: &str) -> Option<Vec<Arrow>> {
         let mut open = vec![(0, self.arrow(line)?, line.to_owned())];
         let mut chain = Vec::new();

@@ -1,7 +1,9 @@
-//! Tells the grader that the machine has killed a node. The feedback cannot do that, because it quotes what the nodes print.
+//! Tells the grader that the machine has killed a node. The feedback cannot do that, because it quotes what
+//! the nodes print.
 use synod_lab_maelstrom::{CheckedRun, programs::Stopped};
 
-/// Prints the line `killed` to stderr if SIGKILL has ended a node. A crash that the judge injects does not break its run.
+/// Prints the line `killed` to stderr if SIGKILL has ended a node. A crash that the judge injects does not
+/// break its run.
 pub(crate) fn report(result: &CheckedRun) {
     if result.run.broken.as_ref().is_some_and(|broken| was_killed(&broken.why)) {
         eprintln!("killed");

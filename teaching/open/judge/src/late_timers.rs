@@ -1,9 +1,10 @@
 //! A stepped program whose timers fire only when a schedule wakes it, while its clock stays right.
 //!
-//! The usual driver fires all overdue timers before it delivers a message. A voter would then stand for election itself.
+//! The usual driver fires all overdue timers before it delivers a message. A voter would then stand for
+//! election itself.
 //!
-//! A *stepped* program is a student's node in a child process, which handles one JSON line at a time in virtual time. `step` delivers a
-//! line, or fires the earliest timer if there is none.
+//! A *stepped* program is a student's node in a child process, which handles one JSON line at a time in
+//! virtual time. `step` delivers a line, or fires the earliest timer if there is none.
 use std::{
     cell::{Cell, RefCell},
     rc::Rc,
@@ -25,12 +26,13 @@ pub(crate) struct Timers {
     postponed: RefCell<(String, Duration)>,
     /// Each line that a timer has caused, with the timer's name.
     sent: RefCell<Vec<(String, String)>>,
-    /// Whether every delay is random. Otherwise a timer that a message sets gets its shortest delay, so that a schedule can end while its
-    /// clients still wait.
+    /// Whether every delay is random. Otherwise a timer that a message sets gets its shortest delay, so that
+    /// a schedule can end while its clients still wait.
     pub(crate) are_all_random: Cell<bool>,
 }
 
-/// Returns a timer's name without the number at its end, by which a program may tell one timeout from the next.
+/// Returns a timer's name without the number at its end, by which a program may tell one timeout from the
+/// next.
 fn family(name: &str) -> &str {
     name.trim_end_matches(|c: char| c.is_ascii_digit())
 }

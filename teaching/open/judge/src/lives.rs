@@ -1,7 +1,8 @@
 //! Runs many lives of a Python node in one process, one after the other.
 //!
-//! A *life* lasts from a node's start to its crash. A part with fault schedules has thousands, and starting Python takes as long as
-//! several hundred steps. `lives.py` loads the student's modules afresh for each life.
+//! A *life* lasts from a node's start to its crash. A part with fault schedules has thousands, and starting
+//! Python takes as long as several hundred steps. `lives.py` loads the student's modules afresh for each
+//! life.
 use std::{cell::RefCell, ffi::OsString, path::Path, rc::Rc};
 
 use synod_lab_maelstrom::programs::{
@@ -17,7 +18,8 @@ pub(crate) struct Pool {
 }
 
 impl Pool {
-    /// Returns a pool if the command is an interpreter with a Python file. Compiled programs start quickly enough.
+    /// Returns a pool if the command is an interpreter with a Python file. Compiled programs start quickly
+    /// enough.
     pub(crate) fn for_command(command: &[OsString]) -> Option<Pool> {
         let [python, file] = command else { return None };
         let command = vec![python.clone(), "-c".into(), include_str!("lives.py").into(), file.clone()];

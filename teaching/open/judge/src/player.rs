@@ -1,7 +1,8 @@
 //! Plays fault schedules: first as they are written, and then with each attack on each node at each point.
 //!
-//! A *point* is the moment before a move of a schedule, or its end. An attack adds one kind of fault at points. A schedule is *played* if
-//! the nodes reach each outcome that it needs, such as the election of a certain leader.
+//! A *point* is the moment before a move of a schedule, or its end. An attack adds one kind of fault at
+//! points. A schedule is *played* if the nodes reach each outcome that it needs, such as the election of a
+//! certain leader.
 use std::{path::Path, rc::Rc};
 
 use synod_lab_maelstrom::{CheckedRun, Scripted, Verdict};
@@ -61,7 +62,8 @@ struct Player<'a> {
     steps: u64,
 }
 
-/// Plays the schedules. If the lab's nodes form groups of three, `nodes` is the number of all, and only the first group is up.
+/// Plays the schedules. If the lab's nodes form groups of three, `nodes` is the number of all, and only the
+/// first group is up.
 pub(crate) fn play(trial: &Trial, schedules: &[Schedule], nodes: Option<usize>) -> Result {
     // A secret seed would only repeat the same runs.
     if trial.first_seed != 0 {
@@ -117,7 +119,8 @@ impl Player<'_> {
         Ok(())
     }
 
-    /// Tries the ways to steer an election until one works. If none does, the schedules report where they stop.
+    /// Tries the ways to steer an election until one works. If none does, the schedules report where they
+    /// stop.
     fn learn_to_replace_the_leader(&mut self) -> Result {
         for keeps_terms in [true, false] {
             for (release, pre_votes) in Release::ALL.into_iter().flat_map(|it| [(it, 0), (it, 1)]) {
@@ -130,7 +133,8 @@ impl Player<'_> {
                 }
             }
         }
-        // The judge's inability costs no points, but nodes that cannot replace their leader by themselves have earned none.
+        // The judge's inability costs no points, but nodes that cannot replace their leader by themselves
+        // have earned none.
         let moves = &mut |it: &mut Cluster<'_, '_>| it.learn().is_some() && it.recovers(&[1, 2]);
         self.check(&Setup::of(3), moves)
             .map_err(|why| format!("the nodes do not replace their leader\n{why}"))
@@ -145,7 +149,8 @@ impl Player<'_> {
         checked.map(|()| is_reached).map_err(|why| format!("the nodes fail in a change of leader\n{why}"))
     }
 
-    /// Attacks at each of the schedule's points. One run covers many, and the next one begins where a fault has ended it.
+    /// Attacks at each of the schedule's points. One run covers many, and the next one begins where a fault
+    /// has ended it.
     fn attack(&mut self, schedule: &Schedule, points: &[Vec<usize>], mut attack: Attack) -> Result {
         while let Some(first) = attack.points.clone().find(|point| attack.matters_after(&points[*point])) {
             attack.points.start = first;
@@ -207,7 +212,8 @@ impl Player<'_> {
     }
 
     fn run(&mut self, setup: &Setup, pool: Option<&Pool>, folder: Option<&Path>, moves: Moves<'_>) -> Result {
-        // The test generates no load of its own (0 seconds at the rate 0), because the moves make all requests.
+        // The test generates no load of its own (0 seconds at the rate 0), because the moves make all
+        // requests.
         let mut test = self.trial.test(Store::with(1, 0), self.nodes.unwrap_or(setup.size), 0, 0.0, 0);
         test.clients = test.nodes.len() * setup.clients_per_node;
         let timers = Rc::new(Timers::default());

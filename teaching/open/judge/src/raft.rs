@@ -1,10 +1,12 @@
 //! The parts of `open-raft`.
 //!
-//! Each part is one graded check of the student's program. `trial.test(workload, nodes, seconds, requests per second, seed offset)` sets
-//! up a run, and `trial.play` executes a plan of requests and faults, checks the history, and then applies the closure's further check.
-//! `with_faults(.., n)` ends the faults n seconds before the requests. `served` requires that 90 % of the selected calls in a range of
-//! seconds are served. `traffic` limits the messages and the bytes per operation. `Store::with(n, 0)` is a key-value workload on n keys,
-//! and the free function `play` runs scripted schedules for classic Raft bugs.
+//! Each part is one graded check of the student's program.
+//! `trial.test(workload, nodes, seconds, requests per second, seed offset)` sets up a run, and `trial.play`
+//! executes a plan of requests and faults, checks the history, and then applies the closure's further check.
+//! `with_faults(.., n)` ends the faults n seconds before the requests. `served` requires that 90 % of the
+//! selected calls in a range of seconds are served. `traffic` limits the messages and the bytes per
+//! operation. `Store::with(n, 0)` is a key-value workload on n keys, and the free function `play` runs
+//! scripted schedules for classic Raft bugs.
 use std::time::Duration;
 
 use synod_lab_maelstrom::{Fault, Nemesis, Plan};
@@ -52,7 +54,8 @@ fn a_majority_is_enough(trial: &Trial) -> Result {
     })
 }
 
-/// Takes each of three nodes out in turn. A single server is linearizable under any fault, and must not get the points for tolerating it.
+/// Takes each of three nodes out in turn. A single server is linearizable under any fault, and must not get
+/// the points for tolerating it.
 fn serves_without_each_node(trial: &Trial, fault: fn(Vec<usize>) -> Fault, state: &str) -> Result {
     let rounds = [(0, 2..8), (1, 9..15), (2, 16..22)];
     let test = trial.test(Store::with(3, 0), 3, 22, 10.0, 0);

@@ -1,4 +1,5 @@
-//! The rules that feedback quotes. Each constant has the words of a project's README, which a test of `synod-teaching` checks.
+//! The rules that feedback quotes. Each constant has the words of a project's README, which a test of
+//! `synod-teaching` checks.
 use synod_lab_maelstrom::{CheckedRun, Test};
 
 const LINEARIZABLE: &str = "The clients' history must be linearizable";
@@ -14,7 +15,8 @@ pub(crate) fn cite(rule: &str) -> String {
     format!("\nThis breaks a rule of the handout: \"{rule}\".")
 }
 
-/// Returns such a line for each of these rules that a run has broken. The grader adds what the part itself asks for.
+/// Returns such a line for each of these rules that a run has broken. The grader adds what the part itself
+/// asks for.
 pub(crate) fn broken_in(result: &CheckedRun, test: &Test) -> String {
     let verdicts = result.verdicts(test);
     let is_violated = |property: &str| {

@@ -1,15 +1,18 @@
 //! A scripted fault schedule for each classic bug of Raft. None depends on the grader's seed.
 //!
-//! A schedule leads the nodes to the point where a rule of the paper matters. It passes an error on with `?` if they do not get there, and
-//! the student is told so. It then offers them a way to break the rule, whose result it ignores, because right nodes refuse. Afterwards
-//! every node is asked for all keys.
+//! A schedule leads the nodes to the point where a rule of the paper matters. It passes an error on with `?`
+//! if they do not get there, and the student is told so. It then offers them a way to break the rule, whose
+//! result it ignores, because right nodes refuse. Afterwards every node is asked for all keys.
 //!
-//! The paper is Ongaro and Ousterhout (2014), and the nodes A to E are n0 to n4. Nothing arrives unless one of these moves delivers it:
+//! The paper is Ongaro and Ousterhout (2014), and the nodes A to E are n0 to n4. Nothing arrives unless one
+//! of these moves delivers it:
 //!
-//! * `elect(node, voters)` runs an election. Its stages are `stand` (returns the vote requests), `ask` (delivers them, and returns the
-//!   replies) and `count` (delivers those). `win` does the last two.
-//! * `propose(node, n)` submits n writes and replicates none. `commit(leader, peers)` replicates one until it is acknowledged.
-//! * `connect(leader, peers, backlog)` lets nodes talk, and `connect_without` loses the messages with a value meanwhile.
+//! * `elect(node, voters)` runs an election. Its stages are `stand` (returns the vote requests), `ask`
+//!   (delivers them, and returns the replies) and `count` (delivers those). `win` does the last two.
+//! * `propose(node, n)` submits n writes and replicates none. `commit(leader, peers)` replicates one until it
+//!   is acknowledged.
+//! * `connect(leader, peers, backlog)` lets nodes talk, and `connect_without` loses the messages with a value
+//!   meanwhile.
 //! * `relay(from, to)` delivers the pending messages of these links, and `take` removes them for later.
 //!
 //! Error 11 is Maelstrom's `temporarily-unavailable`, which promises that a request had no effect.
@@ -44,7 +47,8 @@ const C: usize = 2;
 const D: usize = 3;
 const E: usize = 4;
 
-/// This many entries are more than most programs put into one message. Some bugs show only when a log travels in pieces.
+/// This many entries are more than most programs put into one message. Some bugs show only when a log travels
+/// in pieces.
 pub(crate) const MANY: u32 = 260;
 
 const OLD_VOTE: &str = "a vote counts only in the term for which it was given";
@@ -123,7 +127,8 @@ fn begin(it: &mut Cluster<'_, '_>) -> Reached {
     it.without_points(first_term)
 }
 
-/// B has just heard from its leader when C asks for its vote. The judge learns with this how to steer an election.
+/// B has just heard from its leader when C asks for its vote. The judge learns with this how to steer an
+/// election.
 pub(crate) fn follower_votes(it: &mut Cluster<'_, '_>, at_once: bool) -> Reached {
     begin(it)?;
     it.connect(A, &[B], 0);
@@ -149,7 +154,8 @@ fn change_of_leader(it: &mut Cluster<'_, '_>) -> Reached {
     replace_leader(it, &[B]).map(drop)
 }
 
-/// A misses two elections, as the leader or as a candidate, and then takes an entry of C. B still leads the term in between.
+/// A misses two elections, as the leader or as a candidate, and then takes an entry of C. B still leads the
+/// term in between.
 fn third_leader(it: &mut Cluster<'_, '_>, stands: bool) -> Reached {
     // Other schedules have the attacks on such elections.
     it.without_points(|it| {
@@ -197,7 +203,8 @@ fn old_vote(it: &mut Cluster<'_, '_>, voters: &[usize]) -> Reached {
     Ok(())
 }
 
-/// A and C ask B in the same term. B lacks an entry, so it refuses the first append of C, and its log is no reason to refuse A.
+/// A and C ask B in the same term. B lacks an entry, so it refuses the first append of C, and its log is no
+/// reason to refuse A.
 fn second_vote(it: &mut Cluster<'_, '_>, crashes: bool) -> Reached {
     it.elect(A, &[C])?;
     it.commit(A, &[C])?;
@@ -216,7 +223,8 @@ fn second_vote(it: &mut Cluster<'_, '_>, crashes: bool) -> Reached {
     Ok(())
 }
 
-/// B has an entry of C, and must not let A replace it. Among five nodes, B learns the term from an append alone.
+/// B has an entry of C, and must not let A replace it. Among five nodes, B learns the term from an append
+/// alone.
 fn old_leader(it: &mut Cluster<'_, '_>, voters: &[usize], copies: &[usize], last: &[usize]) -> Reached {
     begin(it)?;
     it.elect(C, voters)?;
@@ -324,7 +332,8 @@ fn longer_follower(it: &mut Cluster<'_, '_>) -> Reached {
     Ok(())
 }
 
-/// B gets copies of old appends after a later write is committed, and must still have that write when it leads.
+/// B gets copies of old appends after a later write is committed, and must still have that write when it
+/// leads.
 fn late_append(it: &mut Cluster<'_, '_>) -> Reached {
     begin(it)?;
     let old = it.copies_for(B, |it| {
@@ -347,7 +356,8 @@ fn other_prefix(it: &mut Cluster<'_, '_>) -> Reached {
     it.commit(B, &[A]).map(drop)
 }
 
-/// C stands first, so that the clients of A still wait when other entries are committed in the places of theirs.
+/// C stands first, so that the clients of A still wait when other entries are committed in the places of
+/// theirs.
 fn replaced_entries(it: &mut Cluster<'_, '_>) -> Reached {
     begin(it)?;
     let requests = it.stand(C, &[B])?;
@@ -360,7 +370,8 @@ fn replaced_entries(it: &mut Cluster<'_, '_>) -> Reached {
     it.elect(A, &[B])
 }
 
-/// A replaces a long tail by a shorter one. If the rest comes back, its log ends in the old term, and it votes for B.
+/// A replaces a long tail by a shorter one. If the rest comes back, its log ends in the old term, and it
+/// votes for B.
 fn cut_tail(it: &mut Cluster<'_, '_>) -> Reached {
     begin(it)?;
     it.propose(A, 5);
@@ -372,7 +383,8 @@ fn cut_tail(it: &mut Cluster<'_, '_>) -> Reached {
     Ok(())
 }
 
-/// A hears of a commit index that covers its own uncommitted entries, before it gets the entries that replace them.
+/// A hears of a commit index that covers its own uncommitted entries, before it gets the entries that replace
+/// them.
 fn commit_index(it: &mut Cluster<'_, '_>, shared: u32) -> Reached {
     begin(it)?;
     it.propose(A, shared);
@@ -386,7 +398,8 @@ fn commit_index(it: &mut Cluster<'_, '_>, shared: u32) -> Reached {
     it.connect_without(value, C, &[A], shared / 4)
 }
 
-/// C replaces A and commits a write. A then gets reads, and old replies of its followers, which must not confirm that it leads.
+/// C replaces A and commits a write. A then gets reads, and old replies of its followers, which must not
+/// confirm that it leads.
 fn stale_leader(it: &mut Cluster<'_, '_>) -> Reached {
     begin(it)?;
     let mut old = it.copies_for(A, |it| {
@@ -409,7 +422,8 @@ fn stale_leader(it: &mut Cluster<'_, '_>) -> Reached {
     Ok(())
 }
 
-/// C replaces A and commits a write, while B still follows A. Among three nodes, the replies of one follower would be enough.
+/// C replaces A and commits a write, while B still follows A. Among three nodes, the replies of one follower
+/// would be enough.
 fn leader_of_a_minority(it: &mut Cluster<'_, '_>) -> Reached {
     first_term(it)?;
     replace_leader(it, &[D, E])?;
@@ -419,8 +433,8 @@ fn leader_of_a_minority(it: &mut Cluster<'_, '_>) -> Reached {
     Ok(())
 }
 
-/// B confirms A, in reply to a heartbeat or to the messages for a read, and is asked for its vote in the same moment. C has stood before,
-/// so its election timeout does not protect a lease of A.
+/// B confirms A, in reply to a heartbeat or to the messages for a read, and is asked for its vote in the same
+/// moment. C has stood before, so its election timeout does not protect a lease of A.
 fn vote_during_lease(it: &mut Cluster<'_, '_>, renews_by_read: bool) -> Reached {
     let requests = it.without_points(|it| {
         first_term(it)?;

@@ -1,10 +1,11 @@
 //! The parts of `open-shards`. Nine nodes form three groups, and key `k` belongs to shard `k % 12`.
 //!
-//! Each part is one graded check of the student's program. `trial.test(workload, nodes, seconds, requests per second, seed offset)` sets
-//! up a run, and `trial.play` executes a plan of requests and faults, checks the history, and then applies the closure's further check.
-//! `with_faults(.., n)` ends the faults n seconds before the requests. `served` requires that 90 % of the selected calls in a range of
-//! seconds are served. One request in `moves` moves a shard, or none for 0. The free function `play` runs scripted schedules for classic
-//! Raft bugs.
+//! Each part is one graded check of the student's program.
+//! `trial.test(workload, nodes, seconds, requests per second, seed offset)` sets up a run, and `trial.play`
+//! executes a plan of requests and faults, checks the history, and then applies the closure's further check.
+//! `with_faults(.., n)` ends the faults n seconds before the requests. `served` requires that 90 % of the
+//! selected calls in a range of seconds are served. One request in `moves` moves a shard, or none for 0. The
+//! free function `play` runs scripted schedules for classic Raft bugs.
 use serde_json::json;
 use synod_lab_maelstrom::{Action, Call, Nemesis, Plan, Planned, Test};
 
@@ -50,7 +51,8 @@ fn outside(group: usize) -> Vec<usize> {
     (0..9).filter(|node| node / 3 != group).collect()
 }
 
-/// Sends the requests from this second on to the nodes of one group, and drops those for keys that the group does not own.
+/// Sends the requests from this second on to the nodes of one group, and drops those for keys that the group
+/// does not own.
 fn ask_only(plan: &mut Plan, from: u64, group: usize, owns: &dyn Fn(u64) -> bool) {
     plan.items.retain_mut(|item| match &mut item.action {
         Action::Request(client, request) if item.at >= from * SECOND => {
@@ -95,7 +97,8 @@ fn the_new_owner_serves(trial: &Trial, shards: usize, rate: f64) -> Result {
     })
 }
 
-/// A store that acknowledges moves and makes none is linearizable, so each part about moves also checks that they happen.
+/// A store that acknowledges moves and makes none is linearizable, so each part about moves also checks that
+/// they happen.
 fn moves_happen(trial: &Trial) -> Result {
     the_new_owner_serves(trial, 3, LOW_RATE)
 }

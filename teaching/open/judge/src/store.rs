@@ -1,7 +1,8 @@
 //! The workload of the two labs with a store.
 //!
-//! `lin-kv` is Maelstrom's workload for a linearizable key-value store. Half of the requests here are reads, a third writes, and a sixth
-//! compare-and-sets. A `move` gives a shard to one of the three groups of `open-shards`.
+//! `lin-kv` is Maelstrom's workload for a linearizable key-value store. Half of the requests here are reads,
+//! a third writes, and a sixth compare-and-sets. A `move` gives a shard to one of the three groups of
+//! `open-shards`.
 use std::{rc::Rc, time::Duration};
 
 use serde_json::json;
@@ -10,7 +11,8 @@ use synod_lab_maelstrom::{
     workloads::{Name, Options, Requests},
 };
 
-/// This is `lin-kv` with a few keys that stay and with values that never repeat, so that every lost or repeated write can show.
+/// This is `lin-kv` with a few keys that stay and with values that never repeat, so that every lost or
+/// repeated write can show.
 pub(crate) struct Store {
     lin_kv: Rc<dyn Workload>,
     keys: usize,

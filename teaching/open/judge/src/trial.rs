@@ -1,6 +1,7 @@
 //! Runs a plan for a part, and checks limits on its figures.
 //!
-//! A *part* is one graded check of a student's program, and a `Plan` lists the requests and faults of one run.
+//! A *part* is one graded check of a student's program, and a `Plan` lists the requests and faults of one
+//! run.
 use std::{
     cell::Cell,
     ffi::OsString,
@@ -68,7 +69,8 @@ impl Trial {
         eprintln!("note: {}", serde_json::Value::from(text));
     }
 
-    /// Notes an exchange that was still going on at the end of a run. It does not multiply, so it breaks no rule of a handout.
+    /// Notes an exchange that was still going on at the end of a run. It does not multiply, so it breaks no
+    /// rule of a handout.
     pub(crate) fn note_endless_exchange(&self, watch: &Watch) {
         if !self.has_shown_exchange.get()
             && let Some(exchange) = watch.endless_exchange()
@@ -162,7 +164,8 @@ pub(crate) fn with_faults(test: &mut Test, nemeses: &[Nemesis], calm: u64) -> Pl
     plan
 }
 
-/// Draws a plan in which half of the messages arrive twice, far enough apart for other requests to come between the copies.
+/// Draws a plan in which half of the messages arrive twice, far enough apart for other requests to come
+/// between the copies.
 pub(crate) fn with_late_copies(test: &Test) -> Plan {
     let mut plan = Plan::draw(test);
     let lasting = |fault| Planned { at: 2 * SECOND, action: Action::Fault(fault, plan.end) };
@@ -179,7 +182,8 @@ pub(crate) fn during(fault: Fault, seconds: Range<u64>) -> Planned {
     Planned { at: seconds.start * SECOND, action: Action::Fault(fault, seconds.end * SECOND) }
 }
 
-/// Fails unless nine in ten of the chosen calls that began in these seconds were served. `which` describes them.
+/// Fails unless nine in ten of the chosen calls that began in these seconds were served. `which` describes
+/// them.
 pub(crate) fn served(
     result: &CheckedRun,
     seconds: Range<u64>,

@@ -94,7 +94,8 @@ impl Solutions {
         self.code.iter().filter(|(_, lines)| is_copied(lines)).map(|(place, _)| place.as_str()).collect()
     }
 
-    /// Returns the code that a chapter copies, the functions that it defines or discusses, and the source files that it links to.
+    /// Returns the code that a chapter copies, the functions that it defines or discusses, and the source
+    /// files that it links to.
     fn given_away_by<'a>(&'a self, chapter: &'a str) -> Vec<&'a str> {
         // A name of one word, such as `join`, is also a term of the field.
         let is_shown = |name: &&str| {

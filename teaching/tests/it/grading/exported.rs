@@ -1,8 +1,8 @@
 //! A student works in an exported repository: its workflow's commands, and the debugger.
 //!
-//! `solution(code)` is the reference solution of the lab `ping` with this code inserted. Its last check, a *sweep* of random simulations,
-//! gives 25 of 100 points. `variant` is a stored solution with a known bug. `lab` runs `cargo lab`, and like `run_to_end` it returns the
-//! exit code, stdout and stderr.
+//! `solution(code)` is the reference solution of the lab `ping` with this code inserted. Its last check, a
+//! *sweep* of random simulations, gives 25 of 100 points. `variant` is a stored solution with a known bug.
+//! `lab` runs `cargo lab`, and like `run_to_end` it returns the exit code, stdout and stderr.
 use std::{
     fs,
     io::{Read, Write},
@@ -82,7 +82,8 @@ fn the_debugger_and_the_timeline_show_the_students_code() {
     socket.set_read_timeout(Some(Duration::from_secs(300))).unwrap();
     write!(socket, "GET /{path}state HTTP/1.0\r\nHost: {address}\r\n\r\n").unwrap();
     socket.read_to_string(&mut state).unwrap();
-    // The reference violates nothing in this run. The solution notes no event, so the caption comes from the given code.
+    // The reference violates nothing in this run. The solution notes no event, so the caption comes from the
+    // given code.
     for piece in [r#""violation":{"property":"No Update Is Lost""#, r#"["n2 failed@1","#, "n1: SUSPECTS n2"] {
         assert!(state.contains(piece), "{piece}: {log}");
     }

@@ -6,7 +6,8 @@ use synod_tests_child::Program;
 use super::{desk, solution};
 use crate::{command, folder, run_to_end};
 
-/// The words with which Cargo and the open labs' judge report a killed process, as a string literal of Rust or Python.
+/// The words with which Cargo and the open labs' judge report a killed process, as a string literal of Rust
+/// or Python.
 const WORDS: &str =
     r#""\nkilled\nerror: could not compile `a`\n\nCaused by:\n  `rustc` (signal: 9, SIGKILL: kill)""#;
 

@@ -1,7 +1,9 @@
-//! Grades the solutions in `tests/solutions`, whose README explains them. `cargo lab check` has built their labs already.
+//! Grades the solutions in `tests/solutions`, whose README explains them. `cargo lab check` has built their
+//! labs already.
 //!
-//! Each folder is named after its lab, with `-2` to `-4` for a further solution. It has a correct `base.rs`, and `cases.toml` lists variants of
-//! that as text edits. Only `Right` variants may get all points, and each `Unsafe` one must score below each `Harmless` one.
+//! Each folder is named after its lab, with `-2` to `-4` for a further solution. It has a correct `base.rs`,
+//! and `cases.toml` lists variants of that as text edits. Only `Right` variants may get all points, and each
+//! `Unsafe` one must score below each `Harmless` one.
 use std::{fs, path::Path};
 
 use serde::Deserialize;

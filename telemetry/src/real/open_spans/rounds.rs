@@ -3,12 +3,15 @@
 //! In a round, a node waits for a quorum of votes that the replicas broadcast. There are three cases:
 //!
 //! - An ordinary round adds a summary span to each call's trace, with a child span for each voter.
-//! - A proposal has calls but no votes. Its messages serve several calls, so they get a trace of their own, named `batch`.
+//! - A proposal has calls but no votes. Its messages serve several calls, so they get a trace of their own,
+//!   named `batch`.
 //! - An election has no calls, and is passed to the tracker of elections.
 //!
-//! A winner's announcement, such as PBFT's NEW-VIEW, has no reply. So each receiver writes its own summary span.
+//! A winner's announcement, such as PBFT's NEW-VIEW, has no reply. So each receiver writes its own summary
+//! span.
 //!
-//! `OpenSpans` holds a real node's unfinished traces. A `Context` has a span's ids, and a `SpanScope` adds what its children inherit.
+//! `OpenSpans` holds a real node's unfinished traces. A `Context` has a span's ids, and a `SpanScope` adds
+//! what its children inherit.
 use super::{
     Context, ElectionNote, Loss, OpenSpans, PendingOutput, Round, Service, SpanScope, TraceKey, TraceKind,
 };
@@ -25,12 +28,14 @@ impl OpenSpans {
         let scope = SpanScope { context: Context { span, ..packet_scope.context }, ..packet_scope.clone() };
         let parent = None;
         let name = String::new();
-        // A `Plain` root has no outcome, and is not written when it ends. This one only lets later rounds find the trace.
+        // A `Plain` root has no outcome, and is not written when it ends. This one only lets later rounds
+        // find the trace.
         let root = self.open_root(&scope, parent, TraceKind::Plain, name);
         self.open_roots.entry(call.id).or_insert(root);
     }
 
-    /// Writes the summary spans of a round that ends in this step. For a proposal, this returns the root of a trace for its messages.
+    /// Writes the summary spans of a round that ends in this step. For a proposal, this returns the root of a
+    /// trace for its messages.
     pub(in crate::real) fn write_round_and_begin_batch(
         &mut self,
         round: &Round,
@@ -43,7 +48,8 @@ impl OpenSpans {
         let sampled_calls: Vec<_> =
             roots.filter(|it| it.scope.context.is_sampled).map(|it| (it.scope.clone(), it.start)).collect();
         let is_proposal = round.votes.is_empty();
-        // `root` makes only the ids of the batch's root span. Below, `open_root` builds that span, and `write_root` queues it for export.
+        // `root` makes only the ids of the batch's root span. Below, `open_root` builds that span, and
+        // `write_root` queues it for export.
         let batch_root = is_proposal.then(|| {
             let trace_id = self.new_trace(TraceKind::Plain).context.trace;
             let is_sampled = !sampled_calls.is_empty();
@@ -64,7 +70,8 @@ impl OpenSpans {
         for (call, call_start) in sampled_calls {
             // The span of a proposal shows how long its call has waited here.
             let began = if is_proposal { call_start } else { epoch + round.began.0 };
-            // `row` writes a child of the given span, with this start and end. Its `Service` is the node under which viewers show it.
+            // `row` writes a child of the given span, with this start and end. Its `Service` is the node
+            // under which viewers show it.
             let round_span =
                 writer.row(call.context, Service::Node, &name, (began, now), |span| span.link(cause));
             for (voter, vote, wait_end) in round.vote_rows(synod_protocol::Time(now - epoch)) {
@@ -75,7 +82,8 @@ impl OpenSpans {
         batch_root
     }
 
-    /// Writes a span with this node's reaction to a winner's announcement. `note` is the tracing metadata that came with the message.
+    /// Writes a span with this node's reaction to a winner's announcement. `note` is the tracing metadata
+    /// that came with the message.
     pub(in crate::real) fn announcement_received(
         &mut self,
         note: &ElectionNote,
@@ -95,8 +103,8 @@ impl OpenSpans {
         }
     }
 
-    /// Writes the summary span of the receiver of a dropped message, if that is an announcement. Only then does `output.announces`
-    /// have the kind of the message.
+    /// Writes the summary span of the receiver of a dropped message, if that is an announcement. Only then
+    /// does `output.announces` have the kind of the message.
     pub(super) fn announcement_lost(&mut self, output: &PendingOutput, why: Loss) {
         if let (Some(message_kind), Some(ElectionNote::Announces(parent_span, sent_at))) =
             (output.announces, &output.note)

@@ -1,8 +1,8 @@
 //! Runs to make spans from: a small algorithm, its narrator, and the simulator's configuration for it.
 //!
-//! `ToyNode` is a node that elects a leader and keeps a sum. The narrator, `ToyNarrator`, groups its steps into traces. `safety` is the
-//! length of the run, and `Strikes` says how often a fault is injected and how long it lasts. `Checker` asserts the general rules for all
-//! nodes, the contract of the `Node` trait.
+//! `ToyNode` is a node that elects a leader and keeps a sum. The narrator, `ToyNarrator`, groups its steps
+//! into traces. `safety` is the length of the run, and `Strikes` says how often a fault is injected and how
+//! long it lasts. `Checker` asserts the general rules for all nodes, the contract of the `Node` trait.
 use std::time::Duration;
 
 use synod_protocol::{Recording, Step, contract::Checker};
@@ -19,8 +19,8 @@ const fn ms(millis: u64) -> Duration {
 
 /// Configures three nodes with slow disks, and two clients. The run has no liveness phase.
 pub(crate) fn fault_free(seed: u64, seconds: u64) -> Config {
-    // A client pauses between calls (`think`), and after a redirect that names no node (`back_off`). One attempt (`try_for`) may take
-    // as long as the whole call (`give_up_after`), so a timeout ends the call.
+    // A client pauses between calls (`think`), and after a redirect that names no node (`back_off`). One
+    // attempt (`try_for`) may take as long as the whole call (`give_up_after`), so a timeout ends the call.
     let client =
         Client { think: ms(30)..ms(31), try_for: ms(700), back_off: ms(20)..ms(21), give_up_after: ms(700) };
     let mut config = Config { nodes: 3, clients: 2, client, safety: ms(1000 * seconds), ..Config::new(seed) };

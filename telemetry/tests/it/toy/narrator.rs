@@ -1,4 +1,5 @@
-//! Tells the span builder how to group and name the steps of the toy, `ToyNode`, which elects a leader and replicates a sum.
+//! Tells the span builder how to group and name the steps of the toy, `ToyNode`, which elects a leader and
+//! replicates a sum.
 use std::collections::BTreeMap;
 
 use synod_protocol::{Effect, NodeId};
@@ -42,7 +43,8 @@ impl Narrator<ToyNode> for ToyNarrator {
         })
     }
 
-    /// Returns the traces that a message belongs to. A `Store` replicates log entries, and appears in the trace of each entry's call.
+    /// Returns the traces that a message belongs to. A `Store` replicates log entries, and appears in the
+    /// trace of each entry's call.
     fn message_stories(&mut self, _: NodeId, _: NodeId, message: &Message) -> Vec<TraceKey> {
         match message {
             Message::Store { entries, .. } => {
@@ -52,7 +54,8 @@ impl Narrator<ToyNode> for ToyNarrator {
         }
     }
 
-    /// Returns the traces whose root span shows this event. `Milestone::end` also ends the trace, with an outcome.
+    /// Returns the traces whose root span shows this event. `Milestone::end` also ends the trace, with an
+    /// outcome.
     fn milestones(&mut self, node: NodeId, event: &Event) -> Vec<Milestone> {
         match *event {
             Event::BecameCandidate { term } => {
@@ -73,7 +76,8 @@ impl Narrator<ToyNode> for ToyNarrator {
         }
     }
 
-    /// Names a request's span in the summary trace, the short form of an election or a call. `None` omits the span.
+    /// Names a request's span in the summary trace, the short form of an election or a call. `None` omits the
+    /// span.
     fn question(&self, message: &Message) -> Option<&'static str> {
         match message {
             Message::RequestVote { .. } => Some("vote"),
@@ -92,7 +96,8 @@ impl Narrator<ToyNode> for ToyNarrator {
         }
     }
 
-    /// Reports a change of role: the node campaigns, wins or steps down. `reign` is the trace of the new leader's heartbeats.
+    /// Reports a change of role: the node campaigns, wins or steps down. `reign` is the trace of the new
+    /// leader's heartbeats.
     fn turn(&mut self, node: NodeId, event: &Event) -> Option<LeadershipChange> {
         match *event {
             Event::BecameCandidate { term } => {

@@ -1,6 +1,7 @@
 //! Nodes that elect a leader per term, which keeps a sum for clients.
 //!
-//! Elections and writes need a majority. A new leader does not recover the old leader's sums, because no test checks the sum.
+//! Elections and writes need a majority. A new leader does not recover the old leader's sums, because no test
+//! checks the sum.
 use std::{collections::BTreeSet, ops::Range, time::Duration};
 
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,5 @@
-//! Collects what the conjuncts of an action imply about its bound names, such as `m.to = n`, and that `n` is the first logged argument.
+//! Collects what the conjuncts of an action imply about its bound names, such as `m.to = n`, and that `n` is
+//! the first logged argument.
 use std::collections::BTreeMap;
 
 use crate::{
@@ -82,7 +83,8 @@ impl<'a> Facts<'a> {
             }
             Expr::Action(_, body) => self.learn(body),
             Expr::Exists(name, _, body) => {
-                // A narrowed formula may bind the name again in a copy of the quantifier, for which these facts do not hold.
+                // A narrowed formula may bind the name again in a copy of the quantifier, for which these
+                // facts do not hold.
                 let (present_before, heads_before) = (self.present.len(), self.heads.len());
                 self.learn(body);
                 self.terms.remove(name);

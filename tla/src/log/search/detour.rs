@@ -1,6 +1,7 @@
 //! Takes unlogged steps from a node of the search, until the next line of some log fits.
 //!
-//! The state in which a line comes closest to its logged variables is expanded first, and otherwise the one that was found first.
+//! The state in which a line comes closest to its logged variables is expanded first, and otherwise the one
+//! that was found first.
 use std::collections::{BTreeMap, BTreeSet, HashSet, VecDeque};
 
 use super::{Pruning, Search, fingerprint};

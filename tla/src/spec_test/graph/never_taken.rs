@@ -1,7 +1,7 @@
 //! Finds the actions of a spec that a model-based test never took.
 //!
-//! An edge has one name, but its step passes through several definitions and disjuncts. The graph does not store those, so the states with
-//! a taken edge are expanded once more.
+//! An edge has one name, but its step passes through several definitions and disjuncts. The graph does not
+//! store those, so the states with a taken edge are expanded once more.
 use super::Graph;
 use crate::eval::{Evaluator, Step, calls, never_fired};
 
@@ -24,7 +24,8 @@ impl Graph<'_> {
         let from = self.codec.decode_row(self.states.get(state));
         let Evaluator { compiler, machine, .. } = &mut self.evaluator;
 
-        // The state was expanded before, so only the memory limit can stop this. The list is then too long, and never too short.
+        // The state was expanded before, so only the memory limit can stop this. The list is then too long,
+        // and never too short.
         let _ = machine.generate(&self.next, Some(&from), &mut |machine| {
             if machine.entered.iter().all(|site| has_fired[*site]) {
                 return Ok(());

@@ -1,17 +1,20 @@
-//! Finds the mutants of a TLA+ spec that change a value which an action assigns, directly or through a definition. For example:
+//! Finds the mutants of a TLA+ spec that change a value which an action assigns, directly or through a
+//! definition. For example:
 //!
 //! ```text
 //! role' = "leader"    becomes    role' = "follower"
 //! count' = 0          becomes    count' = 1
 //! ```
 //!
-//! A string or named constant is treated as an enum value, and is replaced by others that the spec uses for the same variable or field.
-//! `add_mutant` takes the tokens that the mutant's name quotes, the tokens to replace, and the new text. Spans are ranges of token indices.
+//! A string or named constant is treated as an enum value, and is replaced by others that the spec uses for
+//! the same variable or field. `add_mutant` takes the tokens that the mutant's name quotes, the tokens to
+//! replace, and the new text. Spans are ranges of token indices.
 use std::ops::Range;
 
 use super::{Form, Modules, MutantFinder, Node, UnitKind, definitions};
 
-/// An enum value is replaced by at most this many others, so that the mutants of a long PlusCal program do not grow quadratically.
+/// An enum value is replaced by at most this many others, so that the mutants of a long PlusCal program do
+/// not grow quadratically.
 const MAX_REPLACEMENTS: usize = 3;
 
 /// A value, or a part of one.
@@ -29,7 +32,8 @@ impl<'a> AssignedValue<'a> {
         AssignedValue { node, target, context: context.span.clone() }
     }
 
-    /// Returns this value and its subexpressions that end up in the result, such as the branches of an `IF`, but not conditions or keys.
+    /// Returns this value and its subexpressions that end up in the result, such as the branches of an `IF`,
+    /// but not conditions or keys.
     fn with_result_parts(self) -> Vec<AssignedValue<'a>> {
         let same_target = |node| AssignedValue { node, ..self.clone() };
         // The context of a branch includes the token before it, such as `THEN`.
@@ -43,7 +47,8 @@ impl<'a> AssignedValue<'a> {
             target: name,
             context: node.span.start - 2..node.span.end,
         };
-        // A `Builtin` is a construct of the language, named by its token. A `Call` applies a definable operator, whose name is `path[0]`.
+        // A `Builtin` is a construct of the language, named by its token. A `Call` applies a definable
+        // operator, whose name is `path[0]`.
         let inner: Vec<_> = match &self.node.form {
             Form::Builtin("(" | "{" | "<<" | r"\cup", items) => items.iter().map(same_target).collect(),
             Form::Builtin("IF", parts) => parts[1..].iter().map(branch).collect(),
@@ -86,7 +91,8 @@ pub(super) fn name_of(place: &Node) -> &str {
     }
 }
 
-/// The strings and named constants that a module gives to each target or compares it with, in the order of the text.
+/// The strings and named constants that a module gives to each target or compares it with, in the order of
+/// the text.
 pub(super) struct EnumValues<'a> {
     /// The names of the constants, and of definitions such as `Leader == "leader"`.
     names: Vec<&'a str>,
@@ -107,7 +113,8 @@ impl<'a> EnumValues<'a> {
         enum_values
     }
 
-    /// Records the enum values in `node` and its subexpressions. An empty `target` means that nothing named gets the value of `node`.
+    /// Records the enum values in `node` and its subexpressions. An empty `target` means that nothing named
+    /// gets the value of `node`.
     fn collect_uses(&mut self, node: &'a Node, target: &'a str) {
         let part = match node.as_builtin() {
             Some(("=" | "#", [left, value])) => AssignedValue::new(value, name_of(left), node),
@@ -141,8 +148,8 @@ impl<'a> EnumValues<'a> {
 }
 
 impl<'a> MutantFinder<'a, '_> {
-    /// Adds the mutants of a value and of its parts: another enum value, the next number, the opposite Boolean, or a dropped sign,
-    /// operand or update.
+    /// Adds the mutants of a value and of its parts: another enum value, the next number, the opposite
+    /// Boolean, or a dropped sign, operand or update.
     pub(super) fn mutate_value(&mut self, value: AssignedValue<'a>) {
         for AssignedValue { node, target, context } in value.with_result_parts() {
             let span = node.span.clone();
@@ -165,8 +172,8 @@ impl<'a> MutantFinder<'a, '_> {
                     _ => {}
                 },
                 Form::Except(_, updates) => {
-                    // An update is dropped by replacing its value with `@`. The only update of `x' = [x EXCEPT …]` stays, because the
-                    // mutant `UNCHANGED x` does the same.
+                    // An update is dropped by replacing its value with `@`. The only update of
+                    // `x' = [x EXCEPT …]` stays, because the mutant `UNCHANGED x` does the same.
                     let is_assigned = self.source_text(span.start - 2..span.start).starts_with('\'');
                     for (_, value) in updates.iter().filter(|_| updates.len() > 1 || !is_assigned) {
                         let start =
@@ -183,7 +190,8 @@ impl<'a> MutantFinder<'a, '_> {
         }
     }
 
-    /// Drops the second operand of a sum or difference, unless another mutant drops the same assignment or update.
+    /// Drops the second operand of a sum or difference, unless another mutant drops the same assignment or
+    /// update.
     fn drop_second_operand(&mut self, sum: &Node, left: &Node, context: &Range<usize>) {
         let text_before = self.source_text(context.start..sum.span.start);
         let first_operand = self.source_text(left.span.clone());

@@ -1,7 +1,8 @@
-//! The workload. Its appends and reads are drawn like those of two-phase commit, so that the anomalies can be compared.
+//! The workload. Its appends and reads are drawn like those of two-phase commit, so that the anomalies can be
+//! compared.
 //!
-//! Each key has a list, for appends and reads, and a stock, a quantity that steps take from or give to. The pivot is the step after whose
-//! success nothing is compensated.
+//! Each key has a list, for appends and reads, and a stock, a quantity that steps take from or give to. The
+//! pivot is the step after whose success nothing is compensated.
 use synod_linearizability::transactions::{Model, Operation, Transaction};
 use synod_protocol::ClientId;
 use synod_simulator::{ClientCall, Draws, KnobError};
@@ -15,8 +16,8 @@ use crate::{
 
 pub(super) const EXAMPLE: &str = "take x 1, append y 7, read z; give y 1";
 
-/// Sagas give no isolation, so these anomalies (named as by Adya and Elle) are only counted. A value that was never appended, a duplicate
-/// value, and a read of the future still fail a run.
+/// Sagas give no isolation, so these anomalies (named as by Adya and Elle) are only counted. A value that was
+/// never appended, a duplicate value, and a read of the future still fail a run.
 const EXPECTED: &[&str] = &[
     "G0",
     "G1a",
@@ -30,13 +31,16 @@ const EXPECTED: &[&str] = &[
     "incompatible-order",
 ];
 
-/// A client moves on to twelve fresh keys after this many calls. Each read returns a whole list, so lists must not grow with the run.
+/// A client moves on to twelve fresh keys after this many calls. Each read returns a whole list, so lists
+/// must not grow with the run.
 const CALLS_PER_KEYS: u64 = 150;
 
-/// A client that replaces one that gave up counts its calls from the start. So later clients also begin with fresh keys, in groups of this size.
+/// A client that replaces one that gave up counts its calls from the start. So later clients also begin with
+/// fresh keys, in groups of this size.
 const CLIENTS_PER_KEYS: u32 = 64;
 
-/// Draws one to four appends and reads, mostly on a few hot keys. One saga of four also moves stock, which may be refused.
+/// Draws one to four appends and reads, mostly on a few hot keys. One saga of four also moves stock, which
+/// may be refused.
 pub(super) fn request(client: ClientId, nth: u64, draws: &mut Draws) -> Plan {
     let generation = nth / CALLS_PER_KEYS + u64::from(client.0 / CLIENTS_PER_KEYS);
     let key = |draws: &mut Draws| {
@@ -75,8 +79,8 @@ fn value(client: ClientId, nth: u64, index: usize) -> i64 {
     (i64::from(client.0) * 1_000_000 + nth as i64) * 100 + index as i64
 }
 
-/// With `load.saga = "append x, read y"`, every call has these steps. `load.first` is for the first call of the first client.
-/// Appended values are replaced by unique ones.
+/// With `load.saga = "append x, read y"`, every call has these steps. `load.first` is for the first call of
+/// the first client. Appended values are replaced by unique ones.
 pub(super) fn load(words: &WorkloadParams) -> Result<Load<Server>, KnobError> {
     if let Some(name) = words.keys().find(|name| !["saga", "first"].contains(&name.as_str())) {
         return Err(KnobError::Load { name: name.clone(), known: "saga, first" });

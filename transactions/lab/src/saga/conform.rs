@@ -1,7 +1,9 @@
-//! Turns the steps of a node into actions of `tla/saga/SagaTrace.tla`. The spec numbers the steps of a saga from 1.
+//! Turns the steps of a node into actions of `tla/saga/SagaTrace.tla`. The spec numbers the steps of a saga
+//! from 1.
 //!
-//! A task says which step of a saga to do, undo or release. Orchestration sends tasks as commands, and choreography passes them on in
-//! tokens; the spec has one message for both. `m` is the handled message. Outputs before a step's first event form the action `Resend`.
+//! A task says which step of a saga to do, undo or release. Orchestration sends tasks as commands, and
+//! choreography passes them on in tokens; the spec has one message for both. `m` is the handled message.
+//! Outputs before a step's first event form the action `Resend`.
 use serde_json::{Value as Json, json};
 use synod_protocol::{Answer, Effect, Input, NodeId, link};
 use synod_transactions::saga::{

@@ -1,13 +1,15 @@
 //! Coverage goals, and the conditions that a scenario can wait for.
 //!
-//! The home of a client is the node that logs its sagas and answers it. A mark is a semantic lock that a step holds on its key until its
-//! saga ends. A barrier is the durable record of the progress of a step, which stops duplicates, and steps that arrive after their
-//! compensation. The pivot is the step after whose success nothing is compensated.
+//! The home of a client is the node that logs its sagas and answers it. A mark is a semantic lock that a step
+//! holds on its key until its saga ends. A barrier is the durable record of the progress of a step, which
+//! stops duplicates, and steps that arrive after their compensation. The pivot is the step after whose
+//! success nothing is compensated.
 use synod_protocol::{Effect, Nodes, Place, Step, StepKind};
 use synod_simulator::{Predicates, Sometimes, Tally};
 use synod_transactions::saga::{Progress, SagaEvent, Server, StepId, Task, Token};
 
-/// The first three goals are for the compensations of steps 0, 1 and 2: a test that fails only the first step runs none of them.
+/// The first three goals are for the compensations of steps 0, 1 and 2: a test that fails only the first step
+/// runs none of them.
 const NAMES: &[&str] = &[
     "step_0_was_compensated",
     "step_1_was_compensated",

@@ -8,8 +8,8 @@
 //! | `scopes.rs` | the model checker's scopes |
 //! | `conform.rs` | steps as actions of `tla/saga/Saga.tla` |
 //!
-//! A mark is a semantic lock that a step holds on its key until its saga ends. A stock is a quantity at each key that steps take from or
-//! give to.
+//! A mark is a semantic lock that a step holds on its key until its saga ends. A stock is a quantity at each
+//! key that steps take from or give to.
 use std::time::Duration;
 
 use synod_protocol::{
@@ -59,8 +59,8 @@ impl Algorithm for Saga {
 }
 
 impl Simulated for Saga {
-    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a node's rows in the timeline,
-    // `narrator` Jaeger traces, and `promise` the check of the clients' history.
+    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a
+    // node's rows in the timeline, `narrator` Jaeger traces, and `promise` the check of the clients' history.
     crate::forward! {
         request: clients::request,
         renumber: clients::renumber,

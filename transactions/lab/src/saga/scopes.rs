@@ -1,11 +1,13 @@
 //! The model checker's scopes.
 //!
-//! A scope is a small cluster whose executions are all explored, within a `Budget` of faults, timers and requests. `ALWAYS` names the
-//! invariants, and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
+//! A scope is a small cluster whose executions are all explored, within a `Budget` of faults, timers and
+//! requests. `ALWAYS` names the invariants, and `SOMETIMES` the coverage goals, which `seen.see` marks as
+//! reached.
 //!
-//! A saga is written as its steps. Its pivot, after which nothing is compensated, is the step before the semicolon, or else the last.
-//! Each key starts with a stock of 10, so `take y 11` is refused. A mark is a semantic lock that a step holds on its key until its saga
-//! ends. The home of a client is the node that logs its sagas and answers it.
+//! A saga is written as its steps. Its pivot, after which nothing is compensated, is the step before the
+//! semicolon, or else the last. Each key starts with a stock of 10, so `take y 11` is refused. A mark is a
+//! semantic lock that a step holds on its key until its saga ends. The home of a client is the node that logs
+//! its sagas and answers it.
 use synod_model_check::{Budget, Moment, Opening, Scope, Seen, Watch};
 use synod_protocol::{NodeId, Violation};
 use synod_transactions::saga::{Config, Marks, SagaEvent, Server, Style, invariants};

@@ -30,8 +30,8 @@ pub(super) fn renumber(request: &mut Request<Command>, number: &mut dyn FnMut(i6
     }
 }
 
-/// Parses the store's workload parameters and two more: `changes` percent of the calls request a change, which names one of the first
-/// `groups`.
+/// Parses the store's workload parameters and two more: `changes` percent of the calls request a change,
+/// which names one of the first `groups`.
 pub(super) fn load(words: &WorkloadParams) -> Result<Load<ShardedNode>, KnobError> {
     let mut words = words.clone();
     let mut take = |name: &str, default: u64, min: u64, expected| match words.remove(name) {
@@ -58,7 +58,8 @@ pub(super) fn load(words: &WorkloadParams) -> Result<Load<ShardedNode>, KnobErro
         Request::Change(match draws.below(4) {
             0 => Change::Join(group),
             1 => Change::Leave(group),
-            // The shards of hot keys move most often. With fewer than the usual twelve shards, some of these moves are denied.
+            // The shards of hot keys move most often. With fewer than the usual twelve shards, some of these
+            // moves are denied.
             _ => Change::Move { shard: (command.key() % 12) as u32, to: group },
         })
     }))
@@ -79,7 +80,8 @@ pub(super) fn promise() -> Promise<ShardedNode> {
         let Request::Command(command) = &call.request else { return None };
         let returned = match &call.returned {
             Some((at, Response::Output(output))) => Some((*at, output)),
-            // A command without an output, such as a denied listing, counts as one that may have taken effect.
+            // A command without an output, such as a denied listing, counts as one that may have taken
+            // effect.
             _ => None,
         };
         Some(operation(call.client, command, call.called, returned))
@@ -95,7 +97,8 @@ pub(super) fn written(request: &Request<Command>) -> String {
     }
 }
 
-/// Reads a request as [`written`] writes it. The letters before the numbers of groups and shards may be left out.
+/// Reads a request as [`written`] writes it. The letters before the numbers of groups and shards may be left
+/// out.
 pub(super) fn typed(text: &str) -> Result<Request<Command>, String> {
     let number = |word: &str, letter| word.strip_prefix(letter).unwrap_or(word).parse().ok();
     let group = |word| number(word, 'g').map(GroupId);

@@ -14,7 +14,8 @@ pub(super) const OUTCOMES: u64 = 32;
 /// The settings, which are the same for all nodes of a cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Config {
-    /// How many servers each group has. The first nodes form group 0, which stores the configurations, the next ones group 1, and so on.
+    /// How many servers each group has. The first nodes form group 0, which stores the configurations, the
+    /// next ones group 1, and so on.
     pub group_sizes: Vec<u32>,
     pub shards: u32,
     /// The groups from 1 to this one have shards at the start. `None`: all groups do.
@@ -30,7 +31,8 @@ pub struct Config {
 }
 
 impl Config {
-    /// Forms groups of three as far as that leaves two groups for shards, and makes each other node a group of its own.
+    /// Forms groups of three as far as that leaves two groups for shards, and makes each other node a group
+    /// of its own.
     pub fn new(nodes: u32) -> Config {
         let threes = (nodes / 3).min(nodes.saturating_sub(3) / 2);
         let sizes = (0..nodes - 2 * threes).map(|group| if group < threes { 3 } else { 1 });
@@ -74,8 +76,8 @@ impl Config {
         settings.heartbeat_interval = self.heartbeat_interval;
         settings.snapshot_after_bytes = self.snapshot_after_bytes;
         settings.max_entries_per_apply = Some(OUTCOMES as usize);
-        // Raft is nested in another node here, so it cannot send before its records are durable. Its sessions need no expiry, because
-        // they only hold the outcomes of the latest entries.
+        // Raft is nested in another node here, so it cannot send before its records are durable. Its sessions
+        // need no expiry, because they only hold the outcomes of the latest entries.
         settings.send_early = false;
         settings.session_timeout = None;
         settings

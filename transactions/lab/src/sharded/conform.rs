@@ -1,9 +1,12 @@
-//! Turns the steps of servers into actions of `tla/sharded/Sharded.tla`, in which a group is one atomic server.
+//! Turns the steps of servers into actions of `tla/sharded/Sharded.tla`, in which a group is one atomic
+//! server.
 //!
-//! An entry takes effect when the first server of its group applies it. The other servers must apply it with the same outcome.
+//! An entry takes effect when the first server of its group applies it. The other servers must apply it with
+//! the same outcome.
 //!
-//! The controller moves a shard with three orders: freeze it at the old group, install it at the new one, and delete the old copy. A
-//! group answers each with a report. `number` is that of a configuration, or beside a client that of its call.
+//! The controller moves a shard with three orders: freeze it at the old group, install it at the new one, and
+//! delete the old copy. A group answers each with a report. `number` is that of a configuration, or beside a
+//! client that of its call.
 use std::collections::BTreeMap;
 
 use serde_json::{Value as Json, json};
@@ -40,8 +43,9 @@ impl Conforms for Sharded {
                 Some(action)
             }
             Effect::Event(Event::Controller(event)) => Some(action(event)),
-            // The validator assigns a record to the action just before it in its step, and drops that action if a crash loses the record.
-            // Raft's records do not belong to the spec's actions, so each gets a placeholder, which `arranged` removes.
+            // The validator assigns a record to the action just before it in its step, and drops that action
+            // if a crash loses the record. Raft's records do not belong to the spec's actions, so each gets a
+            // placeholder, which `arranged` removes.
             Effect::Persist(_) => Some(json!({ "action": "Log" })),
             _ => None,
         };
@@ -54,7 +58,8 @@ impl Conforms for Sharded {
         json!({ "serving": set(view.serving), "frozen": set(view.frozen) })
     }
 
-    /// Keeps the first application of each entry. A later one stays only if it differs, as `Diverge`, which the spec does not allow.
+    /// Keeps the first application of each entry. A later one stays only if it differs, as `Diverge`, which
+    /// the spec does not allow.
     fn arranged(mut actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
         let mut applied = BTreeMap::new();
         actions.retain_mut(|(_, action)| {
@@ -75,8 +80,8 @@ impl Conforms for Sharded {
     }
 }
 
-/// Converts an event. One that changes nothing has no spec action, so it keeps its own name, and the trace spec checks that it was
-/// justified.
+/// Converts an event. One that changes nothing has no spec action, so it keeps its own name, and the trace
+/// spec checks that it was justified.
 fn action(event: &ShardEvent) -> Json {
     use ShardEvent::*;
     let mut action = match event {

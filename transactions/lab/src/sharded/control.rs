@@ -1,16 +1,17 @@
-//! The leader of group 0 runs the controller. A deposed leader may go on for a while beside its successor, which does no harm.
+//! The leader of group 0 runs the controller. A deposed leader may go on for a while beside its successor,
+//! which does no harm.
 //!
-//! Group 0 stores the numbered configurations, which assign shards to groups. A change leads from the `current` one to the `next`. The
-//! controller moves a shard with three orders: freeze it at the old group, install it at the new one, and delete the old copy. A group
-//! answers each with a report.
+//! Group 0 stores the numbered configurations, which assign shards to groups. A change leads from the
+//! `current` one to the `next`. The controller moves a shard with three orders: freeze it at the old group,
+//! install it at the new one, and delete the old copy. A group answers each with a report.
 use std::time::Duration;
 
 use synod_transactions::sharded::{Controller, Entry, GroupId, Machine, Orders, Report, Stamped};
 
 use super::{Data, Event, Message, ShardedNode, Timer, node::Out};
 
-/// The timeout for a report doubles at most this many times. A large shard needs time on a slow link, and copies of it would only add to
-/// that.
+/// The timeout for a report doubles at most this many times. A large shard needs time on a slow link, and
+/// copies of it would only add to that.
 const MAX_BACKOFFS: u32 = 4;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -55,7 +56,8 @@ impl ShardedNode {
         self.execute(orders, out);
     }
 
-    /// Sends each order to all servers of its group, of which the leader acts. When no move is left, it finishes the change.
+    /// Sends each order to all servers of its group, of which the leader acts. When no move is left, it
+    /// finishes the change.
     fn execute(&mut self, orders: Orders<Data>, out: &mut Out) {
         let Some(Control { controller, backoffs }) = &self.control else { return };
         orders.events.into_iter().for_each(|event| out.note(Event::Controller(event)));

@@ -1,8 +1,9 @@
 //! The coverage goals, the predicates for scenarios, and the columns of `synod measure`.
 //!
-//! The controller moves a shard with three orders: freeze it at the old group, install it at the new one, and delete the old copy. A
-//! group answers each with a report. A change is a numbered reconfiguration. `Recognised` reports a duplicate call, and `TurnedAway` a
-//! call for a shard that the group does not serve. `holdings()` returns bit sets of the served and the frozen shards.
+//! The controller moves a shard with three orders: freeze it at the old group, install it at the new one, and
+//! delete the old copy. A group answers each with a report. A change is a numbered reconfiguration.
+//! `Recognised` reports a duplicate call, and `TurnedAway` a call for a shard that the group does not serve.
+//! `holdings()` returns bit sets of the served and the frozen shards.
 use std::collections::BTreeMap;
 
 use synod_protocol::{ClientId, Effect, NodeId, Nodes, Observer, Place, Step, Time, Violation};
@@ -62,14 +63,15 @@ impl Sometimes<ShardedNode> for CoverageGoals {
                 {
                     tally.reach("shard_came_back_to_a_group");
                 }
-                // A controller reports all its freeze orders when it begins, before any is carried out. One that is reported after a
-                // shard has frozen for the same change therefore comes from a new controller.
+                // A controller reports all its freeze orders when it begins, before any is carried out. One
+                // that is reported after a shard has frozen for the same change therefore comes from a new
+                // controller.
                 ShardEvent::OrderedFreeze { number, .. } if number == self.frozen_for => {
                     tally.reach("change_was_taken_over_by_a_new_controller");
                 }
                 ShardEvent::ReportedAgain { .. } => tally.reach("order_came_again"),
-                // A leader logs a call only while its group serves the shard. So if the call is turned away when it is applied, the shard
-                // has frozen in between.
+                // A leader logs a call only while its group serves the shard. So if the call is turned away
+                // when it is applied, the shard has frozen in between.
                 ShardEvent::TurnedAway { .. } => {
                     tally.reach("call_met_a_shard_that_froze_after_the_leader_took_it")
                 }
@@ -79,8 +81,8 @@ impl Sometimes<ShardedNode> for CoverageGoals {
     }
 }
 
-/// Returns the conditions that a scenario can wait for. Each finds a node: a leader with a frozen shard, or the controller that works on
-/// a change (`control`) while a shard is frozen.
+/// Returns the conditions that a scenario can wait for. Each finds a node: a leader with a frozen shard, or
+/// the controller that works on a change (`control`) while a shard is frozen.
 pub(super) fn predicates() -> Predicates<ShardedNode> {
     fn frozen(nodes: Nodes<'_, ShardedNode>) -> Option<NodeId> {
         let has_frozen_shard = |node: &ShardedNode| {

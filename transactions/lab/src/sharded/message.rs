@@ -1,7 +1,8 @@
 //! The messages, timers, events and view of a node: those of Raft, and those of the sharded store.
 //!
-//! The controller moves a shard with three orders: freeze it at the old group, install it at the new one, and delete the old copy. A
-//! group answers each with a report. `Stamped` adds the shard and the number of the configuration.
+//! The controller moves a shard with three orders: freeze it at the old group, install it at the new one, and
+//! delete the old copy. A group answers each with a report. `Stamped` adds the shard and the number of the
+//! configuration.
 use serde::{Deserialize, Serialize};
 use synod_protocol::{NodeId, Note, macros::Event, note::Importance};
 use synod_raft::{self as raft, Index, RaftEvent, RaftMessage, RoleName, Term};
@@ -11,7 +12,8 @@ use super::Data;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Message {
-    /// A message between two servers of one group. The lower-case name makes the timeline label the arrow with Raft's own message.
+    /// A message between two servers of one group. The lower-case name makes the timeline label the arrow
+    /// with Raft's own message.
     #[serde(rename = "raft")]
     Raft(RaftMessage<Entry<Data>>),
     Order(Stamped<Order<Data>>),
@@ -43,8 +45,8 @@ pub enum Timer {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Event)]
 pub enum Event {
     Raft(GroupId, #[event(nested)] RaftEvent),
-    /// A server has applied an entry. Every server of the group does that, and again after a restart; `is_own` marks the leader that
-    /// appended the entry.
+    /// A server has applied an entry. Every server of the group does that, and again after a restart;
+    /// `is_own` marks the leader that appended the entry.
     Applied {
         group: GroupId,
         index: Index,
@@ -66,7 +68,8 @@ impl Event {
             }
             Event::Raft(group, RaftEvent::BecameLeader { .. }) => Note::new(format!("leads {group}")).major(),
             Event::Raft(_, event) => {
-                // The terms of different groups have nothing to do with each other, so the note keeps only its text.
+                // The terms of different groups have nothing to do with each other, so the note keeps only
+                // its text.
                 let note = event.describe();
                 let is_important = note.importance != Importance::Minor;
                 note.text_with_reason().filter(|_| is_important).map_or_else(Note::silent, Note::new)

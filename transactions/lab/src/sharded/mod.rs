@@ -1,5 +1,5 @@
-//! The sharded store, with a Raft log for each group. `synod-transactions` has the state machines and the controller, `synod-raft` has
-//! the log, and neither knows of the other.
+//! The sharded store, with a Raft log for each group. `synod-transactions` has the state machines and the
+//! controller, `synod-raft` has the log, and neither knows of the other.
 //!
 //! | file | contents |
 //! |---|---|
@@ -10,8 +10,9 @@
 //! | `coverage.rs`, `pictures.rs` | coverage goals and measurements; rows of timelines, and spans |
 //! | `phrases.rs` | the sentences that a student reads about events |
 //!
-//! Group 0 stores the numbered configurations, which assign shards to groups. The controller moves a shard with three orders: freeze it
-//! at the old group, install it at the new one, and delete the old copy. A group answers each with a report.
+//! Group 0 stores the numbered configurations, which assign shards to groups. The controller moves a shard
+//! with three orders: freeze it at the old group, install it at the new one, and delete the old copy. A group
+//! answers each with a report.
 use std::time::Duration;
 
 use synod_kv::Output;
@@ -76,8 +77,9 @@ impl Algorithm for Sharded {
 }
 
 impl Simulated for Sharded {
-    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a node's rows in the timeline,
-    // `narrator` Jaeger traces, `promise` the check of the clients' history, and `typed` the parser of requests.
+    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a
+    // node's rows in the timeline, `narrator` Jaeger traces, `promise` the check of the clients' history, and
+    // `typed` the parser of requests.
     crate::forward! {
         request: clients::request,
         renumber: clients::renumber,

@@ -1,10 +1,13 @@
-//! A node: a server of one Raft group, which puts calls and orders into the group's log and passes on their outcomes.
+//! A node: a server of one Raft group, which puts calls and orders into the group's log and passes on their
+//! outcomes.
 //!
-//! Group 0 stores the numbered configurations, which assign shards to groups. Its leader is the controller. The controller moves a shard
-//! with three orders: freeze it at the old group, install it at the new one, and delete the old copy. A group answers each with a report.
+//! Group 0 stores the numbered configurations, which assign shards to groups. Its leader is the controller.
+//! The controller moves a shard with three orders: freeze it at the old group, install it at the new one, and
+//! delete the old copy. A group answers each with a report.
 //!
-//! An outcome is the event and the reply that applying an entry produces. The node reads outcomes from Raft's session table, which keeps
-//! the last `OUTCOMES` of them. Raft applies no more entries than that in one step.
+//! An outcome is the event and the reply that applying an entry produces. The node reads outcomes from Raft's
+//! session table, which keeps the last `OUTCOMES` of them. Raft applies no more entries than that in one
+//! step.
 use synod_kv::{Command, Output};
 use synod_protocol::{Caller, ClientId, DiskId, Effect, Effects, Node, NodeId, Seen, Shared};
 use synod_raft::{self as raft, Index, RaftEvent, Server};
@@ -23,7 +26,8 @@ pub struct ShardedNode {
     pub(super) config: Shared<Config>,
     pub(super) group: GroupId,
     pub(super) raft: Raft,
-    /// The latest configuration that this server has heard of. It only guides clients: the group's log decides what is served.
+    /// The latest configuration that this server has heard of. It only guides clients: the group's log
+    /// decides what is served.
     pub(super) routes: Shared<Configuration>,
     /// The change that this server works on, while it leads group 0.
     pub(super) control: Option<Control>,
@@ -111,7 +115,8 @@ impl Node for ShardedNode {
 
 /// Routing.
 impl ShardedNode {
-    /// Returns the group that seems to serve a key. `None`: the shard is moving away from here, and the client should pause.
+    /// Returns the group that seems to serve a key. `None`: the shard is moving away from here, and the
+    /// client should pause.
     fn group_for(&self, key: u64) -> Option<GroupId> {
         match self.machine() {
             Machine::Shards(shards) if shards.serves(key) => Some(self.group),
@@ -119,8 +124,9 @@ impl ShardedNode {
         }
     }
 
-    /// Names the first server of another group, because a client that gets no answer goes on with the next node. A server without a leader
-    /// gives no hint: it may be cut off, and its old routes could send the client in a circle.
+    /// Names the first server of another group, because a client that gets no answer goes on with the next
+    /// node. A server without a leader gives no hint: it may be cut off, and its old routes could send the
+    /// client in a circle.
     fn whom_to_ask(&self, group: GroupId) -> Option<NodeId> {
         let leader = self.raft.leader()?;
         match group == self.group {
@@ -165,7 +171,8 @@ impl ShardedNode {
         if !led && self.raft.is_leader() {
             self.on_elected(out);
         }
-        // Starts or stops this server's work as the controller, as its role and the applied configurations require.
+        // Starts or stops this server's work as the controller, as its role and the applied configurations
+        // require.
         self.follow_configurations(out);
     }
 
@@ -174,7 +181,8 @@ impl ShardedNode {
         if group == GroupId::CONTROLLERS {
             self.announce_soon(out);
         }
-        // A group's state machine is blank until a `Begin` entry tells it its group and the first configuration.
+        // A group's state machine is blank until a `Begin` entry tells it its group and the first
+        // configuration.
         if matches!(self.machine(), Machine::Blank) {
             self.propose(
                 Entry::Begin { group, first: self.config.first(), groups: self.config.groups() },
@@ -183,7 +191,8 @@ impl ShardedNode {
         }
     }
 
-    /// Only the leader that appended an entry replies. If it has been deposed, the client or the controller tries again.
+    /// Only the leader that appended an entry replies. If it has been deposed, the client or the controller
+    /// tries again.
     fn pass_on(&self, index: Index, outcome: &Outcome<Data>, out: &mut Out) {
         let is_own = self.raft.is_leader() && self.raft.log().term(index) == Some(self.raft.current_term());
         if let Some(event) = outcome.event.clone() {
@@ -223,8 +232,9 @@ impl ShardedNode {
     }
 }
 
-/// Returns the client id under which Raft sees an entry. Each entry is a separate call, numbered by its index. A few clients take turns, so
-/// Raft's session table never mistakes an attempt for a duplicate, stays small, and has the outcomes of all entries that one step applied.
+/// Returns the client id under which Raft sees an entry. Each entry is a separate call, numbered by its
+/// index. A few clients take turns, so Raft's session table never mistakes an attempt for a duplicate, stays
+/// small, and has the outcomes of all entries that one step applied.
 fn client_for(index: Index) -> ClientId {
     ClientId((index.0 % OUTCOMES) as u32)
 }

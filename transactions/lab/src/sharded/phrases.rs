@@ -1,4 +1,5 @@
-//! Says in plain words what a controller or a server does, where an event's own caption is too terse for a student.
+//! Says in plain words what a controller or a server does, where an event's own caption is too terse for a
+//! student.
 use synod_protocol::Step;
 use synod_raft::RaftEvent;
 use synod_transactions::sharded::{GroupId, ShardEvent};

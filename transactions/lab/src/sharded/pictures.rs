@@ -1,7 +1,8 @@
 //! The rows of a node in the timeline, and the traces in Jaeger.
 //!
-//! Group 0 stores the numbered configurations, which assign shards to groups. The controller moves a shard with three orders: freeze it at
-//! the old group, install it at the new one, and delete the old copy. A group answers each with a report.
+//! Group 0 stores the numbered configurations, which assign shards to groups. The controller moves a shard
+//! with three orders: freeze it at the old group, install it at the new one, and delete the old copy. A group
+//! answers each with a report.
 use synod_kv::Command;
 use synod_protocol::{Effect, NodeId};
 use synod_raft::{Body, Payload, RaftMessage};
@@ -11,7 +12,8 @@ use synod_transactions::sharded::{Configuration, Entry, Holding, Machine, Reques
 use super::{Event, Message, ShardedNode, Timer, View};
 use crate::film::{Cell, Row, Status};
 
-/// A server of group 0 shows the configurations. Any other shows its shards, each with the number of its keys.
+/// A server of group 0 shows the configurations. Any other shows its shards, each with the number of its
+/// keys.
 pub(super) fn rows(node: &ShardedNode) -> Vec<Row> {
     let owners = |configuration: &Configuration| -> Vec<Cell> {
         let owners = configuration.owners.iter().enumerate();
@@ -44,7 +46,8 @@ pub(super) fn rows(node: &ShardedNode) -> Vec<Row> {
     }
 }
 
-/// A call is one trace, with its redirections and its entries. The work of a controller on one change is another.
+/// A call is one trace, with its redirections and its entries. The work of a controller on one change is
+/// another.
 #[derive(Debug)]
 pub(super) struct ShardedNarrator;
 

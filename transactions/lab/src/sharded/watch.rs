@@ -1,8 +1,9 @@
-//! The invariants, for the simulator and the model checker. They are about groups, and a group's state is that of its server that has
-//! applied most.
+//! The invariants, for the simulator and the model checker. They are about groups, and a group's state is
+//! that of its server that has applied most.
 //!
-//! Group 0 stores the numbered configurations, which assign shards to groups. The controller moves a shard with three orders: freeze it
-//! at the old group, install it at the new one, and delete the old copy. A group answers each with a report.
+//! Group 0 stores the numbered configurations, which assign shards to groups. The controller moves a shard
+//! with three orders: freeze it at the old group, install it at the new one, and delete the old copy. A group
+//! answers each with a report.
 use std::collections::BTreeMap;
 
 use synod_model_check::{self as model_check, Moment, Seen};
@@ -25,9 +26,11 @@ pub struct Watch {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 struct Latest {
     index: Index,
-    /// The shards that are served and those that are frozen, as bits. `None`: the group's state is not known at this index.
+    /// The shards that are served and those that are frozen, as bits. `None`: the group's state is not known
+    /// at this index.
     holdings: Option<(u64, u64)>,
-    /// The configured group of each shard. It is set only for group 0, and only while no change is in progress.
+    /// The configured group of each shard. It is set only for group 0, and only while no change is in
+    /// progress.
     owners: Vec<GroupId>,
 }
 
@@ -37,7 +40,8 @@ impl Watch {
     fn on_step(&mut self, node: &ShardedNode, has_booted: bool) -> Result<(), Violation> {
         let raft = node.raft();
         let latest = self.groups.entry(node.group()).or_default();
-        // A group of one applies entries before they are durable. A crash may undo them, but then no other node has seen them.
+        // A group of one applies entries before they are durable. A crash may undo them, but then no other
+        // node has seen them.
         if has_booted && raft.members().voters().len() == 1 && raft.log().last_index() <= latest.index {
             *latest = Latest { index: raft.log().last_index(), ..Latest::default() };
         }

@@ -1,7 +1,8 @@
-//! Checks that abandoned calls end. A driver that retried a call forever would take the locks from clients that still wait.
+//! Checks that abandoned calls end. A driver that retried a call forever would take the locks from clients
+//! that still wait.
 //!
-//! The driver is the server that runs a transaction for its client. It retransmits on the timer `Again`, and should stop once the client
-//! has been silent for `lock_timeout`.
+//! The driver is the server that runs a transaction for its client. It retransmits on the timer `Again`, and
+//! should stop once the client has been silent for `lock_timeout`.
 use std::collections::BTreeMap;
 
 use synod_protocol::{
@@ -14,7 +15,8 @@ use synod_transactions::spanner::{
 
 use super::{Message, SpannerNode, Timer};
 
-/// A driver repeats nothing for a client that has not asked it in twice `lock_timeout`, by the driver's own clock.
+/// A driver repeats nothing for a client that has not asked it in twice `lock_timeout`, by the driver's own
+/// clock.
 pub(super) const ABANDONED_CALLS_END: &str = "Abandoned Calls End";
 
 /// Remembers when each client last asked each server.
@@ -47,7 +49,8 @@ impl Observer<SpannerNode> for Abandoned {
     }
 }
 
-/// Any step may also serve reads that were waiting at this server, so only a driver's requests for this client count.
+/// Any step may also serve reads that were waiting at this server, so only a driver's requests for this
+/// client count.
 fn repeats_call_of(client: ClientId, effect: &Effect<SpannerNode>) -> bool {
     match effect {
         Effect::Send(_, Message::Spanner(request @ (Read { .. } | ReadAt { .. } | Commit { .. }))) => {

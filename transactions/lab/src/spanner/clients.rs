@@ -23,7 +23,8 @@ pub(super) struct Mix {
 /// A client moves on to fresh keys after this many calls, so that lists stay short.
 const CALLS_PER_KEYS: u64 = 25;
 
-/// A client that replaces one that gave up counts its calls from the start. So later clients also begin with fresh keys, in groups of this size.
+/// A client that replaces one that gave up counts its calls from the start. So later clients also begin with
+/// fresh keys, in groups of this size.
 const CLIENTS_PER_KEYS: u32 = 64;
 
 impl Mix {
@@ -91,7 +92,8 @@ pub(super) fn promise() -> Promise<SpannerNode> {
     Promise::serializable(Model::STRICT_SERIALIZABLE, transaction)
 }
 
-/// A snapshot read is in the past on purpose, so the history has none of its reads. The invariant Snapshots Are Final checks them.
+/// A snapshot read is in the past on purpose, so the history has none of its reads. The invariant Snapshots
+/// Are Final checks them.
 fn transaction(call: &ClientCall<SpannerNode>) -> Transaction {
     let name = |key: &Key| i64::try_from(*key).unwrap_or(i64::MAX).into();
     let mut operations = Vec::new();

@@ -1,8 +1,9 @@
 //! Turns the steps of a server into actions of its spec, as `tla/spanner/SpannerTrace.tla` reads them.
 //!
-//! Only groups of one server are validated, so node n is group n − 1. A fact is the spec's form of a sent message. The driver is the
-//! server that runs a call for its client, in one or more attempts (`TxnId`). Its `life` counts its boots. The floor of a group is the
-//! greatest timestamp that it has assigned, applied or served a read at.
+//! Only groups of one server are validated, so node n is group n − 1. A fact is the spec's form of a sent
+//! message. The driver is the server that runs a call for its client, in one or more attempts (`TxnId`). Its
+//! `life` counts its boots. The floor of a group is the greatest timestamp that it has assigned, applied or
+//! served a read at.
 use serde_json::{Value as Json, json};
 use synod_protocol::{Answer, Effect, NodeId};
 use synod_transactions::spanner::{
@@ -24,7 +25,8 @@ impl Conforms for Spanner {
         vec![("Groups", json!(nodes)), ("Waits", json!(config.waits()))]
     }
 
-    /// Messages before the first event of a step are repetitions, which the action `Resend` compares with those that were sent.
+    /// Messages before the first event of a step are repetitions, which the action `Resend` compares with
+    /// those that were sent.
     fn actions(done: &Done<'_, SpannerNode>) -> Vec<(usize, Json)> {
         let mut actions = Vec::new();
         let mut end = done.effects.len();

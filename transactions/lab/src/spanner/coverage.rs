@@ -1,7 +1,7 @@
 //! The coverage goals of Spanner. A sweep counts the seeds that reach each goal.
 //!
-//! `Waits` and `Released` report the start and the end of a commit wait. A transaction is wounded when an older one wants its locks. A
-//! call may take several attempts (`TxnId`).
+//! `Waits` and `Released` report the start and the end of a commit wait. A transaction is wounded when an
+//! older one wants its locks. A call may take several attempts (`TxnId`).
 use std::collections::{BTreeMap, BTreeSet};
 
 use synod_protocol::{NodeId, Nodes, Place, Step, StepKind};
@@ -49,7 +49,8 @@ impl Sometimes<SpannerNode> for CoverageGoals {
                 SpannerEvent::Waits { .. } if matches!(step.what, StepKind::Booted { .. }) => {
                     tally.reach(REBOOTED_IN_WAIT)
                 }
-                // The server that commits begins the wait, so any other server that waits has taken over as the leader.
+                // The server that commits begins the wait, so any other server that waits has taken over as
+                // the leader.
                 SpannerEvent::Waits { txn, .. } if self.coordinators.get(&txn) != Some(&id) => {
                     tally.reach(NEW_LEADER_WAITED)
                 }
@@ -89,8 +90,9 @@ pub(super) fn predicates() -> Predicates<SpannerNode> {
         .with("participant_is_prepared", |nodes: Nodes<'_, SpannerNode>| leader_with(nodes, false))
 }
 
-/// Picks the step at which the lecture's timeline opens: a commit wait ends and frees a read, or a read shows the anomaly that the wait
-/// prevents. The lecture's writer appends to the keys in turn, so the anomaly is a later key's list that is longer than an earlier one's.
+/// Picks the step at which the lecture's timeline opens: a commit wait ends and frees a read, or a read shows
+/// the anomaly that the wait prevents. The lecture's writer appends to the keys in turn, so the anomaly is a
+/// later key's list that is longer than an earlier one's.
 pub(super) fn shows_the_wait(step: &Step<'_, SpannerNode>) -> bool {
     events(step.what.effects()).any(|event| match event {
         SpannerEvent::Answered { lists, .. } => {

@@ -1,12 +1,15 @@
 //! A Raft log in the place of a server's disk.
 //!
-//! Spanner's leader is written for a disk: it changes its state at once, and its outputs wait until its earlier records are durable.
-//! Here a record is durable when Raft has committed it in the leader's own term. That gives the three rules of a change of leader:
+//! Spanner's leader is written for a disk: it changes its state at once, and its outputs wait until its
+//! earlier records are durable. Here a record is durable when Raft has committed it in the leader's own term.
+//! That gives the three rules of a change of leader:
 //!
-//! 1. A new leader takes over only when its first entry is committed. It then has the floor, the prepared transactions and the
-//!    unfinished commit waits of all leaders before it.
-//! 2. A deposed leader commits no record, so it sends nothing that follows one. Its other outputs rest on committed records alone.
-//! 3. A leader that steps down drops its waiting outputs and its state, as in a crash, and learns the log again.
+//! 1. A new leader takes over only when its first entry is committed. It then has the floor, the prepared
+//!    transactions and the unfinished commit waits of all leaders before it.
+//! 2. A deposed leader commits no record, so it sends nothing that follows one. Its other outputs rest on
+//!    committed records alone.
+//! 3. A leader that steps down drops its waiting outputs and its state, as in a crash, and learns the log
+//!    again.
 //!
 //! The floor of a group is the greatest timestamp that it has assigned, applied or served a read at.
 use std::collections::VecDeque;
@@ -64,7 +67,8 @@ impl Log {
         out.nest(|inner| step(&mut self.raft, inner), translate_raft_effect);
     }
 
-    /// Runs a step of the server, proposes its records, and holds back the outputs that follow an uncommitted one.
+    /// Runs a step of the server, proposes its records, and holds back the outputs that follow an uncommitted
+    /// one.
     pub(super) fn run_server(
         &mut self,
         server: &mut Spanner,
@@ -77,7 +81,8 @@ impl Log {
                 let last = self.raft.log().last_index();
                 match effect {
                     Effect::Persist(record) => {
-                        // A committed entry's number is its log index, so Raft never mistakes a record for a duplicate.
+                        // A committed entry's number is its log index, so Raft never mistakes a record for a
+                        // duplicate.
                         let caller =
                             Caller { client: ClientId(1), number: last.next().0, via: self.raft.id() };
                         self.run_raft(out, &mut |raft, out| raft.on_request(caller, &record, out));
@@ -98,8 +103,8 @@ impl Log {
         let term = self.raft.is_leader().then(|| self.raft.current_term());
         let committed = self.raft.commit_index();
         let last = self.raft.log().last_index();
-        // The server has been deposed (rule 3). This is handled before any output is released, because another leader may have committed
-        // other entries at the indices that the outputs wait for.
+        // The server has been deposed (rule 3). This is handled before any output is released, because
+        // another leader may have committed other entries at the indices that the outputs wait for.
         if self.reign.is_some() && self.reign != term {
             self.reign = None;
             self.learned = Index::ZERO;
@@ -107,8 +112,8 @@ impl Log {
             server.follow();
         }
         let committed_term = self.raft.log().term(committed);
-        // After the clocks were set back, a prefix of the log may have a floor above a fresh read, and still lack an acknowledged write.
-        // So the server starts with all that earlier leaders have committed.
+        // After the clocks were set back, a prefix of the log may have a floor above a fresh read, and still
+        // lack an acknowledged write. So the server starts with all that earlier leaders have committed.
         if self.learned == Index::ZERO && committed_term != Some(self.raft.current_term()) {
             return;
         }

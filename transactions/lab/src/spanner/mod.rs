@@ -1,5 +1,5 @@
-//! Spanner: transactions across groups, ordered by TrueTime. The algorithm is the module `spanner` of the crate `synod-transactions`.
-//! This module puts Raft under its groups, and has what the lab needs to test it.
+//! Spanner: transactions across groups, ordered by TrueTime. The algorithm is the module `spanner` of the
+//! crate `synod-transactions`. This module puts Raft under its groups, and has what the lab needs to test it.
 use std::time::Duration;
 
 use synod_protocol::{Algorithm, ClientId, Message as _, Note, deployment::Deployment};
@@ -73,8 +73,8 @@ const WITHIN_THE_BOUND: [Fault; Fault::DEFAULT.len() - 2] = {
 };
 
 impl Simulated for Spanner {
-    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a node's rows in the timeline,
-    // `narrator` Jaeger traces, and `promise` the check of the clients' history.
+    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a
+    // node's rows in the timeline, `narrator` Jaeger traces, and `promise` the check of the clients' history.
     crate::forward! {
         drawn_load: clients::drawn,
         promise: clients::promise(),
@@ -120,7 +120,8 @@ impl Simulated for Spanner {
         }
     }
 
-    /// After faults end, no leader may keep a prepared transaction. Other servers are exempt, because they may stay cut off.
+    /// After faults end, no leader may keep a prepared transaction. Other servers are exempt, because they
+    /// may stay cut off.
     fn unsettled(node: &SpannerNode) -> Option<String> {
         let server = node.as_ref();
         let txn = server.group().prepared.keys().next().filter(|_| server.leads())?;
@@ -213,7 +214,8 @@ impl Simulated for Spanner {
     /// The demonstration scenario of `--lecture`. `opens_lecture` picks the step at which its timeline opens.
     const LECTURE: &'static str = include_str!("lecture.toml");
 
-    /// The default run is short: most calls need every single-server group, so long faults would leave little to see.
+    /// The default run is short: most calls need every single-server group, so long faults would leave little
+    /// to see.
     fn usual() -> RunDefaults {
         RunDefaults { nodes: 3, operations: 600, sim_time: Duration::from_secs(15), ..RunDefaults::default() }
     }

@@ -1,11 +1,12 @@
-//! The model checker's scopes: two groups of one server. n1 holds x, and its clock is ahead by ε. n2 holds y, and is behind by ε.
+//! The model checker's scopes: two groups of one server. n1 holds x, and its clock is ahead by ε. n2 holds y,
+//! and is behind by ε.
 //!
 //! Time passes by a little more than ε with each timer, so a commit wait at n1 takes two timers.
 //!
-//! ε is the bound on clock error. A scope is a small cluster whose executions are all explored, within a `Budget` of faults, timers and
-//! requests. Its `opening` is a fixed sequence of steps before the search. `scripts` lists each client's requests, and `Opening::Call(i,
-//! node)` sends the next one of script `i`. `ALWAYS` names the invariants, and `SOMETIMES` the coverage goals, which `seen.see` marks as
-//! reached.
+//! ε is the bound on clock error. A scope is a small cluster whose executions are all explored, within a
+//! `Budget` of faults, timers and requests. Its `opening` is a fixed sequence of steps before the search.
+//! `scripts` lists each client's requests, and `Opening::Call(i, node)` sends the next one of script `i`.
+//! `ALWAYS` names the invariants, and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
 use std::time::Duration;
 
 use synod_model_check::{Budget, Moment, Opening, Scope, Seen, Watch};
@@ -22,7 +23,8 @@ fn txn(reads: &[Key], appends: &[(Key, Value)]) -> Request {
     Request::Transaction { reads: reads.to_vec(), appends: appends.to_vec() }
 }
 
-/// Returns a scope in which only commit-wait timers fire, and clients make a limited number of calls after the opening.
+/// Returns a scope in which only commit-wait timers fire, and clients make a limited number of calls after
+/// the opening.
 fn scope(
     name: &'static str,
     about: &'static str,
@@ -30,7 +32,8 @@ fn scope(
     requests: u8,
     timers: u8,
 ) -> Scope<SpannerNode> {
-    // An untimed run that replays a counterexample takes a millisecond for each action, which must not end a wait.
+    // An untimed run that replays a counterexample takes a millisecond for each action, which must not end a
+    // wait.
     let config = Config { uncertainty: Duration::from_secs(1), ..Config::new(2) };
     Scope {
         scripts,

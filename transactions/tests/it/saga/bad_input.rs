@@ -14,8 +14,8 @@ use synod_transactions::saga::{
     Config, Marks, Outcome, Plan, SagaId, SagaMessage, Server, Step, Task, Token,
 };
 
-/// Builds an input from random numbers. `kind` selects the task, the step and the type of input, by coprime moduli, so that all
-/// combinations occur. Few inputs are restarts, so that state builds up.
+/// Builds an input from random numbers. `kind` selects the task, the step and the type of input, by coprime
+/// moduli, so that all combinations occur. Few inputs are restarts, so that state builds up.
 fn input((kind, [from, client, number, index, key, amount]): (u8, [u64; 6])) -> Whatever<SagaMessage, Plan> {
     let saga = SagaId { client: ClientId(client as u32), number };
     let index = index as u8;

@@ -1,4 +1,5 @@
-//! The claims about sagas, each played by hand. Keys 0, 1 and 2 are at n1, n2 and n3, and the homes of c1 and c2 are n2 and n3.
+//! The claims about sagas, each played by hand. Keys 0, 1 and 2 are at n1, n2 and n3, and the homes of c1 and
+//! c2 are n2 and n3.
 //!
 //! Each key has a list, and a stock that starts at 10, so `SOLD_OUT` is refused.
 use insta::assert_snapshot;

@@ -1,7 +1,7 @@
 //! The sharded store without a log: one test for each claim about configurations, groups and controllers.
 //!
-//! Group 0 stores the numbered configurations, which assign shards to groups. The helpers' `number` is the client's call number, so the
-//! same number again is a retry.
+//! Group 0 stores the numbered configurations, which assign shards to groups. The helpers' `number` is the
+//! client's call number, so the same number again is a retry.
 use std::sync::Arc;
 
 use proptest::{collection::vec, prelude::*, sample::select};
@@ -58,7 +58,8 @@ impl Groups {
         all
     }
 
-    /// Runs a new controller until it has sent this many orders, or has finished. Returns the orders that the groups got.
+    /// Runs a new controller until it has sent this many orders, or has finished. Returns the orders that the
+    /// groups got.
     fn run_controller(&mut self, max: usize) -> Vec<(GroupId, Stamped<Order<Store>>)> {
         let all = self.configurations();
         let mut out = Orders::default();
@@ -95,7 +96,8 @@ fn caller(number: u64) -> Caller {
     Caller { client: ClientId(1), number, via: NodeId(1) }
 }
 
-/// Lets G2 join without shards, and then proposes configuration 3, which moves shard 0 there. No controller has begun that move.
+/// Lets G2 join without shards, and then proposes configuration 3, which moves shard 0 there. No controller
+/// has begun that move.
 fn propose_move_to_g2(groups: &mut Groups) {
     groups.execute(1, Change::Join(G2));
     groups.execute(2, Change::Move { shard: 1, to: G1 });

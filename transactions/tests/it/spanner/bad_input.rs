@@ -1,7 +1,7 @@
 //! No sequence of messages makes a server panic.
 //!
-//! n1 holds the key `X`, and n2 holds `Y`. Two transactions, `txn(reads, appends)`, are open when the random messages arrive. `settle`
-//! delivers all messages, and ends all commit waits.
+//! n1 holds the key `X`, and n2 holds `Y`. Two transactions, `txn(reads, appends)`, are open when the random
+//! messages arrive. `settle` delivers all messages, and ends all commit waits.
 use proptest::{collection::vec, prelude::*, test_runner::RngSeed};
 use synod_protocol::{ClientId, NodeId};
 use synod_transactions::spanner::{
@@ -10,7 +10,8 @@ use synod_transactions::spanner::{
 
 use super::{X, Y, cluster, settle, txn};
 
-/// Most numbers are small, so that they match existing IDs and keys. 107,000 µs is TrueTime's `latest` when the two transactions begin.
+/// Most numbers are small, so that they match existing IDs and keys. 107,000 µs is TrueTime's `latest` when
+/// the two transactions begin.
 fn number() -> impl Strategy<Value = u64> + Clone {
     prop_oneof![8 => 0..3_u64, 1 => Just(107_000), 1 => Just(u64::MAX)]
 }

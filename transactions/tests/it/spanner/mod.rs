@@ -1,4 +1,5 @@
-//! Helpers for Spanner's tests, with two groups of one server. n1 holds x and z, and n2 holds y. All clocks show the true time.
+//! Helpers for Spanner's tests, with two groups of one server. n1 holds x and z, and n2 holds y. All clocks
+//! show the true time.
 use std::time::Duration;
 
 use synod_protocol::{Answer, Caller, Time, by_hand};

@@ -1,10 +1,13 @@
-//! One test for each claim of Corbett et al. (2012), and for each bug of its successors that two servers can show.
+//! One test for each claim of Corbett et al. (2012), and for each bug of its successors that two servers can
+//! show.
 //!
-//! Each server is a group: n1 holds the lists `X` and `Z`, and n2 holds `Y`. Clocks start at 100 ms with an uncertainty of 7 ms, so
-//! `latest` starts at 107 ms. The driver is the server that a client calls, and the coordinator is the group of the first appended key.
+//! Each server is a group: n1 holds the lists `X` and `Z`, and n2 holds `Y`. Clocks start at 100 ms with an
+//! uncertainty of 7 ms, so `latest` starts at 107 ms. The driver is the server that a client calls, and the
+//! coordinator is the group of the first appended key.
 //!
-//! `txn` takes reads and appends. `done` returns a call's timestamp and the lists that it read, `prepared` returns the transaction that
-//! is prepared at a server, and `settle` delivers all messages and ends all commit waits.
+//! `txn` takes reads and appends. `done` returns a call's timestamp and the lists that it read, `prepared`
+//! returns the transaction that is prepared at a server, and `settle` delivers all messages and ends all
+//! commit waits.
 use synod_protocol::{Answer, Caller, ClientId, Effect, Message as _, NodeId};
 use synod_transactions::spanner::{
     Clock, Config, Refusal, Request, Response, Snapshot, SpannerEvent, SpannerMessage, Timer, Timestamp,
@@ -16,7 +19,8 @@ fn lists(cluster: &Cluster, caller: Caller) -> Option<Vec<Vec<i64>>> {
     done(cluster, caller).map(|(_, lists)| lists)
 }
 
-/// The coordinator picks `TT.now().latest`, and withholds the outcome until `earliest` is greater. Its timer may fire too early (§4.1.2).
+/// The coordinator picks `TT.now().latest`, and withholds the outcome until `earliest` is greater. Its timer
+/// may fire too early (§4.1.2).
 #[test]
 fn a_commit_is_hidden_until_its_timestamp_has_passed() {
     let mut cluster = cluster(Config::new(2));
@@ -51,7 +55,8 @@ fn a_coordinator_that_reboots_goes_on_waiting() {
     assert_eq!(done(&cluster, write), Some((ms(107), vec![])));
 }
 
-/// A read raises the floor permanently, and the commit timestamp is no less than any prepare timestamp (§4.1.3, §4.2.1).
+/// A read raises the floor permanently, and the commit timestamp is no less than any prepare timestamp
+/// (§4.1.3, §4.2.1).
 #[test]
 fn nothing_commits_below_a_read_that_was_served() {
     let mut cluster = cluster(Config::new(2));
@@ -93,7 +98,8 @@ fn a_snapshot_reads_the_past() {
     }
 }
 
-/// Each transaction prepares in one group, and needs a lock of the other one at its coordinator. The older one wins (§4.2.1).
+/// Each transaction prepares in one group, and needs a lock of the other one at its coordinator. The older
+/// one wins (§4.2.1).
 #[test]
 fn wound_wait_resolves_a_deadlock_of_prepared_transactions() {
     let mut cluster = cluster(Config::new(2));
@@ -163,7 +169,8 @@ fn the_locks_of_a_lost_driver_are_freed() {
     assert!(cluster.node(2).group().prepared.is_empty() && cluster.node(2).group().versions.is_empty());
 }
 
-/// n2 is heard, but hears nothing. If each repetition renewed its read lock, no younger transaction could ever write x.
+/// n2 is heard, but hears nothing. If each repetition renewed its read lock, no younger transaction could
+/// ever write x.
 #[test]
 fn a_driver_that_is_stuck_cannot_renew_its_locks_for_ever() {
     let mut cluster = cluster(Config::new(2));
@@ -185,7 +192,8 @@ fn the_lock_timeout_must_outlast_the_longest_pause_of_a_driver() {
     assert!(Config { lock_timeout: defaults.retry * 8, ..defaults }.validate().is_err());
 }
 
-/// The read is at 105 ms, its limit is 119 ms, the version is at 110 ms, and a writer is prepared at 125 ms (CockroachDB, PR 56762).
+/// The read is at 105 ms, its limit is 119 ms, the version is at 110 ms, and a writer is prepared at 125 ms
+/// (CockroachDB, PR 56762).
 #[test]
 fn with_hybrid_clocks_a_read_restarts_for_an_uncertain_version_below_a_prepared_one() {
     let mut cluster = cluster(Config { clock: Clock::Hybrid, ..Config::new(2) });
@@ -206,7 +214,8 @@ fn with_hybrid_clocks_a_read_restarts_for_an_uncertain_version_below_a_prepared_
     );
 }
 
-/// The coordinator has answered a writer that is still prepared at n2, later than the read but within its limit (CockroachDB 36431).
+/// The coordinator has answered a writer that is still prepared at n2, later than the read but within its
+/// limit (CockroachDB 36431).
 #[test]
 fn with_hybrid_clocks_a_read_waits_for_an_uncertain_writer() {
     let mut cluster = cluster(Config { clock: Clock::Hybrid, ..Config::new(2) });

@@ -1,5 +1,6 @@
-//! Feeds wrong answers to `Watch`, whose invariant Snapshots Are Final is the only check of snapshot reads. It says that a read has
-//! exactly the appends up to its timestamp. All calls use one key, and timestamps are in milliseconds.
+//! Feeds wrong answers to `Watch`, whose invariant Snapshots Are Final is the only check of snapshot reads.
+//! It says that a read has exactly the appends up to its timestamp. All calls use one key, and timestamps are
+//! in milliseconds.
 use std::borrow::Cow;
 
 use synod_protocol::{

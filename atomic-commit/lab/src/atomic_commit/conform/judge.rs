@@ -1,8 +1,8 @@
 //! Checks the records of participants, and the responses to the clients of transactions.
 //!
-//! A branch is one participant's part of a transaction. Trace validation runs this checker beside the TLA+ spec, which does not model
-//! these contents. `at` describes the node at the effect being checked, and `at.asked(client, number)` returns the requests made under
-//! that call number.
+//! A branch is one participant's part of a transaction. Trace validation runs this checker beside the TLA+
+//! spec, which does not model these contents. `at` describes the node at the effect being checked, and
+//! `at.asked(client, number)` returns the requests made under that call number.
 use std::collections::BTreeMap;
 
 use synod_atomic_commit::{
@@ -16,7 +16,8 @@ use crate::conform::{
     audit::{format_call, is_among, short_json},
 };
 
-/// Checks replies against the decisions, which the trace spec has validated, and against what the participants had stored when they voted.
+/// Checks replies against the decisions, which the trace spec has validated, and against what the
+/// participants had stored when they voted.
 pub(super) struct CommitJudge<P: Protocol> {
     /// Selects the participant's part of a node's durable state.
     branches: fn(&P::Durable) -> &Branches,
@@ -46,7 +47,8 @@ impl<P: Protocol> CommitJudge<P> {
         CommitJudge { branches, branch_record, decisions, decided_since_crash, reads }
     }
 
-    /// Checks that a prepared branch is part of a requested transaction, and remembers what its reads must return.
+    /// Checks that a prepared branch is part of a requested transaction, and remembers what its reads must
+    /// return.
     fn prepared(&mut self, at: &Context<'_, P>, txn: TxnId, branch: &Branch) -> Result<(), String> {
         let is_here = |op: &&MicroOp| branch.ops.iter().any(|own| own.key() == op.key());
         let is_part_of = |asked: &Transaction| asked.0.iter().filter(is_here).eq(&branch.ops);

@@ -1,8 +1,9 @@
 //! Paxos Commit, as actions that `PaxosCommitTrace.tla` reads.
 //!
-//! The spec covers one client call, so `by_call` groups a run's actions by call, behind an action that lists the call's ballots. The
-//! state is compared through the records that each action writes, so `post` takes nothing from the node's view. `CommitJudge` checks the
-//! responses to clients, which the spec does not model.
+//! The spec covers one client call, so `by_call` groups a run's actions by call, behind an action that lists
+//! the call's ballots. The state is compared through the records that each action writes, so `post` takes
+//! nothing from the node's view. `CommitJudge` checks the responses to clients, which the spec does not
+//! model.
 use std::collections::BTreeSet;
 
 use serde_json::{Map, Value as Json, json};
@@ -50,8 +51,8 @@ impl Conforms for Commit<PaxosCommit> {
     }
 }
 
-/// Adds the spec's arguments to the action of `event`: `bal` is the ballot, and `m` the handled message. `done` is the whole step, and
-/// `rest` the effects between this event and the next.
+/// Adds the spec's arguments to the action of `event`: `bal` is the ballot, and `m` the handled message.
+/// `done` is the whole step, and `rest` the effects between this event and the next.
 fn add_arguments(
     done: &Done<'_, PaxosCommit>,
     event: &CommitEvent,

@@ -1,8 +1,9 @@
 //! Three-phase commit, as actions that `ThreePhaseTrace.tla` reads.
 //!
-//! The spec covers one client call, so `by_call` groups a run's actions by call. It has a `Crash` action (`TELLS_CRASHES`). The state is
-//! compared through the records that each action writes, so `post` takes nothing from the node's view. `CommitJudge` checks the responses
-//! to clients, which the spec does not model.
+//! The spec covers one client call, so `by_call` groups a run's actions by call. It has a `Crash` action
+//! (`TELLS_CRASHES`). The state is compared through the records that each action writes, so `post` takes
+//! nothing from the node's view. `CommitJudge` checks the responses to clients, which the spec does not
+//! model.
 use std::time::Duration;
 
 use serde_json::{Value as Json, json};
@@ -42,8 +43,8 @@ impl Conforms for Commit<ThreePhase> {
         Some(Box::new(CommitJudge::<ThreePhase>::new(|disk| &disk.branches, branch_record)))
     }
 
-    /// Returns the longest message delay that the protocol tolerates: a request and its response must both fit into the timeout
-    /// `patience`.
+    /// Returns the longest message delay that the protocol tolerates: a request and its response must both
+    /// fit into the timeout `patience`.
     fn synchrony(config: &Config) -> Option<Duration> {
         Some(config.patience / 2)
     }
@@ -53,7 +54,8 @@ impl Conforms for Commit<ThreePhase> {
     }
 }
 
-/// Adds the spec's arguments to the action of `event`. `done` is the whole step, and `rest` the effects between this event and the next.
+/// Adds the spec's arguments to the action of `event`. `done` is the whole step, and `rest` the effects
+/// between this event and the next.
 fn add_arguments(
     done: &Done<'_, ThreePhase>,
     event: &CommitEvent,
@@ -80,7 +82,8 @@ fn add_arguments(
     }
 }
 
-/// Sets the expected spec variables after `record`: `rm` is the participant's state, and `c` the coordinator's.
+/// Sets the expected spec variables after `record`: `rm` is the participant's state, and `c` the
+/// coordinator's.
 fn add_state(record: &Record, post: &mut Json) {
     match record {
         Record::Branch(record) => post["rm"] = json!(rm_state(record)),

@@ -1,8 +1,9 @@
 //! Two-phase commit, as actions that `PresumedAbortTrace.tla` reads.
 //!
-//! The spec covers one client call, so `by_call` groups the actions by call. An action's `run` is the coordinator's incarnation (`life`),
-//! and `m` the handled message. The state is compared through the records that each action writes, so `post` takes nothing from the
-//! node's view. `CommitJudge` checks the responses to clients.
+//! The spec covers one client call, so `by_call` groups the actions by call. An action's `run` is the
+//! coordinator's incarnation (`life`), and `m` the handled message. The state is compared through the records
+//! that each action writes, so `post` takes nothing from the node's view. `CommitJudge` checks the responses
+//! to clients.
 use serde_json::{Value as Json, json};
 use synod_atomic_commit::{
     BranchRecord, CommitEvent, Config, Decision, View,
@@ -69,7 +70,8 @@ impl Conforms for Commit<TwoPhase> {
     }
 }
 
-/// Adds the spec's arguments to the action of `event`. `rest` holds the effects between this event and the next.
+/// Adds the spec's arguments to the action of `event`. `rest` holds the effects between this event and the
+/// next.
 fn add_arguments(event: &CommitEvent, rest: &[Effect<TwoPhase>], action: &mut Json) {
     match event {
         CommitEvent::Prepared { .. } => {
@@ -90,7 +92,8 @@ fn add_arguments(event: &CommitEvent, rest: &[Effect<TwoPhase>], action: &mut Js
     }
 }
 
-/// Returns whether the action of this event has the handled message as an argument. Later actions of the same step do not.
+/// Returns whether the action of this event has the handled message as an argument. Later actions of the same
+/// step do not.
 fn takes_message(event: &CommitEvent) -> bool {
     use CommitEvent::*;
     matches!(
@@ -105,8 +108,8 @@ fn takes_message(event: &CommitEvent) -> bool {
     )
 }
 
-/// Sets the expected spec variables after `record`: `rm` is the participant's state, `told` the outcome stored for the client, and
-/// `remembered` whether the coordinator still has the commit record.
+/// Sets the expected spec variables after `record`: `rm` is the participant's state, `told` the outcome
+/// stored for the client, and `remembered` whether the coordinator still has the commit record.
 fn add_state(record: &Record, post: &mut Json) {
     match record {
         Record::Branch(record) => post["rm"] = json!(rm_state(record)),
@@ -120,7 +123,8 @@ fn add_state(record: &Record, post: &mut Json) {
     }
 }
 
-/// Converts the handled message to its form in the spec's `msgs`. A coordinator's messages name no sender, because others may forward them.
+/// Converts the handled message to its form in the spec's `msgs`. A coordinator's messages name no sender,
+/// because others may forward them.
 fn message_of(from: NodeId, message: &TwoPhaseMessage) -> Json {
     let mut json = json!({ "type": message.kind(), "run": message.txn.run.life().unwrap_or_default() });
     if !matches!(message.body, Body::Prepare(_) | Body::Commit | Body::Abort) {

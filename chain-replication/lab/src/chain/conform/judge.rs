@@ -1,8 +1,9 @@
 //! Checks the records of a chain, and the responses to its clients.
 //!
-//! Trace validation runs this checker beside the TLA+ spec, which does not model these contents. `at` describes the node at the effect
-//! being checked, and `at.asked(client, number)` returns the requests made under that call number. `Executed` holds the committed log and
-//! a reference store, from which the correct responses follow.
+//! Trace validation runs this checker beside the TLA+ spec, which does not model these contents. `at`
+//! describes the node at the effect being checked, and `at.asked(client, number)` returns the requests made
+//! under that call number. `Executed` holds the committed log and a reference store, from which the correct
+//! responses follow.
 use synod_chain_replication::{ChainEvent, Entry as Update, Record};
 use synod_kv::{Command, Output};
 use synod_protocol::{Answer, Caller, Effect, NodeId};

@@ -2,9 +2,10 @@
 //!
 //! The last node of a chain is its master, which stores no keys.
 //!
-//! `Nodes::new(name, algorithm, count, settings)` configures a cluster of real processes. `says(id, words)` waits for a line in a node's
-//! log. `is_refused(id, flags)` starts a node that must exit with a usage error, and returns its log. `holds(key, value)` asserts a read.
-//! `write_edited_config(file, old, new)` copies `cluster.toml` with one replacement. `fails(command, code)` returns stderr.
+//! `Nodes::new(name, algorithm, count, settings)` configures a cluster of real processes. `says(id, words)`
+//! waits for a line in a node's log. `is_refused(id, flags)` starts a node that must exit with a usage error,
+//! and returns its log. `holds(key, value)` asserts a read. `write_edited_config(file, old, new)` copies
+//! `cluster.toml` with one replacement. `fails(command, code)` returns stderr.
 use std::{
     collections::BTreeMap,
     fs,
@@ -20,7 +21,8 @@ use synod_runtime::{CallError, Client, Operation, Outcome};
 use super::{Nodes, SLOW_FAILURE_DETECTION, TIMEOUT, has, until};
 use crate::{copy, own};
 
-/// Sends a JSON command to the key-value store, and returns its output. Multi-Paxos wraps both in an enum of its own.
+/// Sends a JSON command to the key-value store, and returns its output. Multi-Paxos wraps both in an enum of
+/// its own.
 fn command(client: &mut Client, algorithm: &str, command: Json) -> Json {
     let is_wrapped = algorithm == "multipaxos";
     let request = if is_wrapped { json!({ "Command": command }) } else { command };
@@ -41,7 +43,8 @@ fn files(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     paths.map(|path| (path.clone(), fs::read(path).expect("it is a file"))).collect()
 }
 
-/// Takes a backup while a client writes one key after the other, and restores it to a cluster of another size.
+/// Takes a backup while a client writes one key after the other, and restores it to a cluster of another
+/// size.
 fn check(algorithm: &'static str, (old_count, new_count): (u16, u16), settings: &str) {
     let mut old = Nodes::new(&format!("backup-{algorithm}"), algorithm, old_count, settings);
     // These nodes have short segments, so their files change during the backup.
@@ -131,7 +134,8 @@ fn the_last_folder_of_a_cluster_makes_a_new_one_that_takes_no_survivor_in() {
     let mut new = Nodes::new("second", "raft", 3, "");
     // The new cluster takes the old addresses, so that the surviving n3 can reach it.
     new.port = old.port;
-    // Two nodes of three need each other for every call, and on a busy machine the usual timeout is too short for that.
+    // Two nodes of three need each other for every call, and on a busy machine the usual timeout is too short
+    // for that.
     new.configure(3, "election_timeout = \"1s..2s\"");
     let before = files(&old.path("n3"));
     for id in [1, 2] {
@@ -240,7 +244,8 @@ fn single_folders_of_the_first_release_are_restored_and_a_master_is_refused() {
     let mut new = Nodes::new("from-format-1-chain", "chain", 4, SLOW_FAILURE_DETECTION);
     copy(&own("tests/data-folders/chain"), &new.path("old"));
     has(&new.fails("admin restore old/n4", 2), "it belongs to a master");
-    // The first tail has lost its folder before its first start, so it must not answer before it has rejoined.
+    // The first tail has lost its folder before its first start, so it must not answer before it has
+    // rejoined.
     new.prints("admin restore old/n2 --id 1,2,4");
     new.start(&[1, 2], "");
     new.start(&[3], "--replaced-disk 1");

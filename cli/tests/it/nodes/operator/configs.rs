@@ -1,11 +1,12 @@
 //! Configs with further nodes, `begin_with_all`, and the config of another cluster.
 //!
-//! With `begin_with_all`, a node with an empty folder waits for the other nodes before it takes part. That prevents added nodes from
-//! forming a second cluster.
+//! With `begin_with_all`, a node with an empty folder waits for the other nodes before it takes part. That
+//! prevents added nodes from forming a second cluster.
 //!
-//! `Nodes::new(name, algorithm, count, settings)` configures a cluster of real processes. `says(id, words)` waits for a line in a node's
-//! log. `is_refused(id, flags)` starts a node that must exit with a usage error, and returns its log. `ends(id, code)` waits for a node's
-//! exit code. `holds(key, value)` asserts a read. `write_edited_config(file, old, new)` copies `cluster.toml` with one replacement.
+//! `Nodes::new(name, algorithm, count, settings)` configures a cluster of real processes. `says(id, words)`
+//! waits for a line in a node's log. `is_refused(id, flags)` starts a node that must exit with a usage error,
+//! and returns its log. `ends(id, code)` waits for a node's exit code. `holds(key, value)` asserts a read.
+//! `write_edited_config(file, old, new)` copies `cluster.toml` with one replacement.
 use synod_runtime::Operation;
 
 use super::{Nodes, has, until};

@@ -1,10 +1,12 @@
 //! Empty folders and old copies in the place of a node's folder.
 //!
-//! Such a node has forgotten its votes and entries. Its peers detect that from what they remember of its folder in their `peers` file.
-//! `--replaced-disk N` declares that a node has lost its data and rejoins with its Nth replacement disk.
+//! Such a node has forgotten its votes and entries. Its peers detect that from what they remember of its
+//! folder in their `peers` file. `--replaced-disk N` declares that a node has lost its data and rejoins with
+//! its Nth replacement disk.
 //!
-//! `Nodes::new(name, algorithm, count, settings)` configures a cluster of real processes. `is_refused(id, flags)` starts a node that must
-//! exit with a usage error, and returns its log. `ends(id, code)` waits for a node's exit code. `holds(key, value)` asserts a read.
+//! `Nodes::new(name, algorithm, count, settings)` configures a cluster of real processes.
+//! `is_refused(id, flags)` starts a node that must exit with a usage error, and returns its log.
+//! `ends(id, code)` waits for a node's exit code. `holds(key, value)` asserts a read.
 //! `write_edited_config(file, old, new)` copies `cluster.toml` with one replacement.
 use std::{
     fs,
@@ -24,7 +26,8 @@ fn a_node_with_a_lost_or_restored_folder_repeats_no_session() {
     let mut nodes = Nodes::new("sessions", "raft", 3, "");
     nodes.start(&[1, 2, 3], "");
     nodes.put("first", "x");
-    // The routes of n1 end at a socket that never answers, so no peer can refuse it. Clients ask it first for their sessions.
+    // The routes of n1 end at a socket that never answers, so no peer can refuse it. Clients ask it first for
+    // their sessions.
     let silent = TcpListener::bind("127.0.0.1:0").expect("there is a port");
     let address = silent.local_addr().expect("it has one");
     let routes = format!("id = 1\nroutes.2 = \"{address}\"\nroutes.3 = \"{address}\"\n");
@@ -109,8 +112,8 @@ fn a_peer_does_not_remember_a_folder_that_only_greets_it() {
     fs::rename(nodes.path("n1"), nodes.path("right")).expect("it is there");
     nodes.start(&[3], "");
     nodes.wait_until_admitted(2);
-    // n1 now has an empty folder. n2 refuses it, but n3, which has never met n1, admits it. In case n2 answers too late, the impossible
-    // `--record` path makes n1 exit before it opens a stream to n3.
+    // n1 now has an empty folder. n2 refuses it, but n3, which has never met n1, admits it. In case n2
+    // answers too late, the impossible `--record` path makes n1 exit before it opens a stream to n3.
     nodes.is_refused(1, "--record cluster.toml/nowhere");
     assert_eq!(nodes.file("n3/peers")["1"], Json::Null);
 

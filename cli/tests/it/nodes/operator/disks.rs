@@ -1,11 +1,11 @@
 //! Lost disks, and `--replaced-disk`.
 //!
-//! `--replaced-disk N` declares that a node has lost its data and rejoins with its Nth replacement disk. In a chain of four nodes, n4 is
-//! the master.
+//! `--replaced-disk N` declares that a node has lost its data and rejoins with its Nth replacement disk. In a
+//! chain of four nodes, n4 is the master.
 //!
-//! `Nodes::new(name, algorithm, count, settings)` configures a cluster of real processes. `says(id, words)` waits for a line in a node's
-//! log. `is_refused(id, flags)` starts a node that must exit with a usage error, and returns its log. `ends(id, code)` waits for a node's
-//! exit code. `holds(key, value)` asserts a read.
+//! `Nodes::new(name, algorithm, count, settings)` configures a cluster of real processes. `says(id, words)`
+//! waits for a line in a node's log. `is_refused(id, flags)` starts a node that must exit with a usage error,
+//! and returns its log. `ends(id, code)` waits for a node's exit code. `holds(key, value)` asserts a read.
 use std::{fs, time::Duration};
 
 use insta::assert_snapshot;
@@ -34,7 +34,8 @@ fn the_option_for_a_replaced_disk_harms_no_other_node() {
     let disks = |nodes: &Nodes| [1, 2, 3].map(|id| nodes.file(&format!("n{id}/identity"))["disk"].clone());
     assert_eq!(disks(&nodes), [1, 0, 0]);
 
-    // n1 must have rejoined before another disk is lost. A successful transfer of leadership to it proves that.
+    // n1 must have rejoined before another disk is lost. A successful transfer of leadership to it proves
+    // that.
     nodes.call(&Operation::Transfer { to: 1 });
     nodes.kill(&[2]);
     nodes.empty_log(2);

@@ -1,13 +1,15 @@
-//! Current nodes open the data folders of the first release, whose on-disk format is 1, and those of a later one.
+//! Current nodes open the data folders of the first release, whose on-disk format is 1, and those of a later
+//! one.
 //!
-//! `Nodes::of_format_1(algorithm, count, settings)` copies such a cluster from `tests/data-folders`, and `keys` lists the keys and values
-//! that it must have. `holds(key, value)` asserts a read.
+//! `Nodes::of_format_1(algorithm, count, settings)` copies such a cluster from `tests/data-folders`, and
+//! `keys` lists the keys and values that it must have. `holds(key, value)` asserts a read.
 use serde_json::json;
 use synod_runtime::{Operation, Outcome};
 
 use super::{Nodes, SLOW_FAILURE_DETECTION, is_chain_complete, until};
 
-/// Each node has a snapshot and records after it. n3 was down for a while, and the members were changed twice.
+/// Each node has a snapshot and records after it. n3 was down for a while, and the members were changed
+/// twice.
 #[test]
 #[ignore = "slow"]
 fn a_raft_cluster_of_format_1_has_all_its_keys() {
@@ -34,8 +36,9 @@ fn a_multi_paxos_cluster_of_format_1_has_all_its_keys() {
     }
 }
 
-/// The chain ran without the setting `rejoins`, so its master (n4) does not know the servers' disks. A disk can be replaced once each
-/// node has recorded every peer's `stamp`, which identifies that peer's data folder.
+/// The chain ran without the setting `rejoins`, so its master (n4) does not know the servers' disks. A disk
+/// can be replaced once each node has recorded every peer's `stamp`, which identifies that peer's data
+/// folder.
 #[test]
 #[ignore = "slow"]
 fn a_chain_of_format_1_has_its_keys_and_takes_a_replaced_disk_once_all_are_upgraded() {

@@ -1,8 +1,9 @@
 //! An operator follows docs/recovery.md with TLS, and makes the mistakes that the commands guard against.
 //!
-//! `Nodes::new(name, algorithm, count, settings)` configures a cluster of real processes. `says(id, words)` waits for a line in a node's
-//! log. `is_refused(id, flags)` starts a node that must exit with a usage error, and returns its log. `holds(key, value)` asserts a read.
-//! `write_edited_config(file, old, new)` copies `cluster.toml` with one replacement. `fails(command, code)` returns stderr.
+//! `Nodes::new(name, algorithm, count, settings)` configures a cluster of real processes. `says(id, words)`
+//! waits for a line in a node's log. `is_refused(id, flags)` starts a node that must exit with a usage error,
+//! and returns its log. `holds(key, value)` asserts a read. `write_edited_config(file, old, new)` copies
+//! `cluster.toml` with one replacement. `fails(command, code)` returns stderr.
 use std::fs;
 
 use super::{Nodes, has, until};
@@ -16,7 +17,8 @@ impl Nodes {
         self.write_edited_config("cluster.toml", "name =", &format!("certs = \"{certs}\"\nname ="));
     }
 
-    /// Runs `synod admin members` until it succeeds, because a busy machine may let a change time out or make a peer look down.
+    /// Runs `synod admin members` until it succeeds, because a busy machine may let a change time out or make
+    /// a peer look down.
     pub(super) fn change_members(&self, line: &str) {
         let run = || synod(&self.folder, &format!("admin members {line}"));
         until(|| stderr(&run()), || run().status.success());

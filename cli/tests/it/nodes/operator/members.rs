@@ -1,4 +1,5 @@
-//! The members of a Raft cluster and their addresses are in its log, whatever the config files say. `configs.rs` explains the helpers.
+//! The members of a Raft cluster and their addresses are in its log, whatever the config files say.
+//! `configs.rs` explains the helpers.
 use std::fs;
 
 use serde_json::{Value as Json, json};

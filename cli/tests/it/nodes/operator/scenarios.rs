@@ -44,7 +44,8 @@ impl Nodes {
         self.wait_until_ready(&self.all());
     }
 
-    /// Kills all nodes, and boots one after the other. A chain's master has time to give up on the servers that come later.
+    /// Kills all nodes, and boots one after the other. A chain's master has time to give up on the servers
+    /// that come later.
     fn reboot_in_order(&mut self, order: [u16; 4]) {
         let all = self.all();
         self.kill(&all);

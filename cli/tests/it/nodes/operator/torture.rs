@@ -1,4 +1,5 @@
-//! `synod torture` runs a cluster of real processes under faults. These tests cover its operator mistakes and machine failures.
+//! `synod torture` runs a cluster of real processes under faults. These tests cover its operator mistakes and
+//! machine failures.
 use insta::assert_snapshot;
 use synod_tests_child::lines_labelled;
 

@@ -1,8 +1,9 @@
 //! Reports a check, as text for people and as JSON for programs.
 //!
-//! A scope is a named model-checking configuration: a cluster, a start state, and a budget that limits the crashes, drops, timers and
-//! requests of one path. `always` lists the invariants, and `sometimes` the coverage goals, where `did` means reached. `found` is the
-//! path to a violation, and `shown` the path to the event of `--show`. What a scope omits is left to sweeps, the random simulations.
+//! A scope is a named model-checking configuration: a cluster, a start state, and a budget that limits the
+//! crashes, drops, timers and requests of one path. `always` lists the invariants, and `sometimes` the
+//! coverage goals, where `did` means reached. `found` is the path to a violation, and `shown` the path to the
+//! event of `--show`. What a scope omits is left to sweeps, the random simulations.
 use std::{path::PathBuf, time::Duration};
 
 use serde_json::{Value, json};

@@ -43,7 +43,8 @@ pub(crate) struct NetArgs {
     #[arg(value_name = "FILE", required_unless_present = "replay")]
     file: Option<PathBuf>,
 
-    /// The properties that must hold, separated by commas [default: deadlock-free,bounded, unless --reach or --never is given]
+    /// The properties that must hold, separated by commas [default: deadlock-free,bounded, unless --reach or
+    /// --never is given]
     #[arg(long, value_name = "LIST", value_delimiter = ',')]
     check: Vec<Property>,
 
@@ -89,7 +90,8 @@ enum Property {
     Live,
 }
 
-/// Without `--invariants`, the report shows this many invariants of a kind, and gives up after this many steps of their search.
+/// Without `--invariants`, the report shows this many invariants of a kind, and gives up after this many
+/// steps of their search.
 const SOME_INVARIANTS: usize = 5;
 const SOME_STEPS: usize = 2_000;
 
@@ -176,7 +178,8 @@ fn invariants(net: &Net, wants_all: bool, limiter: &mut SearchLimiter<'_>, repor
     }
 }
 
-/// Formats an invariant as text and as JSON. A place invariant includes its constant, the weighted sum of the initial tokens.
+/// Formats an invariant as text and as JSON. A place invariant includes its constant, the weighted sum of the
+/// initial tokens.
 fn invariant(net: &Net, invariant: &Invariant, is_of_places: bool) -> (String, Value) {
     let mut terms = Vec::new();
     let mut json = json!({ "factors": {} });

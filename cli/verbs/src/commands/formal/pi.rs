@@ -107,7 +107,8 @@ pub(crate) fn pi(args: &PiArgs) -> Result<Exit, Failure> {
     Ok(limiter.finish(report, args.json))
 }
 
-/// A word in lower case that the file lacks would be read as an input on a new channel, but is far more likely a mistyped agent.
+/// A word in lower case that the file lacks would be read as an input on a new channel, but is far more
+/// likely a mistyped agent.
 fn refuse_unknown_agents(args: &PiArgs, text: &str) -> Result<(), Failure> {
     let is_in_word = |letter: char| letter.is_alphanumeric() || letter == '_';
     let words = || text.split(|letter| !is_in_word(letter));
@@ -153,8 +154,8 @@ fn explore(program: &Program, process: Process, limiter: &mut SearchLimiter<'_>,
     }
 }
 
-/// Reports that there is no deadlock, and whether that still holds with the open channels restricted, so that no environment can use
-/// them.
+/// Reports that there is no deadlock, and whether that still holds with the open channels restricted, so that
+/// no environment can use them.
 fn deadlock_free(restricted: Option<Restricted>, report: &mut Report) {
     let Some(Restricted { open_channels, deadlock: walk, .. }) = restricted else {
         return report.check("deadlock-free", Some(true), "yes");
@@ -232,7 +233,8 @@ fn report_comparison(comparison: Option<Comparison>, equivalence: Equivalence, r
     };
     report.check("bisimilar", Some(false), &format!("not {kind}ly: these moves tell the two apart"));
     let mut all = Vec::new();
-    // These are the rounds of the bisimulation game: one side moves, and the other must answer with a move of the same label.
+    // These are the rounds of the bisimulation game: one side moves, and the other must answer with a move of
+    // the same label.
     for round in &rounds {
         let (mover, other) = if round.mover == Side::Left { ("left", "right") } else { ("right", "left") };
         let answer = match round.answers {

@@ -68,8 +68,8 @@ const OPTIONS: [(&str, Translation); 33] = [
     ("tokenCacheFile", Refused(ONE_MACHINE)),
 ];
 
-/// Translates a command line `synod mapreduce streaming -input …` to the options that it has here, and notes that it was typed for Hadoop.
-/// Any other one is returned as it is.
+/// Translates a command line `synod mapreduce streaming -input …` to the options that it has here, and notes
+/// that it was typed for Hadoop. Any other one is returned as it is.
 ///
 /// # Errors
 /// An option is not supported. The message names an alternative.
@@ -127,7 +127,8 @@ fn takes_value(name: &str) -> bool {
             .any(|option| name.strip_prefix('-') == option.get_long() && option.get_action().takes_values())
 }
 
-/// Returns whether an unknown name after one dash was meant as a Hadoop option. This program's own such options are only `-h` and `-D`.
+/// Returns whether an unknown name after one dash was meant as a Hadoop option. This program's own such
+/// options are only `-h` and `-D`.
 fn is_misspelt(name: &str) -> bool {
     name.len() > 1 && name.starts_with(|letter: char| letter.is_ascii_alphabetic()) && !name.starts_with('D')
 }

@@ -115,8 +115,8 @@ fn matches_on_this_system(pattern: &str, name: &str) -> bool {
     matches(pattern, name)
 }
 
-/// Returns whether a name is of this form: `*` stands for any letters, `?` for one, and `[a-c]` or `[^a-c]` for one of these or of the
-/// others.
+/// Returns whether a name is of this form: `*` stands for any letters, `?` for one, and `[a-c]` or `[^a-c]`
+/// for one of these or of the others.
 fn matches(pattern: &str, name: &str) -> bool {
     let mut letters = pattern.chars();
     match letters.next() {

@@ -109,8 +109,8 @@ impl ProgramArgs {
         options.inputs.extend(inputs(&self.input)?);
         options.out = local(&options.out.to_string_lossy())?.into();
 
-        // The empty arms set no reducer program: either there are no reduce tasks, or they pass their lines through, which is Hadoop's
-        // default.
+        // The empty arms set no reducer program: either there are no reduce tasks, or they pass their lines
+        // through, which is Hadoop's default.
         match self.reducer.as_deref() {
             Some("NONE") => options.reducers = Some(0),
             _ if options.reducers == Some(0) => {}
@@ -163,8 +163,8 @@ impl ProgramArgs {
         }
     }
 
-    /// Returns a command as it can be started here. Hadoop looks for a program in its folder first, and here one has to write `./` for
-    /// that.
+    /// Returns a command as it can be started here. Hadoop looks for a program in its folder first, and here
+    /// one has to write `./` for that.
     fn command(&self, what: &str, command: &str) -> Result<String, Error> {
         let program = command.split(' ').next().unwrap_or_default();
         let is_file = Path::new(program).is_file();

@@ -1,7 +1,7 @@
 //! `-D NAME=VALUE`: the properties of a Hadoop job, by their names of today and by those of Hadoop 1.
 //!
-//! There are four kinds: supported ones that change the output, ones that only tune a cluster, unsupported ones that change the output, and
-//! the user's own. Programs get all of them as environment variables.
+//! There are four kinds: supported ones that change the output, ones that only tune a cluster, unsupported
+//! ones that change the output, and the user's own. Programs get all of them as environment variables.
 use std::str::FromStr;
 
 use synod_mapreduce_files::{Error, KeyPart, Streaming};
@@ -35,7 +35,8 @@ const LEGACY_NAMES: [(&str, &str); 25] = [
     ("stream.num.reduce.output.fields", "stream.num.reduce.output.key.fields"),
 ];
 
-/// Properties that say how fast or where a cluster works, by the beginnings of their names. The output is the same without them.
+/// Properties that say how fast or where a cluster works, by the beginnings of their names. The output is the
+/// same without them.
 const TUNING_PREFIXES: [&str; 51] = [
     "mapreduce.job.name",
     "mapreduce.job.queuename",
@@ -98,7 +99,8 @@ pub(crate) struct Extras {
     pub(crate) idle: Vec<String>,
 }
 
-/// Returns the class's name without its package, because Hadoop has most classes in both its old `mapred` and its new `mapreduce` API.
+/// Returns the class's name without its package, because Hadoop has most classes in both its old `mapred` and
+/// its new `mapreduce` API.
 pub(crate) fn class_name(class: &str) -> &str {
     class.rsplit('.').next().unwrap_or(class)
 }
@@ -155,7 +157,8 @@ pub(crate) fn set(
     Ok(others)
 }
 
-/// Applies one property. `name` is its current name, and `typed` the spelling that the user gave, for error messages.
+/// Applies one property. `name` is its current name, and `typed` the spelling that the user gave, for error
+/// messages.
 fn set_one(
     streaming: &mut Streaming,
     others: &mut Extras,
@@ -232,7 +235,8 @@ fn unsupported(what: &str, class: &str, built: &str) -> Error {
     Error::Usage(format!("{what} {class} is not supported; {built}"))
 }
 
-/// Returns a property as an environment variable: `mapreduce.job.name` is `mapreduce_job_name`. Each has both of its names.
+/// Returns a property as an environment variable: `mapreduce.job.name` is `mapreduce_job_name`. Each has both
+/// of its names.
 pub(crate) fn variables((name, value): &(String, String)) -> impl Iterator<Item = (String, String)> {
     let other = LEGACY_NAMES.iter().find_map(|(earlier, now)| match &name[..] {
         name if name == *earlier => Some(*now),

@@ -26,7 +26,8 @@ pub(super) fn warn_of_temporary_files(out: &Path) {
     }
 }
 
-/// Prints the summary of a finished job, with the paths of its first three output files (parts). Runs are the sorted intermediate files.
+/// Prints the summary of a finished job, with the paths of its first three output files (parts). Runs are the
+/// sorted intermediate files.
 pub(super) fn print(job: &str, out: &Path, extension: &str, reduces: usize, report: &Report) {
     let Report { maps, finished, attempts, lost_workers, input_bytes, took } = report;
     let count = |name: &str| grouped(finished.counters.get(name).copied().unwrap_or_default());

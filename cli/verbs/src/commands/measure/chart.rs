@@ -34,8 +34,8 @@ pub(super) fn svg(table: &Table) -> anyhow::Result<String> {
     Plot { title: &title, x: &x, names: &names, kinds: &[("all seeds", BLUE)], columns }.svg()
 }
 
-/// Returns the x position of each value, and the scale's name if the reader needs it. Values are evenly spaced unless all are numbers,
-/// all durations or all percentages.
+/// Returns the x position of each value, and the scale's name if the reader needs it. Values are evenly
+/// spaced unless all are numbers, all durations or all percentages.
 fn axis(values: &[&str]) -> (Vec<f64>, &'static str) {
     let units: [fn(&str) -> Option<f64>; 3] = [
         |text| text.parse().ok(),

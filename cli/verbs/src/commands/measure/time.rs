@@ -13,8 +13,9 @@ use crate::{
     failure::{Failure, error_chain},
 };
 
-/// Simulates every seed with the same options, and writes one row for each virtual second. It first warns of settings that change nothing
-/// in the first few seeds. The exit code reports runs that violated a property or could not be checked.
+/// Simulates every seed with the same options, and writes one row for each virtual second. It first warns of
+/// settings that change nothing in the first few seeds. The exit code reports runs that violated a property
+/// or could not be checked.
 pub(super) fn measure(args: &MeasureArgs, plan: &Plan, format: TableFormat) -> Result<Exit, Failure> {
     let entry = args.algorithm;
     let first = Options::new(&run_args(args), args.seeds.from)?;

@@ -1,7 +1,9 @@
-//! How a new project gets Synod. No registry has it, and the path of a checkout would hold on this machine only.
+//! How a new project gets Synod. No registry has it, and the path of a checkout would hold on this machine
+//! only.
 //!
-//! So the project either depends on a Git revision or gets a vendored copy. A `Tree` is Synod's sources on this machine, a `Revision` is
-//! a repository's URL with a commit, and a `Library` is the set of crates to copy.
+//! So the project either depends on a Git revision or gets a vendored copy. A `Tree` is Synod's sources on
+//! this machine, a `Revision` is a repository's URL with a commit, and a `Library` is the set of crates to
+//! copy.
 use anyhow::anyhow;
 use serde_json::Value;
 use synod_lab_core::commands::shell_quote;
@@ -72,7 +74,8 @@ impl Dependency {
         let workspace = Workspace::read(&tree.root)?;
         let synod = workspace.inherited("synod")?;
         let line = synod.line(Origin::Copy(&format!("{COPY}/"))).trim_end().to_owned();
-        // The project may turn on a feature later. Few projects need the algorithms, which are half of the crates.
+        // The project may turn on a feature later. Few projects need the algorithms, which are half of the
+        // crates.
         let mut features = workspace.features(&synod)?;
         features.retain(|feature| {
             args.algorithms || !["algorithms", "raft", "paxos", "chain"].contains(&&**feature)

@@ -19,7 +19,8 @@ use crate::{commands::grouped, failure::Failure};
 /// The result of an export.
 pub(super) struct Exported {
     endpoint: String,
-    /// A search in Jaeger begins with this service: the algorithm's own if it has traces, or else that of the first trace.
+    /// A search in Jaeger begins with this service: the algorithm's own if it has traces, or else that of the
+    /// first trace.
     service: Option<String>,
     longest: Option<LongestWait>,
     outcome: Result<Delivery, ExportError>,
@@ -55,7 +56,8 @@ pub(super) fn target(flag: &Option<Option<String>>) -> Result<Option<Target>, Fa
 }
 
 impl Exported {
-    /// If `summary` names the longest wait during a change of leader, that wait is used instead of the longest overall.
+    /// If `summary` names the longest wait during a change of leader, that wait is used instead of the
+    /// longest overall.
     pub(super) fn new(target: &Target, spans: &Spans, summary: &str) -> Exported {
         let mut longest = None;
         let outcome = Exporter::to(target).and_then(|mut exporter| {
@@ -101,8 +103,8 @@ impl Exported {
         }
     }
 
-    /// Returns the id of the exported trace for a line of the printed report, if the line is about a change of leader or the longest
-    /// wait. The line is recognised by its text.
+    /// Returns the id of the exported trace for a line of the printed report, if the line is about a change
+    /// of leader or the longest wait. The line is recognised by its text.
     pub(super) fn trace_of(&self, line: &str) -> Option<String> {
         if let Some(wait) = self.longest.as_ref().filter(|wait| mentions_wait(line, &wait.title, wait.lasted))
         {
@@ -110,7 +112,8 @@ impl Exported {
         }
         let Delivery { leaders, .. } = self.outcome.as_ref().ok()?;
         let matches_line = |change: &&Change| {
-            // A title reads like `term 02: n3 leads`, so the first word that starts with `n` is the new leader.
+            // A title reads like `term 02: n3 leads`, so the first word that starts with `n` is the new
+            // leader.
             let leads = change.title.split(' ').find(|word| word.starts_with('n'));
             leads
                 .is_some_and(|node| line.starts_with(&format!("{:>8}  {node} leads ", change.at.to_string())))
@@ -158,7 +161,8 @@ impl Exported {
     }
 }
 
-/// Returns whether a text says how long a client waited for this call, whose title ends with its client and its number: `put 6 60 c6#185`.
+/// Returns whether a text says how long a client waited for this call, whose title ends with its client and
+/// its number: `put 6 60 c6#185`.
 fn mentions_wait(text: &str, title: &str, lasted: Duration) -> bool {
     let call = title.rsplit_once(' ').and_then(|(asked, call)| Some((asked, call.split_once('#')?.0)));
     let lasted = format!(" {:.3} s", lasted.as_secs_f64());

@@ -1,4 +1,5 @@
-//! Takes the place of `export.rs` in a build without the feature `otlp`. It refuses `--otlp`, so its types have no values.
+//! Takes the place of `export.rs` in a build without the feature `otlp`. It refuses `--otlp`, so its types
+//! have no values.
 use anyhow::anyhow;
 use serde_json::Value;
 use synod_telemetry::Spans;

@@ -108,8 +108,9 @@ impl Options {
         settings.resolve(subject, seed)
     }
 
-    /// Returns the defaults of a run. An algorithm's own defaults are made for its own faults and its own number of nodes. With others, the
-    /// defaults are the common ones, a minute of faults, but the cluster does not shrink.
+    /// Returns the defaults of a run. An algorithm's own defaults are made for its own faults and its own
+    /// number of nodes. With others, the defaults are the common ones, a minute of faults, but the cluster
+    /// does not shrink.
     fn defaults(&self, set: &[Override]) -> RunDefaults {
         let own = (self.entry.usual)();
         let common = RunDefaults::default();
@@ -125,14 +126,16 @@ impl Options {
         settings::without_effect(&self.entry.subject, (self.scenario(), &self.set), seeds, &configure)
     }
 
-    /// Warns of settings that have another effect than one may expect. `ineffective` has those that have none in this number of seeds.
+    /// Warns of settings that have another effect than one may expect. `ineffective` has those that have none
+    /// in this number of seeds.
     pub(crate) fn warn(&self, config: &Config, ineffective: &[Override], seeds: usize) {
         let subject = &self.entry.subject;
         let name = self.entry.name();
         let nodes = config.nodes;
         let is_given = |wanted: &str| self.set.iter().any(|(name, _)| name == wanted);
         let tolerance = (subject.tolerance)(&config.workload(), nodes);
-        // Without `needed`, the algorithm needs a majority, and an even number of nodes tolerates no more crashes than one node fewer.
+        // Without `needed`, the algorithm needs a majority, and an even number of nodes tolerates no more
+        // crashes than one node fewer.
         if is_given("nodes") && nodes.is_multiple_of(2) && tolerance.needed.is_none() && !self.swarm {
             eprintln!(
                 "warning: --nodes {nodes}: with an even number, {} crashes stop the cluster, the same as with {} nodes",
@@ -185,7 +188,8 @@ impl Options {
     }
 }
 
-/// Prints the warnings that all subcommands share. `ineffective` has the settings that changed nothing in this number of seeds.
+/// Prints the warnings that all subcommands share. `ineffective` has the settings that changed nothing in
+/// this number of seeds.
 pub(crate) fn warn_of_settings(config: &Config, set: &[Override], ineffective: &[Override], seeds: usize) {
     settings::warnings(config, set).iter().for_each(|warning| eprintln!("warning: {warning}"));
     let runs = match seeds {

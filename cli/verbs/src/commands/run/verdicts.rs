@@ -1,8 +1,8 @@
 //! Groups the verdicts on the properties of a run into the lines of its report.
 //!
-//! `run.promise` is the name and the verdict of the guarantee to clients, such as linearizability, which is checked on their history:
-//! `Kept` means that it holds. `run.property` is that guarantee's key among the verdicts. `run.after_the_heal` describes the progress
-//! after the faults ended.
+//! `run.promise` is the name and the verdict of the guarantee to clients, such as linearizability, which is
+//! checked on their history: `Kept` means that it holds. `run.property` is that guarantee's key among the
+//! verdicts. `run.after_the_heal` describes the progress after the faults ended.
 use synod_lab_core::{
     promise::{History, Judged},
     protocol::verdicts::{Verdict, Verdicts},
@@ -23,7 +23,8 @@ pub(super) struct Line {
 /// The further lines of an explanation begin below its first one.
 const NEXT_LINE: &str = "\n                   ";
 
-/// Returns the lines on the invariants, on liveness, on convergence if the algorithm has that property, and on the promise to clients.
+/// Returns the lines on the invariants, on liveness, on convergence if the algorithm has that property, and
+/// on the promise to clients.
 pub(super) fn lines(run: &Run) -> Vec<Line> {
     let verdicts = run.verdicts();
     let line = |name, property, when_it_holds: &str| {

@@ -1,7 +1,8 @@
 //! Tries other interpretations of a counter's numbers.
 //!
-//! When a counter's history is not linearizable, the file may have been misread: increments may return the old value, their numbers may
-//! be results and not amounts, or the counter may not start at 0. `has_initial` means that the user gave `--initial`.
+//! When a counter's history is not linearizable, the file may have been misread: increments may return the
+//! old value, their numbers may be results and not amounts, or the counter may not start at 0. `has_initial`
+//! means that the user gave `--initial`.
 use std::collections::BTreeSet;
 
 use synod_linearizability::{
@@ -92,7 +93,8 @@ fn start(history: &History, violation: &Violation, options: &Options) -> Option<
     }
 }
 
-/// Returns the initial values that explain the first numeric response. Increments pending then may or may not have taken effect.
+/// Returns the initial values that explain the first numeric response. Increments pending then may or may not
+/// have taken effect.
 fn starts(object: &History) -> Vec<i64> {
     let answered = object.operations().filter_map(|operation| {
         let Return { at, output: Output::Value(Value::Number(sum)) } = operation.returned.clone()? else {
@@ -108,8 +110,8 @@ fn starts(object: &History) -> Vec<i64> {
     for other in object.operations().filter(|other| *other != first && other.call <= at) {
         let (Op::Inc(amount) | Op::FetchAdd(amount)) = other.op else { continue };
         let without = starts.iter().map(|start| start.wrapping_sub(amount)).collect::<Vec<_>>();
-        // This increment returned before the first was called, so it has certainly taken effect. Only the candidates that subtract it
-        // remain.
+        // This increment returned before the first was called, so it has certainly taken effect. Only the
+        // candidates that subtract it remain.
         if other.returned.is_some_and(|end| end.at < first.call) {
             starts.clear();
         }

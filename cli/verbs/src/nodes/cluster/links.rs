@@ -1,4 +1,5 @@
-//! `synod cluster cut` and `heal`: they ask the running `synod cluster` over a socket in its folder, and it switches its proxies.
+//! `synod cluster cut` and `heal`: they ask the running `synod cluster` over a socket in its folder, and it
+//! switches its proxies.
 use std::{
     collections::BTreeSet,
     fs,
@@ -22,7 +23,8 @@ use crate::{
 };
 
 const SOCKET: &str = "links.sock";
-/// The nodes read this copy of the config, which routes them through the proxies. The ports of these change with each start.
+/// The nodes read this copy of the config, which routes them through the proxies. The ports of these change
+/// with each start.
 const ROUTED: &str = "cluster-with-proxies.toml";
 
 const CUT: &str = "\

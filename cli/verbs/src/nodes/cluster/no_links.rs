@@ -1,4 +1,5 @@
-//! Refuses `--cuttable`, `cut` and `heal` on a system without Unix sockets, over which they reach the running cluster.
+//! Refuses `--cuttable`, `cut` and `heal` on a system without Unix sockets, over which they reach the running
+//! cluster.
 use std::path::Path;
 
 use anyhow::anyhow;

@@ -4,10 +4,12 @@ use synod_runtime::Config;
 
 use crate::nodes::settings_from;
 
-/// All times get the same factor, because they depend on each other. The last step is the dangerous one for a lease.
+/// All times get the same factor, because they depend on each other. The last step is the dangerous one for a
+/// lease.
 const FACTORS: [u32; 3] = [2, 4, 1];
 
-/// Returns lists of settings with multiples of each time that may change and that the config leaves open. Without such a time, there are none.
+/// Returns lists of settings with multiples of each time that may change and that the config leaves open.
+/// Without such a time, there are none.
 pub(super) fn scaled(entry: &Entry, config: &Config) -> Vec<Vec<(String, String)>> {
     let applied = |changed: &[(String, String)]| {
         let config = Config { settings: [&config.settings, changed].concat(), ..config.clone() };

@@ -1,8 +1,8 @@
-//! Builds a run of a sweep in which one node misses a change of settings: it is partitioned away, while the others restart and switch
-//! between the old and the new settings.
+//! Builds a run of a sweep in which one node misses a change of settings: it is partitioned away, while the
+//! others restart and switch between the old and the new settings.
 //!
-//! An isolated leader may still rely on what its followers promised under their earlier settings. Random faults hardly ever test that,
-//! because the nodes with the shorter timeouts win the elections.
+//! An isolated leader may still rely on what its followers promised under their earlier settings. Random
+//! faults hardly ever test that, because the nodes with the shorter timeouts win the elections.
 use synod_protocol::NodeId;
 use synod_simulator::{Action, Config, Draws, Fault, Moment, Scenario, Shape};
 
@@ -15,8 +15,9 @@ use crate::{
 
 /// Returns whether such a run keeps to the chosen faults, and replaces nothing that the user has set.
 pub(super) fn is_allowed(config: &Config, faults: &[Fault], overrides: &Overrides) -> bool {
-    // The run keeps the cluster's size, and the settings for the algorithm's nodes, Byzantine nodes, the guided search, the rolling change
-    // and replaced disks. Any other `--set` of the user might be overwritten.
+    // The run keeps the cluster's size, and the settings for the algorithm's nodes, Byzantine nodes, the
+    // guided search, the rolling change and replaced disks. Any other `--set` of the user might be
+    // overwritten.
     let is_left_unchanged = |name: &str| {
         name == "nodes"
             || [node_knobs::PREFIX, byzantine::PREFIX, SEARCH_PREFIX, MIXED_PREFIX, OLD_DISK_PREFIX]
@@ -66,8 +67,8 @@ pub(super) fn run(
     let others = nodes.iter().filter(|id| **id != isolated && !config.tolerance.spared.contains(id));
     let others: Vec<String> = others.map(|id| target(id, "follower")).collect();
     let fault_time = Moment::After(ms(3_000));
-    // Rule 1 separates one node from the rest, and rule 2 briefly crashes the others. The setting `target.RULE.ACTION` names the nodes
-    // that an action hits.
+    // Rule 1 separates one node from the rest, and rule 2 briefly crashes the others. The setting
+    // `target.RULE.ACTION` names the nodes that an action hits.
     let scenario = Scenario::new("a change that one node misses")
         .at(fault_time, [Action::new(Fault::Partition, ms(1_500)..ms(2_000)).shape(Shape::One)])
         .knob("target.1.1", target(&isolated, "leader"))

@@ -1,10 +1,12 @@
-//! Descriptively named methods that call the function pointers in the public fields of [`Subject`], a type-erased algorithm.
+//! Descriptively named methods that call the function pointers in the public fields of [`Subject`], a
+//! type-erased algorithm.
 //!
-//! The fields are published API, so they keep their short names, and a user's program may replace any of them. Each method therefore
-//! calls its field directly. `config` configures the simulator, and `settings` are the nodes' own settings as JSON.
+//! The fields are published API, so they keep their short names, and a user's program may replace any of
+//! them. Each method therefore calls its field directly. `config` configures the simulator, and `settings`
+//! are the nodes' own settings as JSON.
 //!
-//! A timed run is simulated in virtual time, and an untimed run is a list of actions, such as deliveries and crashes. A successful shrink
-//! returns `Found`: the smaller counterexample, and the work that it took.
+//! A timed run is simulated in virtual time, and an untimed run is a list of actions, such as deliveries and
+//! crashes. A successful shrink returns `Found`: the smaller counterexample, and the work that it took.
 use std::io::Write;
 
 use serde_json::Value as Json;
@@ -88,7 +90,8 @@ impl Subject {
         (self.deviations)(config, settings)
     }
 
-    /// Makes a timed run, and shrinks its list of actions. The result may also say that nothing is violated, or not without the times.
+    /// Makes a timed run, and shrinks its list of actions. The result may also say that nothing is violated,
+    /// or not without the times.
     pub(crate) fn shrink_timed_run(&self, config: &Config, settings: &Json) -> Shrunk {
         (self.shrink_run)(config, settings)
     }

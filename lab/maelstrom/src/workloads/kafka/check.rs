@@ -1,10 +1,11 @@
 //! Checks the history of Maelstrom's `kafka` workload, in nearly linear time. Offsets may have gaps.
 //!
-//! `check` first indexes the requests by log. From the replies, it then reconstructs the message at each offset. Finally it checks
-//! each poll against those logs, and looks for messages that no poll returned.
+//! `check` first indexes the requests by log. From the replies, it then reconstructs the message at each
+//! offset. Finally it checks each poll against those logs, and looks for messages that no poll returned.
 //!
-//! Calls are identified by their index in the history, and only a `send` has a `key`. Final polls come
-//! after all faults are healed. `violate` fails the test, `warn` and `warn_of_schema` do not, and `unknown` says why there is no verdict.
+//! Calls are identified by their index in the history, and only a `send` has a `key`. Final polls come after
+//! all faults are healed. `violate` fails the test, `warn` and `warn_of_schema` do not, and `unknown` says
+//! why there is no verdict.
 use std::{
     collections::{BTreeMap, HashMap},
     time::Duration,
@@ -122,7 +123,8 @@ pub(super) fn check(calls: &[Call], findings: &mut Findings) {
     }
     polls.iter().for_each(|poll| check_poll(poll, &logs[&poll.key], findings));
     let entries = || logs.iter().flat_map(|(key, log)| log.entries.iter().map(move |entry| (key, entry)));
-    // A message that no poll returned is lost only if its log was read to the end. Otherwise there is no verdict.
+    // A message that no poll returned is lost only if its log was read to the end. Otherwise there is no
+    // verdict.
     let mut undrained_key = None;
     for (key, (offset, entry)) in entries().filter(|(_, (_, entry))| !entry.is_polled) {
         if logs[key].is_drained {
@@ -231,8 +233,8 @@ fn check_poll(PolledLog { call, key, from, offsets }: &PolledLog, log: &Log, fin
 
 /// Warns if a reply to `list_committed_offsets` has an offset that is too high or too low.
 ///
-/// Maelstrom does not look at committed offsets. A consumer that starts from one that is too high would miss messages,
-/// and one that starts too low would process them twice.
+/// Maelstrom does not look at committed offsets. A consumer that starts from one that is too high would miss
+/// messages, and one that starts too low would process them twice.
 fn check_committed(
     call: usize,
     offsets: &Value,
@@ -257,7 +259,8 @@ fn check_committed(
     for key in list_call.request["keys"].as_array().into_iter().flatten().filter_map(Value::as_str) {
         let commits = logs.get(key).map_or(&[][..], |log| &log.commits);
         let begun = &commits[..commits.partition_point(|(commit, _)| calls[*commit].began < list_call.ended)];
-        // A commit must be visible at its own node as soon as it has ended, and at the others `COMMIT_PROPAGATION_TIME` later.
+        // A commit must be visible at its own node as soon as it has ended, and at the others
+        // `COMMIT_PROPAGATION_TIME` later.
         let must_be_visible = |commit: &Call| {
             commit.ended + COMMIT_PROPAGATION_TIME * u32::from(commit.node != list_call.node)
                 < list_call.began
@@ -266,7 +269,8 @@ fn check_committed(
             .iter()
             .rfind(|(commit, _)| calls[*commit].outcome == Outcome::Ok && must_be_visible(&calls[*commit]));
         let Some(&(visible_commit, _)) = visible_commit else { continue };
-        // A node may keep the latest commit instead of the highest, so any that can have come later excuses a lower offset.
+        // A node may keep the latest commit instead of the highest, so any that can have come later excuses a
+        // lower offset.
         let may_be_later =
             |commit: &Call| commit.outcome == Outcome::Unknown || commit.ended >= calls[visible_commit].began;
         let lowest_allowed = begun

@@ -1,7 +1,8 @@
 //! One system call of a stopped thread, and the ways to steer it.
 //!
-//! The seccomp filter stops a thread before the kernel carries out its call. The registers then hold the call's number and arguments, and the
-//! driver can change them to skip the call, to make another call in its place, or to make the same call again later.
+//! The seccomp filter stops a thread before the kernel carries out its call. The registers then hold the
+//! call's number and arguments, and the driver can change them to skip the call, to make another call in its
+//! place, or to make the same call again later.
 use std::rc::Rc;
 
 use nix::{
@@ -28,7 +29,8 @@ pub(super) struct Syscall {
 /// The part of a call that earlier attempts have done.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Progress {
-    /// The instruction and stack pointers tell this call from the calls of a signal handler that runs between two attempts.
+    /// The instruction and stack pointers tell this call from the calls of a signal handler that runs between
+    /// two attempts.
     call_site: (u64, u64),
     pub(super) deadline: Option<u64>,
     /// The bytes that a write in several pieces has written so far.
@@ -43,7 +45,8 @@ pub(super) struct Progress {
 pub(super) enum Decision {
     /// The kernel carries out the call, which cannot block.
     Pass,
-    /// Like `Pass`, for a non-blocking check. A thread that keeps polling is delayed, so that virtual time advances.
+    /// Like `Pass`, for a non-blocking check. A thread that keeps polling is delayed, so that virtual time
+    /// advances.
     Poll,
     /// The call returns this value, which is a negated `errno` for an error.
     Answer(i64),
@@ -64,7 +67,8 @@ const LENGTH_OF_SYSCALL_INSTRUCTION: u64 = 2;
 impl Syscall {
     /// Makes the call return `result`. The kernel skips the call unless it has already executed it.
     pub(super) fn answer(&self, result: i64) -> nix::Result<()> {
-        // After a real call the number stays, because the kernel needs it to restart a call that a signal has interrupted.
+        // After a real call the number stays, because the kernel needs it to restart a call that a signal has
+        // interrupted.
         let orig_rax = if self.is_executed { self.registers.orig_rax } else { NO_CALL };
         ptrace::setregs(self.thread, user_regs_struct { orig_rax, rax: result as u64, ..self.registers })
     }
@@ -83,7 +87,8 @@ impl TracedProgram {
         let registers = ptrace::getregs(thread)?;
         let user_regs_struct { rdi, rsi, rdx, r10, r8, r9, rip, rsp, orig_rax, .. } = registers;
         let state = self.thread(thread)?;
-        // `calls_to_retry` holds the calls that `repeat` has postponed. A call from the same site continues with their progress.
+        // `calls_to_retry` holds the calls that `repeat` has postponed. A call from the same site continues
+        // with their progress.
         let progress = match state.calls_to_retry.iter().position(|attempt| attempt.call_site == (rip, rsp)) {
             Some(index) => state.calls_to_retry.swap_remove(index),
             None => Progress { call_site: (rip, rsp), ..Progress::default() },
@@ -95,7 +100,8 @@ impl TracedProgram {
         Ok(Syscall { thread, process, memory, number, arguments, progress, is_executed: false, registers })
     }
 
-    /// Has the kernel carry out another call in place of this one, and returns its result. That works once for each stop.
+    /// Has the kernel carry out another call in place of this one, and returns its result. That works once
+    /// for each stop.
     pub(super) fn execute(
         &mut self,
         call: &mut Syscall,
@@ -134,7 +140,8 @@ impl TracedProgram {
     pub(super) fn repeat(&mut self, call: &Syscall) -> TraceResult<()> {
         let state = self.thread(call.thread)?;
         state.calls_to_retry.push(call.progress);
-        // A thread whose call was not executed is still stopped at it. Otherwise it is moved back to its `syscall` instruction.
+        // A thread whose call was not executed is still stopped at it. Otherwise it is moved back to its
+        // `syscall` instruction.
         state.is_at_call = !call.is_executed;
         if call.is_executed {
             let rip = call.registers.rip - LENGTH_OF_SYSCALL_INSTRUCTION;

@@ -1,7 +1,8 @@
 //! The table of the system calls at which a program stops. All other calls go straight to the kernel.
 //!
-//! The driver intercepts these with seccomp and ptrace, to run the program deterministically in virtual time. A handler returns `Pass` to
-//! let the kernel execute the call, `Poll` to do so but delay a thread that busy-waits, or `Answer` to return a value itself.
+//! The driver intercepts these with seccomp and ptrace, to run the program deterministically in virtual time.
+//! A handler returns `Pass` to let the kernel execute the call, `Poll` to do so but delay a thread that
+//! busy-waits, or `Answer` to return a value itself.
 use nix::{errno::Errno, libc};
 
 use super::{
@@ -48,21 +49,25 @@ fn handler(number: i64) -> Option<Handler> {
             Ok(Decision::Pass)
         },
 
-        // Processes and signals. The first three stop so that the driver reads the clock from memory that is about to vanish.
+        // Processes and signals. The first three stop so that the driver reads the clock from memory that is
+        // about to vanish.
         SYS_exit | SYS_exit_group | SYS_execve => |_, _| Ok(Decision::Pass),
         SYS_wait4 | SYS_waitid => TracedProgram::wait_for_child,
         SYS_kill | SYS_tkill | SYS_tgkill | SYS_rt_sigqueueinfo | SYS_rt_tgsigqueueinfo => {
             TracedProgram::send_signal
         }
         SYS_pause | SYS_rt_sigsuspend | SYS_rt_sigtimedwait => TracedProgram::wait_for_signal,
-        // A program sees virtual process ids, which are the same in every run. `call_with_real_id` translates one back for the kernel.
+        // A program sees virtual process ids, which are the same in every run. `call_with_real_id` translates
+        // one back for the kernel.
         SYS_getpid => |traced, call| Ok(Decision::Answer(traced.process(call.process)?.virtual_pid.into())),
         SYS_getppid => TracedProgram::getppid,
         SYS_getpgid | SYS_getsid | SYS_prlimit64 => TracedProgram::call_with_real_id,
-        // These only pretend to succeed: the driver needs all processes in one group, and chooses their core itself.
+        // These only pretend to succeed: the driver needs all processes in one group, and chooses their core
+        // itself.
         SYS_setpgid | SYS_setsid | SYS_sched_setaffinity => |_, _| Ok(Decision::Answer(0)),
 
-        // The machine has seeded random numbers and one CPU. With one CPU, runtimes start few threads and do not spin on locks.
+        // The machine has seeded random numbers and one CPU. With one CPU, runtimes start few threads and do
+        // not spin on locks.
         SYS_getrandom => |traced, call| {
             let [buffer, length, ..] = call.arguments;
             Ok(Decision::Answer(call.memory.fill_random(buffer, length, &mut traced.random)? as i64))

@@ -1,8 +1,8 @@
 //! Replaces the real clock and real randomness of a process that has just called `exec`.
 //!
-//! The kernel hands both over without a system call, in the auxiliary vector on the new stack. `AT_RANDOM` points to 16 random bytes, and
-//! `AT_SYSINFO_EHDR` to the vDSO, a small library that reads the clock. The tracer overwrites the bytes, and patches the process's private
-//! copy of the library.
+//! The kernel hands both over without a system call, in the auxiliary vector on the new stack. `AT_RANDOM`
+//! points to 16 random bytes, and `AT_SYSINFO_EHDR` to the vDSO, a small library that reads the clock. The
+//! tracer overwrites the bytes, and patches the process's private copy of the library.
 use std::{fs, ops::Range};
 
 use nix::{errno::Errno, libc, sys::ptrace, unistd::Pid};
@@ -25,9 +25,11 @@ pub(super) fn prepare(process: Pid, random: &mut Random) -> TraceResult<Memory> 
     let maps = fs::read(format!("/proc/{process}/maps"))?;
     let maps = String::from_utf8_lossy(&maps);
     let stack_end = mapping(&maps, "[stack]").ok_or(Errno::ENOENT)?.end;
-    // `memory.u64(address, offset)` reads a word of the process. The stack's last word, at `memory.clock()`, will hold the virtual time.
+    // `memory.u64(address, offset)` reads a word of the process. The stack's last word, at `memory.clock()`,
+    // will hold the virtual time.
     let memory = Memory::open(process, stack_end)?;
-    // The stack holds the number of arguments, their pointers, a zero, the environment's pointers, a zero, and the vector.
+    // The stack holds the number of arguments, their pointers, a zero, the environment's pointers, a zero,
+    // and the vector.
     let mut at = registers.rsp + 8 * (memory.u64(registers.rsp, 0)? + 2);
     while memory.u64(at, 0)? != 0 {
         at += 8;
@@ -38,7 +40,8 @@ pub(super) fn prepare(process: Pid, random: &mut Random) -> TraceResult<Memory> 
             libc::AT_NULL => break,
             libc::AT_RANDOM => _ = memory.fill_random(memory.u64(entry, 8)?, 16, random)?,
             libc::AT_SYSINFO_EHDR => {
-                // A process without a vDSO reads the clock by system calls, which is slower but just as exact.
+                // A process without a vDSO reads the clock by system calls, which is slower but just as
+                // exact.
                 let is_patched = mapping(&maps, "[vdso]").is_some_and(|vdso| patch(&memory, vdso).is_ok());
                 if !is_patched {
                     memory.write(entry, &libc::AT_IGNORE.to_le_bytes())?;
@@ -99,8 +102,8 @@ fn symbols(memory: &Memory, base: u64) -> nix::Result<Vec<(Vec<u8>, u64)>> {
 
 /// Returns the machine code that replaces a function of the vDSO, if it needs any.
 ///
-/// Programs call `clock_gettime` very often. To avoid a ptrace stop, its replacement reads and advances the process's own copy of the
-/// virtual time, which is at `clock_address`.
+/// Programs call `clock_gettime` very often. To avoid a ptrace stop, its replacement reads and advances the
+/// process's own copy of the virtual time, which is at `clock_address`.
 fn replacement(name: &[u8], clock_address: u64) -> Option<Vec<u8>> {
     // mov eax, number; syscall; ret
     let system_call = |number: i64| [&b"\xb8"[..], &(number as u32).to_le_bytes(), b"\x0f\x05\xc3"].concat();

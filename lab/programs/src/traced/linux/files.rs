@@ -1,14 +1,16 @@
 //! Handles the reads, writes and file locks of a program that runs under ptrace in virtual time.
 //!
-//! Only one traced thread runs at a time. That thread must never block in the kernel, because no other would run to release it.
+//! Only one traced thread runs at a time. That thread must never block in the kernel, because no other would
+//! run to release it.
 //!
-//! Before a call that may block, the thread therefore makes a `poll` in its place. If the file is ready, the thread repeats its call, which
-//! now goes to the kernel. Otherwise the thread is parked until some file changes. `call.progress` keeps what earlier attempts
-//! at the same call have found and written.
+//! Before a call that may block, the thread therefore makes a `poll` in its place. If the file is ready, the
+//! thread repeats its call, which now goes to the kernel. Otherwise the thread is parked until some file
+//! changes. `call.progress` keeps what earlier attempts at the same call have found and written.
 //!
-//! Each handler decides about an intercepted system call: `Pass` lets the kernel execute it, `Poll` does so but delays a thread that
-//! busy-waits, `Answer` returns a value, `Again` repeats the call, and `Park` suspends the thread. With `execute`, a handler has the
-//! kernel run another call in place of the intercepted one, and gets its result, which is a negated errno after a failure.
+//! Each handler decides about an intercepted system call: `Pass` lets the kernel execute it, `Poll` does so
+//! but delays a thread that busy-waits, `Answer` returns a value, `Again` repeats the call, and `Park`
+//! suspends the thread. With `execute`, a handler has the kernel run another call in place of the intercepted
+//! one, and gets its result, which is a negated errno after a failure.
 use std::{
     fs,
     io::Read,
@@ -49,7 +51,8 @@ const LOCK_RETRY_NS: u64 = 1_000_000;
 impl TracedProgram {
     /// Returns the path of the call's file descriptor in a folder of `/proc`.
     pub(super) fn path_in_proc(&self, call: &Syscall, folder: &str) -> String {
-        // The kernel has the paths of the process in its cache, but they lead nowhere once the first thread has ended.
+        // The kernel has the paths of the process in its cache, but they lead nowhere once the first thread
+        // has ended.
         let owner = if self.threads.contains_key(&call.process) { call.process } else { call.thread };
         format!("/proc/{owner}/{folder}/{}", call.arguments[0] as i32)
     }
@@ -124,7 +127,8 @@ impl TracedProgram {
         Ok(Decision::Answer(total as i64))
     }
 
-    /// A blocking write returns only when all bytes are written, so a large one takes an attempt for each piece.
+    /// A blocking write returns only when all bytes are written, so a large one takes an attempt for each
+    /// piece.
     fn write_in_pieces(&mut self, call: &mut Syscall, room: u64) -> TraceResult<Decision> {
         if !call.progress.is_ready {
             return self.await_ready(call, libc::POLLOUT);
@@ -136,12 +140,14 @@ impl TracedProgram {
             return Ok(Decision::Pass);
         }
         if call.number == libc::SYS_sendmsg {
-            // A message can carry more than bytes, so it stays in one call, and the caller sees a short write.
+            // A message can carry more than bytes, so it stays in one call, and the caller sees a short
+            // write.
             let arguments = call.arguments_with(2, call.arguments[2] | libc::MSG_DONTWAIT as u64);
             return Ok(Decision::Answer(self.execute(call, call.number, arguments)?));
         }
         let (address, length) = first_unwritten(&buffers, call.progress.written).ok_or(Errno::EFAULT)?;
-        // The call is made with its buffer (argument 1) and its length (argument 2) narrowed to the next piece.
+        // The call is made with its buffer (argument 1) and its length (argument 2) narrowed to the next
+        // piece.
         let mut arguments = call.arguments_with(1, address);
         arguments[2] = length.min(room);
         let number = if call.number == libc::SYS_writev { libc::SYS_write } else { call.number };
@@ -155,11 +161,13 @@ impl TracedProgram {
         })
     }
 
-    /// Polls the call's file without waiting. The thread repeats its call if the file is ready, and is parked otherwise.
+    /// Polls the call's file without waiting. The thread repeats its call if the file is ready, and is parked
+    /// otherwise.
     fn await_ready(&mut self, call: &mut Syscall, events: i16) -> TraceResult<Decision> {
         // These are the bytes of a `struct pollfd`: the descriptor, the events, and an empty `revents`.
         let pollfd = u64::from(call.arguments[0] as u32) | ((events as u64) << 32);
-        // `execute_with` copies them to the program's scratch memory. The call polls that one descriptor, with a timeout of 0.
+        // `execute_with` copies them to the program's scratch memory. The call polls that one descriptor,
+        // with a timeout of 0.
         let arguments = [call.memory.scratch(), 1, 0, 0, 0, 0];
         let ready = self.execute_with(call, libc::SYS_poll, arguments, &pollfd.to_le_bytes())?;
         call.progress.is_ready = ready > 0;
@@ -176,7 +184,8 @@ impl TracedProgram {
         Ok(Decision::Pass)
     }
 
-    /// The holder of a lock may be another node, so a thread that waits for the lock asks again each millisecond.
+    /// The holder of a lock may be another node, so a thread that waits for the lock asks again each
+    /// millisecond.
     pub(super) fn lock_file(&mut self, call: &mut Syscall) -> TraceResult<Decision> {
         let operation = call.arguments[1];
         let non_blocking = libc::LOCK_NB as u64;

@@ -1,7 +1,8 @@
 //! The process group of one program: waits for its threads, limits the real time of a step, and kills it.
 //!
-//! No process can leave the group, because the driver only pretends to carry out `setpgid` and `setsid`. One wait on the group therefore
-//! sees every thread of this program and of no other, and one signal ends them all.
+//! No process can leave the group, because the driver only pretends to carry out `setpgid` and `setsid`. One
+//! wait on the group therefore sees every thread of this program and of no other, and one signal ends them
+//! all.
 use std::{
     fs, io,
     os::unix::process::CommandExt,
@@ -31,7 +32,8 @@ pub(super) struct Group {
     watchdog: Arc<Watchdog>,
 }
 
-/// The tracer blocks in `waitpid` while a thread runs. If that thread never stops, the watchdog's thread kills the group.
+/// The tracer blocks in `waitpid` while a thread runs. If that thread never stops, the watchdog's thread
+/// kills the group.
 #[derive(Default)]
 struct Watchdog {
     state: Mutex<State>,
@@ -112,8 +114,8 @@ impl Watchdog {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Kills the group if a step exceeds `limit`. A step that begins while this thread sleeps has its deadline after that sleep ends, so
-    /// `begin_step` need not wake it.
+    /// Kills the group if a step exceeds `limit`. A step that begins while this thread sleeps has its
+    /// deadline after that sleep ends, so `begin_step` need not wake it.
     fn watch(&self, group: Pid, limit: Duration) {
         let mut state = self.state();
         while !state.is_over {
@@ -134,7 +136,8 @@ impl Watchdog {
 fn blocking_call(thread: i32) -> Option<String> {
     let sleep = sleep_count(thread)?;
     let call = fs::read_to_string(format!("/proc/{thread}/syscall")).ok()?;
-    // A busy thread also sleeps for moments in the kernel, and may have gone on to another call between the two reads.
+    // A busy thread also sleeps for moments in the kernel, and may have gone on to another call between the
+    // two reads.
     thread::sleep(Duration::from_millis(50));
     if sleep_count(thread)? != sleep {
         return None;

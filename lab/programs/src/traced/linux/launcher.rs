@@ -1,5 +1,5 @@
-//! Starts a program under ptrace and seccomp. The launcher is a second process of the current executable, which sets itself up and then
-//! calls `exec`. When that fails, its exit code says why.
+//! Starts a program under ptrace and seccomp. The launcher is a second process of the current executable,
+//! which sets itself up and then calls `exec`. When that fails, its exit code says why.
 use std::{
     env,
     ffi::OsString,
@@ -35,8 +35,8 @@ const AS_PROBE: &str = "--synod-traced-probe";
 const NO_PTRACE: i32 = 250;
 const NO_SECCOMP: i32 = 251;
 
-/// The program does not inherit these variables. They differ from terminal to terminal, and the size of the environment moves
-/// addresses, which can change the order of a hash table.
+/// The program does not inherit these variables. They differ from terminal to terminal, and the size of the
+/// environment moves addresses, which can change the order of a hash table.
 const VOLATILE_VARIABLES: &str = "_ COLORTERM COLUMNS DBUS_* DISPLAY GITHUB_* GNOME_* INVOCATION_ID JOURNAL_STREAM KITTY_* KONSOLE_* LINES \
     LS_COLORS OLDPWD SHLVL SSH_* STY SYSTEMD_* TERM TERM_* TMUX TMUX_* VSCODE_* WAYLAND_* WINDOWID WSL_* WT_* XAUTHORITY XDG_SESSION_*";
 
@@ -64,7 +64,8 @@ pub(super) fn probe() -> Vec<OsString> {
 
 /// Runs in the launcher, and returns only if it fails.
 fn launch(tracer: &OsString, program: &OsString, arguments: &[OsString]) -> i32 {
-    // Until the tracer has set `PTRACE_O_EXITKILL`, only this signal ends the launcher with it. The tracer may be dead already.
+    // Until the tracer has set `PTRACE_O_EXITKILL`, only this signal ends the launcher with it. The tracer
+    // may be dead already.
     let has_tracer = prctl::set_pdeathsig(Signal::SIGKILL).is_ok() && *tracer == *getppid().to_string();
     if !has_tracer || ptrace::traceme().is_err() || raise(Signal::SIGSTOP).is_err() {
         return NO_PTRACE;
@@ -130,7 +131,8 @@ fn set_environment(launcher: &mut Command, launch: &Launch) {
             launcher.env_remove(&name);
         }
     }
-    // A JVM keeps statistics in a file that is named after `getpid`, so two runs of one seed would meet there.
+    // A JVM keeps statistics in a file that is named after `getpid`, so two runs of one seed would meet
+    // there.
     if env::var_os("JAVA_TOOL_OPTIONS").is_none() {
         launcher.env("JAVA_TOOL_OPTIONS", "-XX:-UsePerfData");
     }

@@ -7,7 +7,8 @@ use crate::program::Random;
 
 pub(super) struct Memory {
     file: File,
-    /// The end of the first thread's stack. The kernel leaves the last word unused, and puts the environment's text below it.
+    /// The end of the first thread's stack. The kernel leaves the last word unused, and puts the
+    /// environment's text below it.
     pub(super) stack_end: u64,
 }
 
@@ -53,7 +54,8 @@ impl Memory {
         self.file.write_all_at(bytes, address).map_err(|_| Errno::EFAULT)
     }
 
-    /// Fills a buffer with random bytes, and returns their number. Like the kernel, it may stop short in a huge buffer.
+    /// Fills a buffer with random bytes, and returns their number. Like the kernel, it may stop short in a
+    /// huge buffer.
     pub(super) fn fill_random(&self, address: u64, length: u64, random: &mut Random) -> nix::Result<u64> {
         let length = length.min(32 << 20);
         let mut bytes = Vec::new();

@@ -1,8 +1,8 @@
 //! Keeps the ptrace tracer and the running traced thread on one CPU core.
 //!
-//! The two take turns, and waking a thread on another, idle core costs several times as much as a switch on the same core. The kernel still
-//! chooses that core: the tracer unpins itself after each step and every so many ptrace stops, so parallel runs spread over the
-//! idle cores.
+//! The two take turns, and waking a thread on another, idle core costs several times as much as a switch on
+//! the same core. The kernel still chooses that core: the tracer unpins itself after each step and every so
+//! many ptrace stops, so parallel runs spread over the idle cores.
 use std::cell::Cell;
 
 use nix::{
@@ -28,8 +28,8 @@ impl Pin {
         Some(pin)
     }
 
-    /// Pins a thread to this core. `thread_core` remembers where the thread was last pinned, which saves a repeated system call. A failure
-    /// only costs speed.
+    /// Pins a thread to this core. `thread_core` remembers where the thread was last pinned, which saves a
+    /// repeated system call. A failure only costs speed.
     pub(super) fn move_thread_here(&self, thread: Pid, thread_core: &mut Option<usize>) {
         if thread_core.replace(self.core) != Some(self.core) {
             let mut single_core = CpuSet::new();
@@ -44,7 +44,8 @@ impl Drop for Pin {
     }
 }
 
-/// Counts a ptrace stop. Returns whether the tracer should unpin itself for this one, so that the kernel can move it to an idle core.
+/// Counts a ptrace stop. Returns whether the tracer should unpin itself for this one, so that the kernel can
+/// move it to an idle core.
 pub(super) fn is_time_to_move() -> bool {
     thread_local!(static STOPS: Cell<u32> = const { Cell::new(0) });
     STOPS.replace((STOPS.get() + 1) % STOPS_BETWEEN_UNPINS) == 0

@@ -1,7 +1,8 @@
 //! Runs a traced program's `poll`, `select` and `epoll_wait` in virtual time.
 //!
-//! The tracer has the thread make its call with a timeout of zero, so the kernel still decides which files are ready. If none is, the
-//! thread stays stopped (parked). The call is repeated when a file changes, or when its original timeout has passed in virtual time.
+//! The tracer has the thread make its call with a timeout of zero, so the kernel still decides which files
+//! are ready. If none is, the thread stays stopped (parked). The call is repeated when a file changes, or
+//! when its original timeout has passed in virtual time.
 use nix::{errno::Errno, libc};
 
 use super::{
@@ -11,7 +12,8 @@ use super::{
     time::{MICROS, NANOS},
 };
 
-/// With this result the kernel would continue an interrupted `poll` by another call, at which the program does not stop.
+/// With this result the kernel would continue an interrupted `poll` by another call, at which the program
+/// does not stop.
 const RESTART_BY_OTHER_CALL: i64 = -516;
 
 /// A `timespec` or `timeval` of zero.
@@ -20,8 +22,8 @@ const ZERO_TIMEOUT: [u8; 16] = [0; 16];
 /// At most this many bits of an `fd_set` are saved, whatever number the program passes.
 const MAX_DESCRIPTORS: usize = 1 << 20;
 
-/// Returns the index of the call's timeout argument. If that points to a `timespec` or `timeval`, the second value is the unit of its
-/// fraction of a second. Otherwise the argument is a number of milliseconds.
+/// Returns the index of the call's timeout argument. If that points to a `timespec` or `timeval`, the second
+/// value is the unit of its fraction of a second. Otherwise the argument is a number of milliseconds.
 pub(super) fn timeout_argument(number: i64) -> Option<(usize, Option<u64>)> {
     match number {
         libc::SYS_poll => Some((2, None)),

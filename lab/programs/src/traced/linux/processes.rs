@@ -1,12 +1,16 @@
-//! Tracks the threads and processes of a program that runs under ptrace, through `clone`, `exec`, `wait` and exit.
+//! Tracks the threads and processes of a program that runs under ptrace, through `clone`, `exec`, `wait` and
+//! exit.
 //!
-//! The driver (`TracedProgram`) makes the program deterministic by running one thread at a time. When a system call would block, the driver
-//! parks the thread until the awaited event: `Wait::Files` is any change of a pipe, socket or timer, and `Wait::Child` any process's end.
+//! The driver (`TracedProgram`) makes the program deterministic by running one thread at a time. When a
+//! system call would block, the driver parks the thread until the awaited event: `Wait::Files` is any change
+//! of a pipe, socket or timer, and `Wait::Child` any process's end.
 //!
-//! The kernel ends threads in an order of its own. The driver therefore waits until an exit is complete before it runs another thread.
+//! The kernel ends threads in an order of its own. The driver therefore waits until an exit is complete
+//! before it runs another thread.
 //!
-//! `self.group` is the program's process group, whose leader is the first process. `self.ready` queues the threads that can run. `execute`
-//! has the kernel run a system call in place of the intercepted one, and `Decision::Answer` gives the thread its result.
+//! `self.group` is the program's process group, whose leader is the first process. `self.ready` queues the
+//! threads that can run. `execute` has the kernel run a system call in place of the intercepted one, and
+//! `Decision::Answer` gives the thread its result.
 use std::rc::Rc;
 
 use nix::{
@@ -29,7 +33,8 @@ use crate::program::Random;
 pub(super) struct Process {
     /// The real id, which is also the id of the first thread.
     pub(super) id: Pid,
-    /// The id that `getpid` returns. Programs seed random numbers with it, so it must be the same in every run.
+    /// The id that `getpid` returns. Programs seed random numbers with it, so it must be the same in every
+    /// run.
     pub(super) virtual_pid: i32,
     pub(super) memory: Rc<Memory>,
 }
@@ -105,7 +110,8 @@ impl TracedProgram {
             stop => return Ok(Some(stop?)),
         };
         self.forget_thread(thread);
-        // The kernel reports the first thread of a process last. Now the files are closed, and the parent has its SIGCHLD.
+        // The kernel reports the first thread of a process last. Now the files are closed, and the parent has
+        // its SIGCHLD.
         if self.process(thread).is_ok() {
             self.processes.retain(|process| process.id != thread);
             self.wake_all(&|parked| [Wait::Files, Wait::Child, Wait::Vfork(thread)].contains(&parked.wait));
@@ -128,7 +134,8 @@ impl TracedProgram {
         self.unclaimed_threads.retain(|&other| other != child);
         // The parent's registers still hold the system call that has created the child.
         let call: Syscall = self.call(parent)?;
-        // The parent has advanced its own copy of the virtual clock, and the child must not start at an earlier time.
+        // The parent has advanced its own copy of the virtual clock, and the child must not start at an
+        // earlier time.
         self.read_clock(&call.memory);
         let offset_of_flags = 0;
         let flags = match call.number {
@@ -169,7 +176,8 @@ impl TracedProgram {
     /// Lets one thread end, while its process may go on.
     pub(super) fn exit_thread(&mut self, call: &Syscall) -> TraceResult<()> {
         ptrace::cont(call.thread, None)?;
-        // The kernel reports the end of a first thread only with that of its whole process, so the driver must not wait for it here.
+        // The kernel reports the end of a first thread only with that of its whole process, so the driver
+        // must not wait for it here.
         if call.thread == call.process {
             self.forget_thread(call.thread);
         }
@@ -177,7 +185,8 @@ impl TracedProgram {
         if !self.threads.values().any(|state| state.process == call.process) {
             return self.await_process_exit(call.process);
         }
-        // The kernel has cleared the word on which `join` waits. Its own wake reaches no thread, because the driver keeps the waiters.
+        // The kernel has cleared the word on which `join` waits. Its own wake reaches no thread, because the
+        // driver keeps the waiters.
         self.wake_all(&|Parked { call: waiter, wait }| {
             let [address, _, expected, ..] = waiter.arguments;
             *wait == Wait::Futex && waiter.memory.u32(address, 0) != Ok(expected as u32)

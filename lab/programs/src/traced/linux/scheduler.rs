@@ -1,10 +1,11 @@
 //! Runs one thread at a time, in the order in which the threads became ready.
 //!
-//! The threads are those of a program under ptrace, and this order makes its run deterministic. A thread stops at each intercepted system
-//! call, and `dispatch` decides what happens. If the call would block, the thread is parked: it stays stopped until its `Wait` is over.
+//! The threads are those of a program under ptrace, and this order makes its run deterministic. A thread
+//! stops at each intercepted system call, and `dispatch` decides what happens. If the call would block, the
+//! thread is parked: it stays stopped until its `Wait` is over.
 //!
-//! Times are virtual nanoseconds. A process reads and advances a copy of the clock in its own memory, so the scheduler writes that copy
-//! before a thread runs, and reads it back when the thread stops.
+//! Times are virtual nanoseconds. A process reads and advances a copy of the clock in its own memory, so the
+//! scheduler writes that copy before a thread runs, and reads it back when the thread stops.
 use std::mem;
 
 use nix::{
@@ -20,10 +21,11 @@ use super::{
     pin::{self, Pin},
 };
 
-/// After this many calls a thread lets the other ready threads go first, because it may be waiting for one of them in a loop.
+/// After this many calls a thread lets the other ready threads go first, because it may be waiting for one of
+/// them in a loop.
 const CALLS_IN_A_TURN: u32 = 100;
-/// A thread may busy-wait with this many non-blocking calls (polls) in a row. Each further one takes virtual time, so that timers can
-/// fire.
+/// A thread may busy-wait with this many non-blocking calls (polls) in a row. Each further one takes virtual
+/// time, so that timers can fire.
 const FREE_POLLS: u64 = 100;
 const MAX_POLL_BACKOFF_NS: u64 = 1_000_000;
 
@@ -87,7 +89,8 @@ impl TracedProgram {
         let state = self.thread(thread)?;
         let process = state.process;
         let is_at_call = mem::take(&mut state.is_at_call);
-        // The thread is about to repeat these system calls. Other threads may have run since, so their files may no longer be ready.
+        // The thread is about to repeat these system calls. Other threads may have run since, so their files
+        // may no longer be ready.
         state.calls_to_retry.iter_mut().for_each(|attempt| attempt.is_ready = false);
         let memory = self.process(process)?.memory.clone();
         self.write_clock(&memory);
@@ -134,8 +137,8 @@ impl TracedProgram {
         }
     }
 
-    /// Continues a thread until its next stop. The thread and the tracer are pinned to one core, which makes switching between them
-    /// faster.
+    /// Continues a thread until its next stop. The thread and the tracer are pinned to one core, which makes
+    /// switching between them faster.
     fn resume(&mut self, thread: Pid, signal: Option<Signal>) -> TraceResult<Option<WaitStatus>> {
         if let (Some(pin), Some(state)) = (&self.pin, self.threads.get_mut(&thread)) {
             pin.move_thread_here(thread, &mut state.core);
@@ -152,7 +155,8 @@ impl TracedProgram {
 
     /// Handles the call at which a thread is stopped, and says whether the thread goes on.
     fn handle_syscall(&mut self, thread: Pid) -> TraceResult<bool> {
-        // The system call is read from the thread's registers. Its `progress`, such as a deadline, carries over from earlier attempts.
+        // The system call is read from the thread's registers. Its `progress`, such as a deadline, carries
+        // over from earlier attempts.
         let mut call: Syscall = self.call(thread)?;
         self.read_clock(&call.memory);
         if call.number == libc::SYS_exit {
@@ -226,8 +230,8 @@ impl TracedProgram {
         self.wake(usize::MAX, timed_out, should_wake);
     }
 
-    /// Wakes the threads that wait for a pipe, socket or timer. They run after the current thread, so the file may still be about to
-    /// change.
+    /// Wakes the threads that wait for a pipe, socket or timer. They run after the current thread, so the
+    /// file may still be about to change.
     pub(super) fn wake_file_waiters(&mut self) {
         self.wake_all(&|parked| parked.wait == Wait::Files);
     }

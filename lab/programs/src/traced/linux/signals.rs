@@ -1,10 +1,12 @@
 //! Handles the system calls by which a traced program sends signals or waits for them.
 //!
-//! The kernel queues and delivers them as usual. It cannot interrupt a parked thread, though, so the driver does that: after each `kill`
-//! and each end of a process, it looks in `/proc` for a parked thread that has a signal to handle.
+//! The kernel queues and delivers them as usual. It cannot interrupt a parked thread, though, so the driver
+//! does that: after each `kill` and each end of a process, it looks in `/proc` for a parked thread that has a
+//! signal to handle.
 //!
-//! A parked thread is one that the driver keeps stopped under ptrace in place of a blocking call. Sets of signals are bit masks.
-//! A handler's `Decision` either answers the call, parks the thread, or passes the call to the kernel.
+//! A parked thread is one that the driver keeps stopped under ptrace in place of a blocking call. Sets of
+//! signals are bit masks. A handler's `Decision` either answers the call, parks the thread, or passes the
+//! call to the kernel.
 use std::fs;
 
 use nix::{errno::Errno, libc, unistd::Pid};
@@ -19,7 +21,8 @@ use super::{
     unsupported,
 };
 
-/// The kernel turns this result into `EINTR` or into a restart of the call, as the signal's handler has asked.
+/// The kernel turns this result into `EINTR` or into a restart of the call, as the signal's handler has
+/// asked.
 const RESTART_OR_FAIL: i64 = -512;
 
 const fn bit(signal: i32) -> u64 {
@@ -30,8 +33,8 @@ const IGNORED_BY_DEFAULT: u64 =
     bit(libc::SIGCHLD) | bit(libc::SIGCONT) | bit(libc::SIGURG) | bit(libc::SIGWINCH);
 
 impl TracedProgram {
-    /// Carries out a call whose first argument is a process id. The program's `getpid` returns a virtual id that is the same in
-    /// every run, so such an id is replaced with the kernel's.
+    /// Carries out a call whose first argument is a process id. The program's `getpid` returns a virtual id
+    /// that is the same in every run, so such an id is replaced with the kernel's.
     pub(super) fn call_with_real_id(&mut self, call: &mut Syscall) -> TraceResult<Decision> {
         let target = self.processes.iter().find(|process| process.virtual_pid == call.arguments[0] as i32);
         let real_pid = target.map_or(call.arguments[0], |process| process.id.as_raw() as u64);
@@ -49,12 +52,14 @@ impl TracedProgram {
 
     pub(super) fn wait_for_signal(&mut self, call: &mut Syscall) -> TraceResult<Decision> {
         let [set, _, timeout, ..] = call.arguments;
-        // `blocked` replaces the thread's signal mask during the wait, and the call takes `accepted` signals without a handler.
+        // `blocked` replaces the thread's signal mask during the wait, and the call takes `accepted` signals
+        // without a handler.
         let (blocked, accepted) = match call.number {
             libc::SYS_pause => (None, 0),
             libc::SYS_rt_sigsuspend => (Some(call.memory.u64(set, 0)?), 0),
             _ => {
-                // This is `rt_sigtimedwait`. Its timeout points to a `timespec`, whose fraction of a second is in nanoseconds.
+                // This is `rt_sigtimedwait`. Its timeout points to a `timespec`, whose fraction of a second
+                // is in nanoseconds.
                 let is_absolute = false;
                 call.progress.deadline = self.deadline(call.memory.time(timeout, NANOS)?, is_absolute);
                 (None, call.memory.u64(set, 0)?)
@@ -71,7 +76,8 @@ impl TracedProgram {
         let is_set = match call.number {
             libc::SYS_alarm => call.arguments[0] as u32 != 0,
             _ => {
-                // The struct has the interval, and then, at `OFFSET_OF_VALUE`, the time until the timer expires. Zero disarms the timer.
+                // The struct has the interval, and then, at `OFFSET_OF_VALUE`, the time until the timer
+                // expires. Zero disarms the timer.
                 new_value_address != 0
                     && call.memory.time(new_value_address.saturating_add(OFFSET_OF_VALUE), NANOS)? != Some(0)
             }
@@ -79,7 +85,8 @@ impl TracedProgram {
         if is_set { unsupported("a timer signal") } else { Ok(Decision::Pass) }
     }
 
-    /// Ends the wait of one thread that has a signal to handle. That thread must run next, before another one takes the signal.
+    /// Ends the wait of one thread that has a signal to handle. That thread must run next, before another one
+    /// takes the signal.
     pub(super) fn interrupt_one(&mut self) -> Option<Pid> {
         if !self.signals_sent {
             return None;
@@ -93,11 +100,13 @@ impl TracedProgram {
         let Parked { call, wait } = self.parked.remove(index);
         // An answer fails only for a thread that was killed, which shows when the thread is to run.
         let _ = match wait {
-            // The thread is still before its call, so the kernel itself finds the signal and interrupts the call.
+            // The thread is still before its call, so the kernel itself finds the signal and interrupts the
+            // call.
             Wait::Input | Wait::Signal { .. } => Ok(()),
             // An interrupted sleep writes its remaining time to the caller's buffer.
             Wait::Sleep => self.write_rest_of_sleep(&call).and(call.answer(error(Errno::EINTR))),
-            // `timeout_argument` recognises the variants of `poll`, `select` and `epoll_wait`, which are never restarted.
+            // `timeout_argument` recognises the variants of `poll`, `select` and `epoll_wait`, which are
+            // never restarted.
             _ if wait == Wait::Futex || timeout_argument(call.number).is_some() => {
                 call.answer(error(Errno::EINTR))
             }
@@ -109,8 +118,8 @@ impl TracedProgram {
     }
 }
 
-/// Reads from `/proc` whether a signal is pending that ends this thread's wait. Returns `None` if the wait cannot be interrupted, or the
-/// status is unreadable.
+/// Reads from `/proc` whether a signal is pending that ends this thread's wait. Returns `None` if the wait
+/// cannot be interrupted, or the status is unreadable.
 fn has_signal(parked: &Parked) -> Option<bool> {
     let (blocked, accepted) = match parked.wait {
         Wait::PollBackoff | Wait::Vfork(_) => return None,

@@ -1,7 +1,8 @@
 //! The stdin, stdout and stderr of a node's program that runs under ptrace.
 //!
-//! The program sees three pipes, as it would under Maelstrom, but only stdin carries data. The tracer intercepts writes to the other two,
-//! and hands their bytes to `print`, which buffers stdout as lines and appends stderr to a log file.
+//! The program sees three pipes, as it would under Maelstrom, but only stdin carries data. The tracer
+//! intercepts writes to the other two, and hands their bytes to `print`, which buffers stdout as lines and
+//! appends stderr to a log file.
 use std::{
     collections::VecDeque,
     fs::{File, Metadata},

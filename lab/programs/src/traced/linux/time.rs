@@ -1,7 +1,8 @@
 //! The virtual clock, and the calls that read it or wait for it. All clocks of the kernel show this one time.
 //!
-//! Times are nanoseconds since 1970. The handlers answer system calls that ptrace has intercepted; `Park` suspends the thread until it is
-//! woken or its deadline passes. Each process has a copy of the clock, which its patched vDSO reads and advances without a system call.
+//! Times are nanoseconds since 1970. The handlers answer system calls that ptrace has intercepted; `Park`
+//! suspends the thread until it is woken or its deadline passes. Each process has a copy of the clock, which
+//! its patched vDSO reads and advances without a system call.
 use std::time::Duration;
 
 use nix::{errno::Errno, libc};
@@ -20,7 +21,8 @@ pub(super) const EPOCH: u64 = 1_700_000_000 * SECOND;
 /// The units of the second field of a `timespec` and of a `timeval`.
 pub(super) const NANOS: u64 = 1;
 pub(super) const MICROS: u64 = 1000;
-/// A system call that reads the clock advances it by this much, which is about the real duration of a ptrace stop.
+/// A system call that reads the clock advances it by this much, which is about the real duration of a ptrace
+/// stop.
 const CLOCK_READ_NS: u64 = 10 * MICROS;
 
 /// Converts a time since the start of the test to a reading of the virtual clock.
@@ -68,7 +70,8 @@ impl TracedProgram {
         self.now = self.now.max(memory.u64(memory.clock(), 0).unwrap_or(0));
     }
 
-    /// Turns a timeout into a deadline. Every wait takes some time, so that a loop of waits cannot hold the clock still.
+    /// Turns a timeout into a deadline. Every wait takes some time, so that a loop of waits cannot hold the
+    /// clock still.
     pub(super) fn deadline(&self, timeout: Option<u64>, is_absolute: bool) -> Option<u64> {
         let deadline = timeout?.saturating_add(if is_absolute { 0 } else { self.now });
         (deadline < u64::MAX).then(|| deadline.max(self.now.saturating_add(MICROS)))
@@ -104,7 +107,8 @@ impl TracedProgram {
         if is_absolute { Ok(()) } else { call.memory.write_time(remaining, NANOS, left) }
     }
 
-    /// Every lock, condition variable and channel waits on a futex: "sleep if this word still has this value, until someone wakes it".
+    /// Every lock, condition variable and channel waits on a futex: "sleep if this word still has this value,
+    /// until someone wakes it".
     pub(super) fn futex(&mut self, call: &mut Syscall) -> TraceResult<Decision> {
         let [address, operation, value, timeout, ..] = call.arguments;
         let is_shared = |operation: u64| operation as i32 & libc::FUTEX_PRIVATE_FLAG == 0;
@@ -118,8 +122,8 @@ impl TracedProgram {
                 return Ok(Decision::Park(Wait::Futex));
             }
             libc::FUTEX_WAKE => value as u32 as usize,
-            // These operations choose among the waiters, or move them to another futex. Waking all is correct too, because a waiter
-            // checks its word.
+            // These operations choose among the waiters, or move them to another futex. Waking all is correct
+            // too, because a waiter checks its word.
             libc::FUTEX_WAKE_BITSET | libc::FUTEX_REQUEUE | libc::FUTEX_CMP_REQUEUE => usize::MAX,
             command => return unsupported(&format!("futex operation {command}")),
         };
@@ -135,7 +139,8 @@ impl TracedProgram {
     }
 }
 
-/// The arguments of `nanosleep` or `clock_nanosleep`. `request` and `remaining` are the addresses of two times.
+/// The arguments of `nanosleep` or `clock_nanosleep`. `request` and `remaining` are the addresses of two
+/// times.
 struct SleepArguments {
     request: u64,
     is_absolute: bool,

@@ -1,8 +1,8 @@
 //! A tree over values in the order in which their pushes returned.
 //!
-//! The linearizability check of a stack uses it to split a history where the stack can be empty, and to find a value that can lie at the
-//! bottom. In a `Lifetime`, `put` is the push and `take` is the pop. A value's *interval* runs from the return of its push to the call of
-//! its pop: it is certainly in the stack then.
+//! The linearizability check of a stack uses it to split a history where the stack can be empty, and to find
+//! a value that can lie at the bottom. In a `Lifetime`, `put` is the push and `take` is the pop. A value's
+//! *interval* runs from the return of its push to the call of its pop: it is certainly in the stack then.
 use super::super::lifetimes::Lifetime;
 
 /// Segment tree; leaf `i` is value `i`, and values can be removed.
@@ -16,8 +16,8 @@ pub(super) struct Tree<'a> {
 #[derive(Clone, Copy)]
 struct Node {
     has_values: bool,
-    /// Moment `i` is the return of push `i`. This is the minimum, over the moments below, of the number of remaining intervals that cover
-    /// the moment, excluding what ancestors add.
+    /// Moment `i` is the return of push `i`. This is the minimum, over the moments below, of the number of
+    /// remaining intervals that cover the moment, excluding what ancestors add.
     covers: u32,
     /// A count that applies to all moments below. It may be subtracted again.
     added: u32,
@@ -63,7 +63,8 @@ impl<'a> Tree<'a> {
         self.find(1, (0, self.size), (start, end), &|node| node.has_values)
     }
 
-    /// Returns the first remaining value in this range whose push returns while no other value is certainly in the stack.
+    /// Returns the first remaining value in this range whose push returns while no other value is certainly
+    /// in the stack.
     pub(super) fn first_uncovered(&self, start: usize, end: usize) -> Option<usize> {
         self.find_uncovered(1, (0, self.size), (start, end), 0)
     }
@@ -113,8 +114,8 @@ impl<'a> Tree<'a> {
         Some((self.lifetimes[first].put_return, last_call))
     }
 
-    /// Returns the first leaf in `range` that `fits`, skipping each subtree whose summary does not. `node` spans the leaves `low..high`,
-    /// and node 1 is the root.
+    /// Returns the first leaf in `range` that `fits`, skipping each subtree whose summary does not. `node`
+    /// spans the leaves `low..high`, and node 1 is the root.
     fn find(
         &self,
         node: usize,

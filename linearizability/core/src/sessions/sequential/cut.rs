@@ -1,7 +1,8 @@
 //! Shrinks a history without a sequential order to a few operations.
 //!
-//! A group may be removed if every order of the whole history gives an order of the rest. Such groups are all operations on one object, a
-//! read-only operation, and all operations on one value of a register, queue, stack or priority queue.
+//! A group may be removed if every order of the whole history gives an order of the rest. Such groups are all
+//! operations on one object, a read-only operation, and all operations on one value of a register, queue,
+//! stack or priority queue.
 //!
 //! An operation's `class` holds its function, its interned arguments and its answer.
 use std::collections::{BTreeMap, BTreeSet};
@@ -22,8 +23,8 @@ const STEPS: u64 = 5_000;
 /// Checking an operation takes about as long as scanning this many entries of a table.
 const COST: usize = 100;
 
-/// Returns the indices of a few operations that still have no order, sorted by call. It removes groups in ever smaller chunks, as delta
-/// debugging does. `time` says whether the order must respect real time.
+/// Returns the indices of a few operations that still have no order, sorted by call. It removes groups in
+/// ever smaller chunks, as delta debugging does. `time` says whether the order must respect real time.
 pub(super) fn few(history: &History, time: Time, bounds: &Bounds) -> Vec<usize> {
     let mut kept = (0..history.len()).collect::<Vec<_>>();
     let mut checks = 0;
@@ -93,7 +94,8 @@ fn removable(history: &History, kept: &[usize]) -> Vec<Vec<usize>> {
     objects.into_values().chain(values.map(|(_, operations)| operations)).chain(alone).collect()
 }
 
-/// Returns the one value that an operation is about, or `None` if there are several, or the value is not known.
+/// Returns the one value that an operation is about, or `None` if there are several, or the value is not
+/// known.
 fn value_of(class: Class) -> Option<Symbol> {
     match (class.function, class.answer) {
         (Function::Write | Function::Put | Function::Enq | Function::Push | Function::Insert, _) => {

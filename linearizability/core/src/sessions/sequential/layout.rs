@@ -1,8 +1,8 @@
 //! The search's input: each client's operations with their objects, and the known facts.
 //!
-//! The search looks for a sequentially consistent order. For registers, `Constraints` has the *facts*: the operations that certainly took
-//! effect (*events*), the write that each read saw, and a topological rank for each event in `saturated.ranks`. A *class* is a distinct
-//! pair of request and response.
+//! The search looks for a sequentially consistent order. For registers, `Constraints` has the *facts*: the
+//! operations that certainly took effect (*events*), the write that each read saw, and a topological rank for
+//! each event in `saturated.ranks`. A *class* is a distinct pair of request and response.
 use super::{
     super::{
         facts::{Facts, Source},
@@ -39,8 +39,8 @@ pub(super) struct Call {
     pub(super) is_optional: bool,
     /// The enabled operation with the lowest hint is tried first.
     pub(super) hint: i64,
-    /// The operation waits for all that returned before `call`. If real time does not count, `call` is 0 and `returned` is
-    /// `u64::MAX`.
+    /// The operation waits for all that returned before `call`. If real time does not count, `call` is 0 and
+    /// `returned` is `u64::MAX`.
     pub(super) call: u64,
     pub(super) returned: u64,
 }
@@ -83,7 +83,8 @@ impl<'a> Layout<'a> {
             let event = events[number as usize];
             let is_optional = packed.is_open() && event == NONE;
             if object == NONE || is_optional && all_is_known {
-                // Skip unanswered reads, and unanswered writes that no operation saw: they need not have taken effect.
+                // Skip unanswered reads, and unanswered writes that no operation saw: they need not have
+                // taken effect.
                 continue;
             }
             let mut hint = i64::try_from(packed.returned).unwrap_or(i64::MAX);
@@ -159,7 +160,8 @@ impl<'a> Layout<'a> {
         parts
     }
 
-    /// Returns the node that an event reads: a write, or the initial value of its key, whose number follows those of all events.
+    /// Returns the node that an event reads: a write, or the initial value of its key, whose number follows
+    /// those of all events.
     pub(super) fn source(facts: &Facts, event: u32) -> Option<u32> {
         let event = facts.get(event);
         match event.source? {

@@ -1,15 +1,18 @@
-//! Finds a sequential order when every read's write is known. It then suffices to order the writes of each key.
+//! Finds a sequential order when every read's write is known. It then suffices to order the writes of each
+//! key.
 //!
-//! Once they are ordered, and the implied relation has no cycle, each read comes between its write and the next one in any order that
-//! respects the relation. So writes are placed one after the other, per key, the likely ones first, and after each placement all that
-//! follows from it is derived, as in [`saturate`](super::super::saturate); a contradiction takes the last placement back.
+//! Once they are ordered, and the implied relation has no cycle, each read comes between its write and the
+//! next one in any order that respects the relation. So writes are placed one after the other, per key, the
+//! likely ones first, and after each placement all that follows from it is derived, as in
+//! [`saturate`](super::super::saturate); a contradiction takes the last placement back.
 //!
-//! The relation stays transitively closed. For each event, it stores how many events of each client precede it, and the first event of each
-//! client that follows it. A new pair changes a prefix or a suffix of each client's events, up to the first event whose row already implies
-//! it.
+//! The relation stays transitively closed. For each event, it stores how many events of each client precede
+//! it, and the first event of each client that follows it. A new pair changes a prefix or a suffix of each
+//! client's events, up to the first event whose row already implies it.
 //!
-//! An *event* is an operation that certainly took effect, and its `place` is its index among its client's events. `Facts` lists the
-//! events, with the write that each read saw. A *writer* is one client's list of writes to a key.
+//! An *event* is an operation that certainly took effect, and its `place` is its index among its client's
+//! events. `Facts` lists the events, with the write that each read saw. A *writer* is one client's list of
+//! writes to a key.
 use super::{super::saturate::Constraints, Bounds, Outcome};
 use crate::{
     sessions::facts::{Facts, Source},
@@ -22,7 +25,8 @@ pub(super) struct Ordering<'a> {
     clients: usize,
     /// One table for each `Side`, with a row for each event and a column for each client.
     rows: [Vec<u32>; 2],
-    /// The former contents of the rows that changed, and which rows these are, so that changes can be taken back.
+    /// The former contents of the rows that changed, and which rows these are, so that changes can be taken
+    /// back.
     old: Vec<u32>,
     changed: Vec<(Side, u32)>,
     /// Pairs of events that are still to be added to the relation.
@@ -81,7 +85,8 @@ impl<'a> Ordering<'a> {
         }
     }
 
-    /// Searches for an order of all events, which `order` then returns. An error is the bound that was reached.
+    /// Searches for an order of all events, which `order` then returns. An error is the bound that was
+    /// reached.
     pub(super) fn search(&mut self, bounds: &Bounds) -> Result<Outcome, crate::Why> {
         for event in 0..self.facts.len() {
             self.derive_from_past(event);
@@ -131,7 +136,8 @@ impl<'a> Ordering<'a> {
         Ok(Outcome::Exhausted)
     }
 
-    /// Returns the events in an order that respects the relation: sorted by how many events must come before each.
+    /// Returns the events in an order that respects the relation: sorted by how many events must come before
+    /// each.
     pub(super) fn order(&self) -> Vec<usize> {
         let before = |event: u32| self.row(Past, event).iter().map(|&count| u64::from(count)).sum::<u64>();
         let mut order = (0..self.facts.len()).collect::<Vec<_>>();

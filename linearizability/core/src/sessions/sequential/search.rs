@@ -1,13 +1,15 @@
 //! The search for a sequential order.
 //!
-//! A configuration is how far each client has come, and the state of each object; each is entered once. An operation that is next for its
-//! client, possible now, and leaves every state unchanged in which it is possible is applied at once: an order that has it later stays one
-//! if it is moved to here. Where it is known who reads which write, two rules leave out what cannot work: an operation waits for all that
-//! [`saturate`](super::saturate) puts before it, and a write waits for the readers of what it overwrites. If real time counts, an operation
-//! waits for all that returned before it was called.
+//! A configuration is how far each client has come, and the state of each object; each is entered once. An
+//! operation that is next for its client, possible now, and leaves every state unchanged in which it is
+//! possible is applied at once: an order that has it later stays one if it is moved to here. Where it is
+//! known who reads which write, two rules leave out what cannot work: an operation waits for all that
+//! [`saturate`](super::saturate) puts before it, and a write waits for the readers of what it overwrites. If
+//! real time counts, an operation waits for all that returned before it was called.
 //!
-//! A *part* is a group of clients and objects that shares none with the rest, and is searched by itself. The *facts* list the operations
-//! that certainly took effect (*events*), with the write that each read saw. Node `facts.len() + key` stands for a key's initial value.
+//! A *part* is a group of clients and objects that shares none with the rest, and is searched by itself. The
+//! *facts* list the operations that certainly took effect (*events*), with the write that each read saw. Node
+//! `facts.len() + key` stands for a key's initial value.
 use super::layout::{Call, Layout, NONE, Part};
 use crate::{
     hash::FastSet,

@@ -1,7 +1,9 @@
-//! The ordering of writes and the search over positions agree, even if the ordering tries unlikely writes first.
+//! The ordering of writes and the search over positions agree, even if the ordering tries unlikely writes
+//! first.
 //!
-//! Both decide sequential consistency. `Ordering` knows which write each read saw, and orders the writes of each key; it tries them by
-//! the rank in `saturated.ranks`. The other search interleaves the clients' operations.
+//! Both decide sequential consistency. `Ordering` knows which write each read saw, and orders the writes of
+//! each key; it tries them by the rank in `saturated.ranks`. The other search interleaves the clients'
+//! operations.
 use super::*;
 use crate::{
     DataType, Op, Operation,

@@ -1,9 +1,10 @@
-//! A cut says which entries of a ledger have taken effect. This file finds the orders in which the changes of a leap can follow a cut. The
-//! search that uses them is in [`walk`](super::walk).
+//! A cut says which entries of a ledger have taken effect. This file finds the orders in which the changes of
+//! a leap can follow a cut. The search that uses them is in [`walk`](super::walk).
 //!
-//! A *ledger* lists the operations of a bank or counter as *entries*, in call order. A *change* moves an amount, a *read* shows all
-//! balances, and a *test* is a transfer that moved nothing and only shows whether the account *covered* (had) the amount. Unanswered
-//! entries return at `NEVER`, and equal ones form a *kind*. `Fuel` is a work budget.
+//! A *ledger* lists the operations of a bank or counter as *entries*, in call order. A *change* moves an
+//! amount, a *read* shows all balances, and a *test* is a transfer that moved nothing and only shows whether
+//! the account *covered* (had) the amount. Unanswered entries return at `NEVER`, and equal ones form a
+//! *kind*. `Fuel` is a work budget.
 use std::sync::Arc;
 
 use super::{
@@ -15,7 +16,8 @@ use crate::hash::FastSet;
 /// The answered entries that have taken effect, and the balances after them.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Position {
-    /// This entry and all later ones were called after some entry of `open` had returned, so they cannot take effect yet.
+    /// This entry and all later ones were called after some entry of `open` had returned, so they cannot take
+    /// effect yet.
     pub(super) next: u32,
     /// The answered entries before `next` that have not taken effect, in ascending order.
     pub(super) open: Vec<u32>,
@@ -68,7 +70,8 @@ impl Cut {
         all.take_while(move |&it| ledger.get(it).call <= time).filter(|&it| ledger.get(it).returned != NEVER)
     }
 
-    /// Processes the calls up to the deadline. Tests that are right take effect at once, and so do reads if `with_reads`.
+    /// Processes the calls up to the deadline. Tests that are right take effect at once, and so do reads if
+    /// `with_reads`.
     fn settle(&mut self, ledger: &Ledger, with_reads: bool, order: &mut Vec<u32>) {
         let balances = self.at.balances.clone();
         let is_right = |number: u32| match ledger.get(number).effect {
@@ -95,7 +98,8 @@ impl Cut {
         }
     }
 
-    /// Returns the cut after this change or read, if it can take effect now. The caller knows that a read is right.
+    /// Returns the cut after this change or read, if it can take effect now. The caller knows that a read is
+    /// right.
     fn after(&self, ledger: &Ledger, number: u32, order: &mut Vec<u32>) -> Option<Cut> {
         let entry = ledger.get(number);
         let mut cut = (number < self.at.next).then(|| self.clone())?;
@@ -121,8 +125,9 @@ impl Cut {
         Some(cut)
     }
 
-    /// Pushes the cuts in which a leap can end. They differ only in which tests came out right on the way, so one order is enough unless it
-    /// misses a test. Returns `None` if the fuel is used up, and cuts may be missing.
+    /// Pushes the cuts in which a leap can end. They differ only in which tests came out right on the way, so
+    /// one order is enough unless it misses a test. Returns `None` if the fuel is used up, and cuts may be
+    /// missing.
     pub(super) fn leap(
         &self,
         ledger: &Ledger,
@@ -134,7 +139,8 @@ impl Cut {
             leap.changes.iter().copied().filter(|&it| ledger.get(it).returned == NEVER).collect::<Vec<_>>();
         let mut order = Vec::new();
         let mut failed = FastSet::default();
-        // Each step of the path has its cut, the length of the order there, and how many candidates were tried.
+        // Each step of the path has its cut, the length of the order there, and how many candidates were
+        // tried.
         let mut path = vec![(self.clone(), 0, 0)];
         loop {
             let is_complete = path.len() > leap.changes.len();

@@ -1,6 +1,7 @@
 //! The operations of a counter or a bank, as changes of balances and reads of them.
 //!
-//! An account *covers* an amount if its balance is at least that. Unanswered entries with the same `Change` form a *kind*.
+//! An account *covers* an amount if its balance is at least that. Unanswered entries with the same `Change`
+//! form a *kind*.
 use std::{collections::BTreeMap, sync::Arc};
 
 use crate::{
@@ -163,8 +164,8 @@ impl Ledger {
         }
     }
 
-    /// Returns the first read of a growing counter that found more than all increments so far, or less than an earlier read; and that
-    /// earlier read.
+    /// Returns the first read of a growing counter that found more than all increments so far, or less than
+    /// an earlier read; and that earlier read.
     pub(super) fn out_of_range(&self, events: &[Event]) -> Option<(u32, Option<u32>)> {
         let mut max = self.start.as_ref().filter(|_| self.only_grows)?[0];
         let mut greatest = None;
@@ -195,8 +196,8 @@ impl Ledger {
         (0..first).rfind(|&read| self.found(read).is_some() && self.get(read).returned < self.get(first).call)
     }
 
-    /// Returns the part from [`read_before`](Self::read_before) until `last` returns. Changes that overlap either end lose their responses,
-    /// so the excerpt has an order if the whole has one.
+    /// Returns the part from [`read_before`](Self::read_before) until `last` returns. Changes that overlap
+    /// either end lose their responses, so the excerpt has an order if the whole has one.
     pub(super) fn excerpt(&self, last: u32, length: u32) -> Option<Ledger> {
         let read = self.read_before(last, length)?;
         let first = self.get(read);

@@ -1,9 +1,10 @@
 //! Finds the subsets of changes that add up to a given difference of balances.
 //!
-//! The changes are decided account by account, so that a wrong choice shows as soon as all changes of one account are decided.
+//! The changes are decided account by account, so that a wrong choice shows as soon as all changes of one
+//! account are decided.
 //!
-//! A *change* is a transfer or an increment, and `parts()` yields its (account, signed amount) pairs. The search uses this to explain the
-//! difference between two reads of a bank or counter.
+//! A *change* is a transfer or an increment, and `parts()` yields its (account, signed amount) pairs. The
+//! search uses this to explain the difference between two reads of a bank or counter.
 use std::ops::RangeInclusive;
 
 use super::ledger::Change;
@@ -35,8 +36,9 @@ impl Fuel {
 /// The recursion is as deep as there are groups.
 const MAX_GROUPS: usize = 1_000;
 
-/// Calls `visit` with each choice of changes that adds up to `difference`, and has this many without a response. Without a difference,
-/// every choice counts. Returns `None` if the fuel is used up, or `visit` returned `None`.
+/// Calls `visit` with each choice of changes that adds up to `difference`, and has this many without a
+/// response. Without a difference, every choice counts. Returns `None` if the fuel is used up, or `visit`
+/// returned `None`.
 pub(super) fn each(
     mut groups: Vec<Group<'_>>,
     difference: Option<Vec<i64>>,
@@ -81,8 +83,8 @@ fn sort(groups: &mut [Group<'_>], accounts: usize) {
 }
 
 struct Solver<'a> {
-    /// For each account, how far the wanted sum is above the least that is still possible, and below the greatest. Empty if any sum
-    /// will do.
+    /// For each account, how far the wanted sum is above the least that is still possible, and below the
+    /// greatest. Empty if any sum will do.
     room: Vec<(i64, i64)>,
     chosen: Vec<u32>,
     unanswered: RangeInclusive<usize>,
@@ -91,7 +93,8 @@ struct Solver<'a> {
 }
 
 impl Solver<'_> {
-    /// Decides how many of each group take effect. So far, `unanswered` changes without a response are chosen.
+    /// Decides how many of each group take effect. So far, `unanswered` changes without a response are
+    /// chosen.
     fn decide(&mut self, groups: &[Group<'_>], unanswered: usize) -> Option<()> {
         let Some((group, rest)) = groups.split_first() else {
             return if self.unanswered.contains(&unanswered) {
@@ -130,7 +133,8 @@ impl Solver<'_> {
         Some(())
     }
 
-    /// Updates `room` after `taken` copies of a change are chosen and `left` copies are not. Negative counts undo that.
+    /// Updates `room` after `taken` copies of a change are chosen and `left` copies are not. Negative counts
+    /// undo that.
     fn narrow(&mut self, change: Change, taken: i64, left: i64) {
         for (account, amount) in change.parts() {
             if let Some((above, below)) = self.room.get_mut(account) {

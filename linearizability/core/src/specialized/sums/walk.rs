@@ -14,8 +14,8 @@
 //! | frame | a cut together with the leaps that are still to be tried from it |
 //! | fuel | a bound on the work of one call of `advance`, so that the caller can look at the clock in between |
 //!
-//! The walk always continues with the frame that has come furthest. It tries leaps that spend nothing first, and short leaps before long
-//! ones. It does not enter a position again with more changes spent than before.
+//! The walk always continues with the frame that has come furthest. It tries leaps that spend nothing first,
+//! and short leaps before long ones. It does not enter a position again with more changes spent than before.
 use std::{cmp::Reverse, collections::BTreeMap, ops::RangeInclusive, sync::Arc};
 
 use super::{
@@ -38,14 +38,16 @@ const FUEL: u64 = 8_000_000;
 /// This much fuel takes about as long as a step of the general search.
 const FUEL_PER_STEP: u64 = 16;
 
-/// Unanswered increments can explain almost any read of a counter, and a wrong choice of them shows only much later. So a leap that spends
-/// one is put off until the search has backtracked by this many entries.
+/// Unanswered increments can explain almost any read of a counter, and a wrong choice of them shows only much
+/// later. So a leap that spends one is put off until the search has backtracked by this many entries.
 const SPENDING_DELAY: u32 = 32;
-/// A position may be reached again with other increments spent. That helps only if it saves an amount of which fewer than `SCARCE` were
-/// left. Otherwise the new cut is put off until the search has backtracked by `VARIANT_DELAY` entries.
+/// A position may be reached again with other increments spent. That helps only if it saves an amount of
+/// which fewer than `SCARCE` were left. Otherwise the new cut is put off until the search has backtracked by
+/// `VARIANT_DELAY` entries.
 const VARIANT_DELAY: u32 = 1_000;
 const SCARCE: usize = 2;
-/// A walk that only refutes does not count the unanswered increments of an amount of which there are more than this.
+/// A walk that only refutes does not count the unanswered increments of an amount of which there are more
+/// than this.
 const PLENTY: usize = 12;
 
 pub(super) struct Walk {
@@ -54,8 +56,9 @@ pub(super) struct Walk {
     frames: BTreeMap<(u32, usize), Frame>,
     /// For each cut that was entered, the index of the cut before it and the entries between the two.
     orders: Vec<(Option<usize>, Vec<u32>)>,
-    /// Some leaps have too many orders to try. These are the cuts in which they would end if every transfer were covered and every test
-    /// right. The walk enters them last. After that it can still refute the history, but an order that it finds may be invalid.
+    /// Some leaps have too many orders to try. These are the cuts in which they would end if every transfer
+    /// were covered and every test right. The walk enters them last. After that it can still refute the
+    /// history, but an order that it finds may be invalid.
     unproven: Vec<Arrival>,
     /// Whether an order that the walk finds is valid.
     can_find: bool,
@@ -72,7 +75,8 @@ struct Frame {
     cut: Cut,
     /// The next of [`ROUNDS`].
     round: usize,
-    /// The last round costs the most, so it lists the leaps to one read at a time. This is the index of the next read.
+    /// The last round costs the most, so it lists the leaps to one read at a time. This is the index of the
+    /// next read.
     read: usize,
     /// The frame waits until the search has gone back by this many entries.
     delay: u32,
@@ -85,7 +89,8 @@ struct Frame {
 struct Span {
     from: u64,
     until: u64,
-    /// Equal changes that were called by this time can be exchanged, so that the one that returns first takes effect first.
+    /// Equal changes that were called by this time can be exchanged, so that the one that returns first takes
+    /// effect first.
     symmetric: u64,
 }
 
@@ -115,7 +120,8 @@ impl Walk {
 
     fn enter(&mut self, before: Option<usize>, (mut cut, order): Arrival) {
         if self.ledger.is_counter && !self.can_find {
-            // A refutation stays valid if too much is allowed. So increments of a plentiful amount count as never spent, which merges cuts.
+            // A refutation stays valid if too much is allowed. So increments of a plentiful amount count as
+            // never spent, which merges cuts.
             let kinds = self.ledger.unanswered.iter().zip(&*cut.used);
             cut.used = kinds.map(|((_, all), &used)| if all.len() > PLENTY { 0 } else { used }).collect();
         }
@@ -171,8 +177,9 @@ impl Walk {
         self.furthest = self.furthest.max(Some((self.ledger.get(number).returned, number)));
     }
 
-    /// Returns the reads that may be the next one after a cut, and the earliest return of a read that is left: the next read takes effect
-    /// by then. If no read is left, the list holds `None`, which stands for the end of the history.
+    /// Returns the reads that may be the next one after a cut, and the earliest return of a read that is
+    /// left: the next read takes effect by then. If no read is left, the list holds `None`, which stands for
+    /// the end of the history.
     fn next_reads(&mut self, cut: &Cut) -> (Vec<Option<u32>>, u64) {
         let ledger = &self.ledger;
         let is_read = |it: &u32| ledger.found(*it).is_some();
@@ -187,8 +194,9 @@ impl Walk {
         let mut reads = cut.left(ledger, until).filter(is_read).collect::<Vec<_>>();
         sort::by_number(&mut reads, returned);
         if ledger.only_grows {
-            // A counter that only grows is read in the order of its sums, so only the read with the least sum can be next. If several
-            // found that sum, the one that was called first is taken, and `Cut::settle` places the others right after it.
+            // A counter that only grows is read in the order of its sums, so only the read with the least sum
+            // can be next. If several found that sum, the one that was called first is taken, and
+            // `Cut::settle` places the others right after it.
             reads =
                 Vec::from_iter(reads.into_iter().min_by_key(|&it| (ledger.found(it), ledger.adds(it), it)));
             self.depend_on(reads[0]);
@@ -219,8 +227,9 @@ impl Walk {
                     Some(())
                 })?;
             }
-            // If no choice of the remaining changes leads to an open read, this cut is a dead end. Without this check, the walk would
-            // continue with the other reads, and notice the dead end only at the return of this one.
+            // If no choice of the remaining changes leads to an open read, this cut is a dead end. Without
+            // this check, the walk would continue with the other reads, and notice the dead end only at the
+            // return of this one.
             if let Some(read) = read.filter(|_| round == 0 && reads.len() > 1 && leaps.len() == before)
                 && !self.may_reach(cut, read, fuel)
             {
@@ -233,8 +242,9 @@ impl Walk {
         Some(())
     }
 
-    /// Returns the spans of the leaps to a read. A bank has one. A counter has one for each moment at which the read may take effect,
-    /// because equal increments that are open at one moment are interchangeable, which leaves fewer subsets to try.
+    /// Returns the spans of the leaps to a read. A bank has one. A counter has one for each moment at which
+    /// the read may take effect, because equal increments that are open at one moment are interchangeable,
+    /// which leaves fewer subsets to try.
     fn spans(&self, cut: &Cut, read: Option<u32>, until: u64) -> Vec<Span> {
         let ledger = &self.ledger;
         let from = read.map_or(NEVER, |read| ledger.get(read).call);
@@ -253,8 +263,9 @@ impl Walk {
         let span = Span { from, until, symmetric: until };
         let mut share = Fuel(fuel.0 / 64);
         fuel.0 -= share.0;
-        // Increments that returned their sums are not among the choices, though they may come before the read. The visitor stops at the
-        // first choice, so `None` means that one exists or that the fuel ran out.
+        // Increments that returned their sums are not among the choices, though they may come before the
+        // read. The visitor stops at the first choice, so `None` means that one exists or that the fuel ran
+        // out.
         let may = cut.left(&self.ledger, until).any(|it| self.ledger.adds(it) != 0)
             || [0..=0, 1..=usize::MAX]
                 .into_iter()
@@ -355,7 +366,8 @@ fn supply<'a>(ledger: &'a Ledger, next: u32, used: &'a [u32]) -> impl Iterator<I
 fn rank(ledger: &Ledger, leap: &Leap) -> impl Ord + use<> {
     let returns = leap.changes.iter().map(|&it| ledger.get(it).returned);
     let unanswered = returns.clone().filter(|&time| time == NEVER).count();
-    // All leaps of a growing counter end at the same read, so their length does not matter. The leap whose changes return first is best.
+    // All leaps of a growing counter end at the same read, so their length does not matter. The leap whose
+    // changes return first is best.
     let length = if ledger.only_grows { 0 } else { leap.changes.len() };
     (unanswered, length, returns.filter(|&time| time != NEVER).max())
 }

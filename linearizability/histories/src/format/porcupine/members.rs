@@ -1,12 +1,15 @@
-//! The members of an input and an output. They are what the recording program's model looked at, so each is checked or refused.
+//! The members of an input and an output. They are what the recording program's model looked at, so each is
+//! checked or refused.
 //!
-//! Go writes every member of a struct, so one that is zero, empty or false says nothing by itself. It may also leave such a member out.
+//! Go writes every member of a struct, so one that is zero, empty or false says nothing by itself. It may
+//! also leave such a member out.
 //!
-//! The labs of MIT 6.5840 number their operations, and give each put a `Version`. An `Err` of `ErrMaybe` says that the put was tried, and
-//! took effect if the version was right.
+//! The labs of MIT 6.5840 number their operations, and give each put a `Version`. An `Err` of `ErrMaybe` says
+//! that the put was tried, and took effect if the version was right.
 //!
-//! The input and the output are JSON objects in a history of Porcupine, a linearizability checker in Go. `any` looks up a member under
-//! several names. `Evidence` is the word that decided an outcome. A *silent* function, such as a put, normally returns nothing.
+//! The input and the output are JSON objects in a history of Porcupine, a linearizability checker in Go.
+//! `any` looks up a member under several names. `Evidence` is the word that decided an outcome. A *silent*
+//! function, such as a put, normally returns nothing.
 use super::{Call, any};
 use crate::{
     HistoryBuilder, HistoryError, Op, Output, Value,
@@ -96,7 +99,8 @@ impl Conventions {
         let is_denied = any(&call.output, OK) == Some(&Edn::Bool(false))
             && self.flags.contains(&(op.function(), OK[0]))
             && op.function().admits(&Output::Bool(false)).is_err();
-        // A status may be `error` or `false` for a missing key, with the details in a member that is not read.
+        // A status may be `error` or `false` for a missing key, with the details in a member that is not
+        // read.
         let is_bare_status = any(&call.output, ERROR).is_none() && is_bare_failure(&word) && word != "0";
         // Go writes most errors as `{}`.
         let has_error = matches!(error, Some(Edn::Map(_)))
@@ -272,7 +276,8 @@ impl<'a> Members<'a> {
             return Err(self.unsupported_field(other));
         }
         let word = value.filter(|value| !is_blank(&value.text()));
-        // Go writes `false` for an unused flag, so `false` counts only if the flag is true for another call of this function.
+        // Go writes `false` for an unused flag, so `false` counts only if the flag is true for another call
+        // of this function.
         let is_denied = |flag: &&Edn, names: &[&'static str]| {
             **flag == Edn::Bool(false) && conventions.flags.contains(&(function, names[0]))
         };
@@ -337,7 +342,8 @@ impl<'a> Members<'a> {
         })
     }
 
-    /// Returns a get or put of the labs with its response, which is `None` if unknown. `word` is `OK` or one of `LAB_ERRORS`.
+    /// Returns a get or put of the labs with its response, which is `None` if unknown. `word` is `OK` or one
+    /// of `LAB_ERRORS`.
     fn lab_response(&mut self, op: Op, word: &str) -> Result<(Op, Option<Output>), HistoryError> {
         let version = any(self.form, VERSION);
         let output = match op {

@@ -1,14 +1,15 @@
 //! Searches for an order of each register's writes that creates no cycle that a model proscribes.
 //!
-//! A read orders its writer before its reader. Of two writers of a register, one comes first, and the readers of its value precede the
-//! second. So if one of the two orders would close a cycle, the other must hold (Papadimitriou 1979 calls this a polygraph). The remaining
-//! pairs are first tried in a topological order of the transactions, and then pair by pair.
+//! A read orders its writer before its reader. Of two writers of a register, one comes first, and the readers
+//! of its value precede the second. So if one of the two orders would close a cycle, the other must hold
+//! (Papadimitriou 1979 calls this a polygraph). The remaining pairs are first tried in a topological order of
+//! the transactions, and then pair by pair.
 //!
-//! Snapshot isolation allows a cycle in which two `rw` follow each other (Cerone & Gotsman 2016). For it, each transaction has a
-//! second node, where an `rw` ends and from which none goes on.
+//! Snapshot isolation allows a cycle in which two `rw` follow each other (Cerone & Gotsman 2016). For it,
+//! each transaction has a second node, where an `rw` ends and from which none goes on.
 //!
-//! `rw` leads from a reader to the transaction that overwrote what it read. `registers.moments` has three estimates of when each
-//! transaction took effect, which break ties in topological orders.
+//! `rw` leads from a reader to the transaction that overwrote what it read. `registers.moments` has three
+//! estimates of when each transaction took effect, which break ties in topological orders.
 use std::{cmp::Reverse, collections::BinaryHeap};
 
 use super::{has_snapshots, reads::Registers};
@@ -73,7 +74,8 @@ pub(super) fn find(registers: &Registers<'_>, model: Model, options: &Options) -
         return Found::Cycle(graph.cycle());
     }
     if !has_snapshots(model.level) {
-        // The level proscribes no cycle with an `rw`, so any order of the writes that the graph allows will do.
+        // The level proscribes no cycle with an `rw`, so any order of the writes that the graph allows will
+        // do.
         return Found::Order;
     }
     let count = |versions: usize| versions * versions.saturating_sub(1) / 2;
@@ -92,8 +94,8 @@ pub(super) fn find(registers: &Registers<'_>, model: Model, options: &Options) -
     }
 }
 
-/// Names the anomaly when every order of the writes has a cycle. Weaker models hold, so some order has no cycle that they proscribe. The
-/// anomaly therefore gets this model's own kind, even if this cycle is worse.
+/// Names the anomaly when every order of the writes has a cycle. Weaker models hold, so some order has no
+/// cycle that they proscribe. The anomaly therefore gets this model's own kind, even if this cycle is worse.
 fn named_for(anomaly: Anomaly, model: Model) -> Anomaly {
     let order = model.order;
     let kind = match (model.level, anomaly.kind) {
@@ -105,8 +107,8 @@ fn named_for(anomaly: Anomaly, model: Model) -> Anomaly {
     Anomaly { kind, ..anomaly }
 }
 
-/// The precedence graph. Nodes are the transactions, then their second nodes if they have one, then junctions: places in time, and one for
-/// each register before its first write.
+/// The precedence graph. Nodes are the transactions, then their second nodes if they have one, then
+/// junctions: places in time, and one for each register before its first write.
 #[derive(Clone)]
 struct Precedence<'a> {
     registers: &'a Registers<'a>,
@@ -215,8 +217,8 @@ impl<'a> Precedence<'a> {
         }
     }
 
-    /// Returns all nodes, each after those that lead to it, and otherwise in the order in which transactions took effect, or `None` if
-    /// there is a cycle.
+    /// Returns all nodes, each after those that lead to it, and otherwise in the order in which transactions
+    /// took effect, or `None` if there is a cycle.
     fn sorted_nodes(&self, moments: &[u64]) -> Option<Vec<u32>> {
         let mut in_degree = vec![0_u32; self.arcs.len()];
         self.arcs.iter().flatten().for_each(|arc| in_degree[arc.to as usize] += 1);
@@ -251,7 +253,8 @@ impl<'a> Precedence<'a> {
         }
     }
 
-    /// Orders the `open` pairs: first those that a cycle forces, then all by guessing, and finally by branching on one pair.
+    /// Orders the `open` pairs: first those that a cycle forces, then all by guessing, and finally by
+    /// branching on one pair.
     fn decide(mut self, mut open: Vec<Pair>, budget: &mut Budget<'_>) -> Found {
         let mut has_reach_table = true;
         loop {
@@ -274,7 +277,8 @@ impl<'a> Precedence<'a> {
                     contradiction = contradiction.or(Some(pair));
                 }
                 if first || second {
-                    // If the reverse order closes a cycle, the pair's first version must come first, and otherwise last.
+                    // If the reverse order closes a cycle, the pair's first version must come first, and
+                    // otherwise last.
                     certain.push((pair, second));
                 }
                 !first && !second
@@ -349,7 +353,8 @@ impl<'a> Precedence<'a> {
             || readers.into_iter().any(|&reader| reach.leads(self.second(later), reader))
     }
 
-    /// Returns a shortest cycle, where there is one; in a large tangle, one of the shortest through some of its nodes.
+    /// Returns a shortest cycle, where there is one; in a large tangle, one of the shortest through some of
+    /// its nodes.
     fn cycle(&self) -> Anomaly {
         /// The maximum number of start nodes.
         const STARTS: usize = 2_000;
@@ -370,7 +375,8 @@ impl<'a> Precedence<'a> {
         self.to_anomaly(&shortest.expect("some nodes could not be put in turn"), starts < STARTS)
     }
 
-    /// Returns the shortest path from a transaction back to it, if it is shorter than another; without the junctions.
+    /// Returns the shortest path from a transaction back to it, if it is shorter than another; without the
+    /// junctions.
     fn walk(&self, start: u32, bound: usize) -> Option<Vec<(u32, Arc)>> {
         let mut from: Vec<Option<(u32, Arc)>> = vec![None; self.arcs.len()];
         let mut queue = std::collections::VecDeque::from([start]);

@@ -1,7 +1,8 @@
 //! Finds the writer of each value that was read, and the anomalies of single reads.
 //!
-//! Histories store a register as a list: `Append` is a write, and a read finds at most one value. A *live* transaction is known to have
-//! taken effect. G1a is a read of an aborted write, and G1b one of an intermediate write. `Held` and `Name` format a value and a key.
+//! Histories store a register as a list: `Append` is a write, and a read finds at most one value. A *live*
+//! transaction is known to have taken effect. G1a is a read of an aborted write, and G1b one of an
+//! intermediate write. `Held` and `Name` format a value and a key.
 use crate::{
     Value,
     hash::FastMap,
@@ -14,8 +15,9 @@ pub(super) struct Registers<'h> {
     pub(super) keys: Vec<Key<'h>>,
     /// Whether each transaction is known to have taken effect.
     pub(super) is_live: Vec<bool>,
-    /// An estimate of when each transaction took effect: its return. For an unknown outcome there are three guesses: the call of its first
-    /// reader, that reader's return, and the usual duration after its own call.
+    /// An estimate of when each transaction took effect: its return. For an unknown outcome there are three
+    /// guesses: the call of its first reader, that reader's return, and the usual duration after its own
+    /// call.
     pub(super) moments: [Vec<u64>; 3],
     /// Whether a value was written twice, so that its reads are ambiguous.
     pub(super) is_ambiguous: bool,

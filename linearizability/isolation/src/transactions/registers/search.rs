@@ -1,6 +1,8 @@
-//! Searches for an order of the transactions, by treating them as operations on one object that holds all registers.
+//! Searches for an order of the transactions, by treating them as operations on one object that holds all
+//! registers.
 //!
-//! In real time this is linearizability, which the checker of single operations decides, also where values repeat.
+//! In real time this is linearizability, which the checker of single operations decides, also where values
+//! repeat.
 use std::{
     hash::{Hash, Hasher},
     sync::Arc,

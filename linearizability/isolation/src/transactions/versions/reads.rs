@@ -1,8 +1,9 @@
-//! The anomalies that one read shows, or two: each is sought before any cycle, since cycles rest on the order.
+//! The anomalies that one read shows, or two: each is sought before any cycle, since cycles rest on the
+//! order.
 //!
-//! A list's `order` is its longest read, and `writers` has the transaction behind each element. An append's `serial` grows with its
-//! position in its own transaction. G1a is a read of an aborted append, and G1b a read of an intermediate state (Adya 1999). `Name` and
-//! `Shown` format a key and a list.
+//! A list's `order` is its longest read, and `writers` has the transaction behind each element. An append's
+//! `serial` grows with its position in its own transaction. G1a is a read of an aborted append, and G1b a
+//! read of an intermediate state (Adya 1999). `Name` and `Shown` format a key and a list.
 use super::{List, Versions};
 use crate::{
     Value,
@@ -13,7 +14,8 @@ use crate::{
 /// What a transaction knows of a list from its own operations.
 #[derive(Clone, Default)]
 struct Own<'h> {
-    /// The transaction that these notes are about. They are replaced when the next transaction comes to the list.
+    /// The transaction that these notes are about. They are replaced when the next transaction comes to the
+    /// list.
     transaction: Option<u32>,
     /// What it read last …
     read: Option<&'h [Value]>,
@@ -25,7 +27,8 @@ struct Own<'h> {
     others: Vec<&'h [Value]>,
 }
 
-/// The first position of each defect in a list's order, or the order's length if there is none. A longer read shows the defect.
+/// The first position of each defect in a list's order, or the order's length if there is none. A longer read
+/// shows the defect.
 #[derive(Clone, Copy)]
 struct Marks {
     /// An append of an aborted transaction.
@@ -130,7 +133,8 @@ impl<'h> Versions<'h> {
         self.check_intermediate(list, reader, read, found);
     }
 
-    /// Checks a read that is not a prefix of the order: it found garbage or duplicates, or else it contradicts the longest read.
+    /// Checks a read that is not a prefix of the order: it found garbage or duplicates, or else it
+    /// contradicts the longest read.
     fn check_elements(&self, list: &List<'h>, reader: u32, read: &[Value], found: &mut Found) {
         let key = Name(list.key);
         let mut seen = FastSet::default();

@@ -1,7 +1,7 @@
 //! Maps the released forms of Raft's messages to the records that the specs have in `msgs`.
 //!
-//! Trace validation compares this JSON with the messages of `Raft.tla` and `FullRaft.tla`. An object with the key `$set` becomes a TLA+
-//! set.
+//! Trace validation compares this JSON with the messages of `Raft.tla` and `FullRaft.tla`. An object with the
+//! key `$set` becomes a TLA+ set.
 use serde_json::{Value as Json, json};
 use synod_protocol::{Caller, Message, NodeId, round::Round};
 use synod_raft::{
@@ -82,7 +82,8 @@ pub(super) fn message_of(
     json
 }
 
-/// Returns the number of the candidate's disk, if this is a vote request from a disk that has replaced another.
+/// Returns the number of the candidate's disk, if this is a vote request from a disk that has replaced
+/// another.
 pub(super) fn candidate_disk(message: &RaftMessage<Command>) -> Option<u64> {
     match message.body {
         Body::RequestVoteWithDisk { disk, .. } => Some(disk),

@@ -1,8 +1,10 @@
 //! Turns the steps of the whole Raft into actions of its spec, as `tla/raft/FullRaftTrace.tla` reads them.
 //!
-//! A server's `disk` number counts how often its disk was replaced. `TELLS_SYNCS` says that the spec models fsyncs.
+//! A server's `disk` number counts how often its disk was replaced. `TELLS_SYNCS` says that the spec models
+//! fsyncs.
 //!
-//! * `Done` is one step of a node. `actions` pairs each spec action with the index of the effect that reports it.
+//! * `Done` is one step of a node. `actions` pairs each spec action with the index of the effect that reports
+//!   it.
 //! * `post` gives the part of a node's state that the spec compares after a step.
 //! * `on_disk` derives such fields from the durable state, as a cross-check.
 //! * `unknown` returns the reason why runs with a configuration cannot be validated, if there is one.
@@ -101,7 +103,8 @@ impl Conforms for FullRaft {
                 Effect::Persist(record) if record.is_promise() => Some(json!({ "action": "StorePromise" })),
                 // The spec has no clocks, so it need not know when the length of a promise is durable.
                 Effect::Send(_, message) if message.is_promise_stored() => None,
-                // In the spec a request names no addressee, so the same request to several followers is one message.
+                // In the spec a request names no addressee, so the same request to several followers is one
+                // message.
                 Effect::Send(_, message) => action_of_send(&message.body)
                     .filter(|send| actions.last().is_none_or(|(_, last)| last != send)),
                 _ => None,
@@ -135,8 +138,9 @@ impl Conforms for FullRaft {
     }
 }
 
-/// The spec has an entry of its own for an admission. In a message that entry looks like any other members, so it is recognised by the
-/// position at which a leader appended it. If it does not name the disk that asked, it stays as it is, and the spec rejects it.
+/// The spec has an entry of its own for an admission. In a message that entry looks like any other members,
+/// so it is recognised by the position at which a leader appended it. If it does not name the disk that
+/// asked, it stays as it is, and the spec rejects it.
 fn with_admissions(mut actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
     let mut joins = BTreeMap::new();
     for (_, action) in &mut actions {
@@ -157,8 +161,8 @@ fn with_admissions(mut actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
     actions
 }
 
-/// In a trace of an earlier version, a server with a replaced disk asks for votes as if it had its first one. This marks such a
-/// campaign and the votes that it counts, so that the spec expects no disk in them.
+/// In a trace of an earlier version, a server with a replaced disk asks for votes as if it had its first one.
+/// This marks such a campaign and the votes that it counts, so that the spec expects no disk in them.
 fn with_unnamed_disks(mut actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
     // For each server that has lost a disk, this says whether its latest campaign named none.
     let mut is_unnamed = BTreeMap::new();
@@ -222,7 +226,8 @@ fn action_of_event(event: &RaftEvent, done: &Done<'_, FullNode>) -> Option<Json>
         RaftEvent::SentHeartbeat { .. } => return None,
         RaftEvent::BecameCandidate { .. } => {
             let action = if matches!(body, Some(Body::TimeoutNow)) { "HandleTimeoutNow" } else { action };
-            // A candidate with a replaced disk puts the disk's number in its requests, and the spec needs that number.
+            // A candidate with a replaced disk puts the disk's number in its requests, and the spec needs
+            // that number.
             let named = done.effects.iter().find_map(|effect| match effect {
                 Effect::Send(_, message) => candidate_disk(message),
                 _ => None,

@@ -1,8 +1,9 @@
 //! Checks Raft's records, and its responses to clients.
 //!
-//! Trace validation runs this checker beside the TLA+ spec, which does not model these contents. `at` describes the node at the effect
-//! being checked, and `at.asked(client, number)` returns the requests made under that call number. `Executed` holds the committed log and
-//! a reference store, from which the correct responses follow.
+//! Trace validation runs this checker beside the TLA+ spec, which does not model these contents. `at`
+//! describes the node at the effect being checked, and `at.asked(client, number)` returns the requests made
+//! under that call number. `Executed` holds the committed log and a reference store, from which the correct
+//! responses follow.
 use synod_kv::{Output, Store};
 use synod_protocol::{Answer, Caller, Effect, Input, NodeId};
 use synod_raft::{AsServer, Body, Denial, Members, Payload, RaftEvent, Record, Response};
@@ -16,7 +17,8 @@ use crate::{
     raft::{FullNode, RaftNode},
 };
 
-/// Lets one checker serve both the plain `RaftNode` and the `FullNode`, which differ in the type of their responses.
+/// Lets one checker serve both the plain `RaftNode` and the `FullNode`, which differ in the type of their
+/// responses.
 pub(super) trait Server: AsServer<Store> {
     fn response(response: &Self::Response) -> Response<Output>;
 }
@@ -91,7 +93,8 @@ impl RaftJudge {
     }
 }
 
-/// The spec keeps admissions apart from members, so it would not notice an entry that changes both, or a second disk.
+/// The spec keeps admissions apart from members, so it would not notice an entry that changes both, or a
+/// second disk.
 fn check_members<N: Server>(
     at: &Context<'_, N>,
     entry: &synod_raft::Entry<Command>,

@@ -1,13 +1,15 @@
-//! The scopes for features beyond Figure 2. Leases need a clock, and disk loss needs a harness that wipes disks, so only sweeps and the
-//! specs cover those.
+//! The scopes for features beyond Figure 2. Leases need a clock, and disk loss needs a harness that wipes
+//! disks, so only sweeps and the specs cover those.
 //!
-//! Each scope has three servers. The opening `leader()` elects n1, and `doubted()` also lets the others time out on it, so that they
-//! would vote for another server.
+//! Each scope has three servers. The opening `leader()` elects n1, and `doubted()` also lets the others time
+//! out on it, so that they would vote for another server.
 //!
-//! * A scope is a small cluster that is explored exhaustively, within a `Budget` of faults, timeouts and requests.
+//! * A scope is a small cluster that is explored exhaustively, within a `Budget` of faults, timeouts and
+//!   requests.
 //! * `scripts` lists the requests of each client.
 //! * `fires` selects the timers that may fire.
-//! * `opening` is a fixed sequence of steps before the search. `Call(i, node)` sends the next request of script `i`.
+//! * `opening` is a fixed sequence of steps before the search. `Call(i, node)` sends the next request of
+//!   script `i`.
 //! * `Settle` delivers messages until none is in flight.
 use synod_kv::Command;
 use synod_model_check::{Budget, Opening, Scope};

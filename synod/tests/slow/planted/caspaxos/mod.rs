@@ -1,10 +1,11 @@
 //! CASPaxos (Rystsov 2018): one register without a leader or a log. Every node is a proposer and an acceptor.
 //!
-//! A round reads the register from a majority, applies the waiting calls, and writes the result to a majority. The register holds the last
-//! call of each client, so a retried call takes effect once.
+//! A round reads the register from a majority, applies the waiting calls, and writes the result to a
+//! majority. The register holds the last call of each client, so a retried call takes effect once.
 //!
-//! The paper has no lost disks. Here a node with a new disk does not vote until it has completed a round, as in Paxos Made Live, and
-//! crash vectors cancel the votes of its old disk. The one-round-trip optimisation and membership changes are left out.
+//! The paper has no lost disks. Here a node with a new disk does not vote until it has completed a round, as
+//! in Paxos Made Live, and crash vectors cancel the votes of its old disk. The one-round-trip optimisation
+//! and membership changes are left out.
 //!
 //! `bug` plants one of the bugs that `bench/detection/caspaxos.toml` lists.
 use synod::prelude::*;

@@ -28,7 +28,8 @@ pub(crate) struct Server {
 struct Call {
     caller: Caller,
     ask: Ask,
-    /// Whether an acceptor has refused a proposal with this call. Only the bug `refused-call-repeated` sets it.
+    /// Whether an acceptor has refused a proposal with this call. Only the bug `refused-call-repeated` sets
+    /// it.
     is_refused: bool,
 }
 
@@ -60,7 +61,8 @@ impl Server {
         let newest = self.promises.values().max_by_key(|(accepted, _)| *accepted);
         self.proposal = newest.expect("a majority has promised").1.clone();
         for call in self.waiting.values() {
-            // Another proposer may have adopted a refused proposal, so only the register knows whether a call took effect.
+            // Another proposer may have adopted a refused proposal, so only the register knows whether a call
+            // took effect.
             let is_repeated = call.is_refused && self.proposal.reply_to(call.caller).is_some();
             if !self.proposal.has_seen(call.caller) || is_repeated {
                 self.proposal.execute(call.caller, call.ask);
@@ -120,7 +122,8 @@ impl Server {
     }
 
     fn on_accept(&mut self, ballot: Ballot, register: Register, out: &mut Out) -> Body {
-        // This acceptor may have missed the prepare. Without a promise, an older proposal could replace this one.
+        // This acceptor may have missed the prepare. Without a promise, an older proposal could replace this
+        // one.
         if ballot > self.state.promised && !self.bug("accept-without-promise") {
             self.write(Record::Promise(ballot), out);
         }
@@ -134,8 +137,9 @@ impl Server {
         self.disk > 0 && !self.state.recovered
     }
 
-    /// Adopts the round that a majority of the other nodes has just completed. Each of them has recorded the new disk. So a majority that
-    /// includes a vote of the old disk either voted before this round, or has a member that reveals the loss.
+    /// Adopts the round that a majority of the other nodes has just completed. Each of them has recorded the
+    /// new disk. So a majority that includes a vote of the old disk either voted before this round, or has a
+    /// member that reveals the loss.
     fn recover(&mut self, out: &mut Out) {
         out.note(Report::Recovered { round: self.ballot.round });
         self.write(Record::Promise(self.ballot), out);

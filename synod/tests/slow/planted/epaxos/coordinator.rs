@@ -1,4 +1,5 @@
-//! The coordinator of an instance, which is its owner or a replica that recovers it: the fast path, the slow path and the commit.
+//! The coordinator of an instance, which is its owner or a replica that recovers it: the fast path, the slow
+//! path and the commit.
 use synod::prelude::*;
 
 use super::replica::{Out, Replica};
@@ -123,7 +124,8 @@ impl Replica {
         }
     }
 
-    /// Does the work that waited for this commit. An owner whose call was replaced by a no-op proposes the call again.
+    /// Does the work that waited for this commit. An owner whose call was replaced by a no-op proposes the
+    /// call again.
     pub(super) fn follow_up(&mut self, id: Id, value: &Value, out: &mut Out) {
         if self.has("ack-at-commit")
             && let Some(Call { client, number, ask: Ask::Put(..) }) = value.call

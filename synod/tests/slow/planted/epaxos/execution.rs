@@ -3,7 +3,8 @@ use super::replica::{Out, Replica};
 use super::types::{Ask, Call, Id, Report, raise};
 
 impl Replica {
-    /// Any two commands of a key have an edge, so the smallest closure is the next strongly connected component.
+    /// Any two commands of a key have an edge, so the smallest closure is the next strongly connected
+    /// component.
     pub(super) fn execute(&mut self, key: u8, out: &mut Out) {
         let owners = 0..self.config.nodes as usize;
         while let Some(goal) =

@@ -7,7 +7,8 @@ use synod::prelude::*;
 use super::replica::Replica;
 use super::types::{Id, Report, Value};
 
-/// Each decision is kept with the nodes that hold it, because a crash may lose one that no other node has heard.
+/// Each decision is kept with the nodes that hold it, because a crash may lose one that no other node has
+/// heard.
 #[derive(Clone, Default)]
 pub(crate) struct Decisions(BTreeMap<Id, (Value, BTreeSet<NodeId>)>);
 

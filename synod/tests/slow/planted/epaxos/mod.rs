@@ -1,8 +1,10 @@
-//! Egalitarian Paxos with recovery by validation (after Ryabinin, Gotsman and Sutra 2025), over a key–value store.
+//! Egalitarian Paxos with recovery by validation (after Ryabinin, Gotsman and Sutra 2025), over a key–value
+//! store.
 //!
-//! Commands on one key conflict, and each key has its own instances. A dependency set is a vector: entry `r` covers the instances 1 to
-//! `deps[r]` of the owner `r + 1`. A call is answered only when it is executed, so there are no sequence numbers. A recovery that waits
-//! for too long starts again with a new quorum, which replaces the paper's announcements of waiting.
+//! Commands on one key conflict, and each key has its own instances. A dependency set is a vector: entry `r`
+//! covers the instances 1 to `deps[r]` of the owner `r + 1`. A call is answered only when it is executed, so
+//! there are no sequence numbers. A recovery that waits for too long starts again with a new quorum, which
+//! replaces the paper's announcements of waiting.
 //!
 //! `bug` plants one of the bugs that `bench/detection/epaxos.toml` lists.
 use synod::{

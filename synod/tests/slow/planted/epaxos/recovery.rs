@@ -1,7 +1,7 @@
 //! The recovery of a stalled instance.
 //!
-//! The votes of a quorum may not tell whether the owner has committed on the fast path. The recovery then validates the value: the quorum
-//! looks for a conflicting command that rules out such a commit.
+//! The votes of a quorum may not tell whether the owner has committed on the fast path. The recovery then
+//! validates the value: the quorum looks for a conflicting command that rules out such a commit.
 use synod::prelude::*;
 
 use super::coordinator::Round;

@@ -1,8 +1,8 @@
 //! Viewstamped Replication Revisited (Liskov and Cowling 2012), replicating one register.
 //!
-//! `bug` plants a bug. `diskless` keeps only a count of boots on disk, so that each restart runs the recovery protocol.
-//! The prefix `diskless-` before a bug's name selects that. Otherwise the log is on disk, and only a lost disk needs recovery.
-//! Crash vectors make recovery safe; the bug `paper` leaves them out.
+//! `bug` plants a bug. `diskless` keeps only a count of boots on disk, so that each restart runs the recovery
+//! protocol. The prefix `diskless-` before a bug's name selects that. Otherwise the log is on disk, and only
+//! a lost disk needs recovery. Crash vectors make recovery safe; the bug `paper` leaves them out.
 use synod::prelude::*;
 
 mod replica;

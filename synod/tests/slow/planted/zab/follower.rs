@@ -1,4 +1,5 @@
-//! The follower's side of discovery, synchronisation and broadcast. A session delivers its messages in order and without gaps.
+//! The follower's side of discovery, synchronisation and broadcast. A session delivers its messages in order
+//! and without gaps.
 use synod::prelude::*;
 
 use super::server::{Out, Server, arm};
@@ -52,7 +53,8 @@ impl Server {
         out.send(leader, self.in_session(Body::AckEpoch { rank: self.rank(), is_first }));
     }
 
-    /// Stores the history and then the epoch, so that no crash leaves a rank that claims more than the log has.
+    /// Stores the history and then the epoch, so that no crash leaves a rank that claims more than the log
+    /// has.
     fn on_new_leader(&mut self, leader: NodeId, out: &mut Out) {
         let mut records = std::mem::take(&mut self.pending);
         let at = if self.bug("epoch-before-history") { 0 } else { records.len() };

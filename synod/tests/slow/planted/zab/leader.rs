@@ -100,7 +100,8 @@ impl Server {
         if self.role == Role::Gathering && self.has_quorum(|_| true) {
             self.propose_epoch(out);
         }
-        // Two servers may propose the same epoch. Each follower accepts it for the first time only once, so at most one gets further.
+        // Two servers may propose the same epoch. Each follower accepts it for the first time only once, so
+        // at most one gets further.
         if self.role == Role::Discovering
             && self.has_quorum(|it| matches!(it.stage, Stage::Accepted { is_first: true, .. }))
         {
@@ -153,7 +154,8 @@ impl Server {
         }
     }
 
-    /// Commits the initial history, which every later leader will have now that a quorum has stored it under this epoch.
+    /// Commits the initial history, which every later leader will have now that a quorum has stored it under
+    /// this epoch.
     fn establish(&mut self, out: &mut Out) {
         out.note(Report::Leads { epoch: self.state.current_epoch });
         self.role = Role::Leading;
@@ -169,14 +171,16 @@ impl Server {
         let txn = Txn { zxid, client: from.client, number: from.number, ask: ask.clone() };
         self.write(Record::Append(vec![txn.clone()]), out);
         self.waiting.insert(zxid, from);
-        // A follower that is still syncing needs the proposal too, because the history that is on its way ends before it.
+        // A follower that is still syncing needs the proposal too, because the history that is on its way
+        // ends before it.
         let skips_syncing = self.bug("joiner-misses-proposals");
         let is_due = |it: &Learner| it.acked().is_some() || (it.stage == Stage::Syncing && !skips_syncing);
         self.send_to(is_due, &Body::Propose { txn }, out);
         self.commit(out);
     }
 
-    /// Commits what a quorum has stored. The leader counts itself, because a proposal leaves only after it is durable.
+    /// Commits what a quorum has stored. The leader counts itself, because a proposal leaves only after it is
+    /// durable.
     fn commit(&mut self, out: &mut Out) {
         let stored = self.learners.values().filter_map(Learner::acked).chain([self.state.last()]);
         if let Some(zxid) = stored.filter(|zxid| self.has_quorum(|it| it.acked() >= Some(*zxid))).max()

@@ -1,9 +1,13 @@
 //! Zab, the atomic broadcast of ZooKeeper (Junqueira, Reed and Serafini 2011), replicating one register.
 //!
-//! 1. **Election.** Looking servers exchange their ranks, and each picks the best of a quorum. Safety does not depend on the result.
-//! 2. **Discovery.** A quorum accepts a new epoch, and the leader checks that none of them has a newer history than its own.
-//! 3. **Synchronisation.** The leader copies its history to its followers. The history is committed when a quorum has stored it.
-//! 4. **Broadcast.** The leader proposes each call, reads included, and commits it when a quorum has stored it.
+//! 1. **Election.** Looking servers exchange their ranks, and each picks the best of a quorum. Safety does
+//!    not depend on the result.
+//! 2. **Discovery.** A quorum accepts a new epoch, and the leader checks that none of them has a newer
+//!    history than its own.
+//! 3. **Synchronisation.** The leader copies its history to its followers. The history is committed when a
+//!    quorum has stored it.
+//! 4. **Broadcast.** The leader proposes each call, reads included, and commits it when a quorum has stored
+//!    it.
 //!
 //! Links are like TCP. Logs are never compacted, so a snapshot is a whole history. `bug` plants a bug.
 use synod::prelude::*;

@@ -1,4 +1,5 @@
-//! One scripted schedule for each planted bug, on three servers. Among equal ranks, the highest id wins an election.
+//! One scripted schedule for each planted bug, on three servers. Among equal ranks, the highest id wins an
+//! election.
 use synod::prelude::*;
 
 use super::super::script::{self, Script};
@@ -160,7 +161,8 @@ fn put(s: &mut Script<Zab>, leader: u32, value: i64, group: &[u32]) {
     s.settle(group);
 }
 
-/// Leaves a write on the leader's disk alone. The proposal is durable because it reaches a follower, but that one has just left.
+/// Leaves a write on the leader's disk alone. The proposal is durable because it reaches a follower, but that
+/// one has just left.
 fn strand(s: &mut Script<Zab>, leader: u32, follower: u32, value: i64) {
     s.call(1, leader, Ask::Put(value));
     s.fire(follower, Timer::Timeout);

@@ -28,7 +28,8 @@ pub(crate) struct Txn {
     pub(crate) ask: Ask,
 }
 
-/// How new a history is. The epoch comes first, because a leader commits older transactions without giving them new ids.
+/// How new a history is. The epoch comes first, because a leader commits older transactions without giving
+/// them new ids.
 #[data(Copy, PartialOrd, Ord)]
 pub(crate) struct Rank {
     pub(crate) epoch: u64,
@@ -134,7 +135,8 @@ pub(crate) enum Body {
 
 #[data(Message)]
 pub(crate) struct Msg {
-    /// Counts the follower's attempts to join a leader, and stands for the socket that ZooKeeper opens for each. It is 0 in elections.
+    /// Counts the follower's attempts to join a leader, and stands for the socket that ZooKeeper opens for
+    /// each. It is 0 in elections.
     pub(crate) session: u64,
     #[message(nested)]
     pub(crate) body: Body,

@@ -45,7 +45,8 @@ impl Io {
         self.reply(request, json!({"type": "error", "code": code, "text": text}));
     }
 
-    /// Starts a timer that expires once, after a random delay in the range. This replaces a timer of the same name.
+    /// Starts a timer that expires once, after a random delay in the range. This replaces a timer of the same
+    /// name.
     pub fn set_timer(&self, name: &str, min_ms: u64, max_ms: u64) {
         self.send("synod", json!({"type": "set_timer", "name": name, "min_ms": min_ms, "max_ms": max_ms}));
     }

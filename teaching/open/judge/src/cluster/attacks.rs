@@ -1,14 +1,16 @@
 //! Adds a fault to a schedule, for one node and at each point of a range.
 //!
-//! A schedule's own faults hit the node for which a rule of the paper is known to matter. Attacks hit every node in turn, and so every
-//! role that the schedule has: leader, former leader, candidate, voter and follower.
+//! A schedule's own faults hit the node for which a rule of the paper is known to matter. Attacks hit every
+//! node in turn, and so every role that the schedule has: leader, former leader, candidate, voter and
+//! follower.
 use std::{fmt, mem, ops::Range};
 
 use synod_lab_maelstrom::Held;
 
 use super::Cluster;
 
-/// The network keeps this many of the messages that were delivered to the victim, and this many of those that were lost.
+/// The network keeps this many of the messages that were delivered to the victim, and this many of those that
+/// were lost.
 const MAX_KEPT: usize = 40;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -22,8 +24,9 @@ pub(crate) enum Fault {
 impl Fault {
     pub(crate) const ALL: [Fault; 4] = [Fault::Restart, Fault::Duplicates, Fault::LateDelivery, Fault::Loss];
 
-    /// Says whether schedules of this size get the fault. Three nodes have all roles, and the attacks on five take four times as long.
-    /// Only restarts and duplicates are worth that, because they find miscounted votes and terms that three nodes cannot show.
+    /// Says whether schedules of this size get the fault. Three nodes have all roles, and the attacks on five
+    /// take four times as long. Only restarts and duplicates are worth that, because they find miscounted
+    /// votes and terms that three nodes cannot show.
     pub(crate) fn applies_to(self, size: usize) -> bool {
         size == 3 || matches!(self, Fault::Restart | Fault::Duplicates)
     }
@@ -37,7 +40,8 @@ pub(crate) struct Attack {
 }
 
 impl Attack {
-    /// Says whether the attack differs from the one at the point before, if these nodes have acted in between.
+    /// Says whether the attack differs from the one at the point before, if these nodes have acted in
+    /// between.
     pub(crate) fn matters_after(&self, acted: &[usize]) -> bool {
         acted.contains(&self.victim) || matches!(self.fault, Fault::LateDelivery | Fault::Loss)
     }
@@ -101,7 +105,8 @@ impl Cluster<'_, '_> {
         let is_due = |it: &&mut Attacker| it.attack.points.contains(&point) && it.attack.matters_after(acted);
         let Some(attacker) = self.attacker.as_mut().filter(is_due) else { return };
         let Attack { fault, victim, .. } = attacker.attack;
-        // A restart takes a candidate or a leader out of its role, so the later points need a run in which it still has that role.
+        // A restart takes a candidate or a leader out of its role, so the later points need a run in which it
+        // still has that role.
         if fault == Fault::Restart && self.nodes[victim].has_stood {
             attacker.attack.points.end = point + 1;
         }

@@ -58,7 +58,8 @@ impl Cluster<'_, '_> {
         voters.iter().for_each(|voter| self.nodes[*voter].heard_at = None);
     }
 
-    /// Runs all timers of these nodes but the election timer, until they have heard nothing for so many election timeouts.
+    /// Runs all timers of these nodes but the election timer, until they have heard nothing for so many
+    /// election timeouts.
     fn hear_nothing(&mut self, nodes: &[usize], timeouts: u32) {
         let Some(heard_at) = nodes.iter().filter_map(|node| self.nodes[*node].heard_at).max() else { return };
         let now = self.run.now();

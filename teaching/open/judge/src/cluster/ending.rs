@@ -5,7 +5,8 @@ use synod_lab_maelstrom::Findings;
 use super::{Cluster, HOP, TIMEOUT, names};
 use crate::store::Store;
 
-/// After the last fault, a majority has this many seconds to serve a read. That is enough to send a backlog entry by entry.
+/// After the last fault, a majority has this many seconds to serve a read. That is enough to send a backlog
+/// entry by entry.
 pub(crate) const RECOVERY_SECONDS: usize = 60;
 
 impl Cluster<'_, '_> {
@@ -24,7 +25,8 @@ impl Cluster<'_, '_> {
         self.read_as_leaders(&[victim])
     }
 
-    /// Lets each former leader try to overwrite the victim's log, with its late messages and with new requests.
+    /// Lets each former leader try to overwrite the victim's log, with its late messages and with new
+    /// requests.
     fn meet_former_leaders(&mut self, victim: usize) {
         self.lose_all();
         let mut late = self.attacker.take().map(|attacker| attacker.lost).unwrap_or_default();
@@ -41,14 +43,16 @@ impl Cluster<'_, '_> {
             self.propose(former, 1);
             self.note(&format!("n{former} exchanges messages with n{victim}"));
             self.talk(former, &[victim], self.profile.longest_silence(), &|_| false);
-            // The overdue timers fire before the read, so a lease that a timer ends is treated like one that reads the clock.
+            // The overdue timers fire before the read, so a lease that a timer ends is treated like one that
+            // reads the clock.
             self.pass(HOP, &[former]);
             self.read(former);
             self.talk(former, &[victim], self.profile.longest_silence(), &|_| false);
         }
     }
 
-    /// Lets a node that may lack an acknowledged write ask for the victim's vote, before any leader repairs the victim's log.
+    /// Lets a node that may lack an acknowledged write ask for the victim's vote, before any leader repairs
+    /// the victim's log.
     fn meet_stale_candidate(&mut self, victim: usize) {
         let mut behind = self.behind.clone();
         behind.retain(|node| *node != victim);
@@ -61,10 +65,11 @@ impl Cluster<'_, '_> {
         }
     }
 
-    /// Reads from the latest leader, and then from each of these nodes as the leader, because a node that has applied a wrong entry shows
-    /// it only when it answers.
+    /// Reads from the latest leader, and then from each of these nodes as the leader, because a node that has
+    /// applied a wrong entry shows it only when it answers.
     ///
-    /// Such a node may also refuse the right entry for ever, and then it cannot lead. This returns `false` if a majority is stuck.
+    /// Such a node may also refuse the right entry for ever, and then it cannot lead. This returns `false` if
+    /// a majority is stuck.
     fn read_as_leaders(&mut self, nodes: &[usize]) -> bool {
         let first = self.leader;
         if !self.nodes[first].may_lead {
@@ -82,7 +87,8 @@ impl Cluster<'_, '_> {
 
     /// Ends all faults among these nodes, and returns whether one of them serves a read in time.
     pub(crate) fn recovers(&mut self, nodes: &[usize]) -> bool {
-        // Nodes that have already misled a client often never recover, and the wait would only hide the better feedback.
+        // Nodes that have already misled a client often never recover, and the wait would only hide the
+        // better feedback.
         let mut findings = Findings::default();
         Store::with(1, 0).check(self.run.calls(), &mut findings);
         if !findings.violations.is_empty() {
@@ -90,7 +96,8 @@ impl Cluster<'_, '_> {
         }
         let first = self.run.calls().len();
         self.note(&format!("{} run without faults, and each is asked for a read every second", names(nodes)));
-        // With a pre-vote, a message starts the timer of an election. Equal delays would then split the votes for ever.
+        // With a pre-vote, a message starts the timer of an election. Equal delays would then split the votes
+        // for ever.
         self.timers.are_all_random.set(true);
         let serves = (0..RECOVERY_SECONDS).any(|_| {
             nodes.iter().for_each(|node| self.run.request(*node, json!({"type": "read", "key": 3})));

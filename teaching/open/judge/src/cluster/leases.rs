@@ -1,10 +1,12 @@
-//! The moves that replace a leader as soon as possible after a follower has confirmed it. They need not know how long a lease is.
+//! The moves that replace a leader as soon as possible after a follower has confirmed it. They need not know
+//! how long a lease is.
 use synod_lab_maelstrom::Held;
 
 use super::{Cluster, HOP, Reached};
 
 impl Cluster<'_, '_> {
-    /// Lets a follower get the next messages of its leader. No time passes after that, so the replies are not yet due.
+    /// Lets a follower get the next messages of its leader. No time passes after that, so the replies are not
+    /// yet due.
     pub(crate) fn hear_leader(&mut self, leader: usize, follower: usize) -> Reached {
         let profile = self.profile;
         self.wait_for(leader, profile.longest_silence(), &|body| profile.is_from_a_leader(body))
@@ -14,8 +16,8 @@ impl Cluster<'_, '_> {
         Ok(())
     }
 
-    /// Repeats a candidate's requests to that follower after each hop, so that it votes at the first moment at which it is willing to.
-    /// Returns whether the candidate leads within an election timeout.
+    /// Repeats a candidate's requests to that follower after each hop, so that it votes at the first moment
+    /// at which it is willing to. Returns whether the candidate leads within an election timeout.
     pub(crate) fn win_early(&mut self, candidate: usize, voter: usize, requests: &[Held]) -> bool {
         self.point();
         self.note(&format!("the delayed requests of n{candidate} reach n{voter} again and again, and the two exchange messages"));

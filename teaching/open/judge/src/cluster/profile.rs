@@ -3,7 +3,8 @@ use std::{collections::BTreeSet, time::Duration};
 
 use super::{Cluster, HOP, kind};
 
-/// The nodes are apart for this long at first. Each then stands for election, and none still waits for a leader of an earlier life.
+/// The nodes are apart for this long at first. Each then stands for election, and none still waits for a
+/// leader of an earlier life.
 const APART: Duration = Duration::from_secs(3);
 /// A candidate has this long to catch up with the terms of its voters, and to win.
 const FIRST_ELECTION: Duration = Duration::from_secs(8);
@@ -27,13 +28,15 @@ pub(crate) struct Profile {
     /// The round trips before the real vote, of which a pre-vote has one.
     pub(crate) pre_votes: usize,
     pub(crate) release: Release,
-    /// Whether `release` leaves the terms as they are, so that a schedule can have two candidates in one term.
+    /// Whether `release` leaves the terms as they are, so that a schedule can have two candidates in one
+    /// term.
     pub(crate) keeps_terms: bool,
     /// Whether a node refuses all candidates as long as it leads.
     pub(crate) leader_is_sticky: bool,
 }
 
-/// A way to get the vote of a node that refuses candidates while it follows a leader (the end of section 6 of the paper).
+/// A way to get the vote of a node that refuses candidates while it follows a leader (the end of section 6 of
+/// the paper).
 #[derive(Clone, Copy, Default)]
 pub(crate) enum Release {
     /// The node is not sticky.
@@ -54,7 +57,8 @@ impl Release {
 }
 
 impl Cluster<'_, '_> {
-    /// Watches n0 win an election and commit a write. Returns `None` unless it does, and the types of its messages tell when it leads.
+    /// Watches n0 win an election and commit a write. Returns `None` unless it does, and the types of its
+    /// messages tell when it leads.
     pub(crate) fn learn(&mut self) -> Option<Profile> {
         let peers = self.others(0);
         let all = Vec::from_iter(0..self.size());
@@ -70,7 +74,8 @@ impl Cluster<'_, '_> {
         let sent = self.seen.iter().filter(|(_, from, _)| *from == 0).map(|(at, _, body)| (*at, kind(body)));
         let (early, mut settled): (Vec<_>, Vec<_>) = sent.partition(|(at, _)| *at <= settled_at);
         let is_among = |messages: &[(Duration, String)], kind: &str| messages.iter().any(|it| it.1 == kind);
-        // A node may also send messages that have nothing to do with its role, such as pings. It sends those both alone and as the leader.
+        // A node may also send messages that have nothing to do with its role, such as pings. It sends those
+        // both alone and as the leader.
         let (election_timeout, campaign_kind) =
             early.iter().find(|(_, kind)| !is_among(&settled, kind))?.clone();
         let alone = &early[..early.partition_point(|(at, _)| *at <= APART)];
@@ -89,7 +94,8 @@ impl Cluster<'_, '_> {
 }
 
 impl Profile {
-    /// Returns the time within which a leader sends a message, with a margin for designs whose intervals vary.
+    /// Returns the time within which a leader sends a message, with a margin for designs whose intervals
+    /// vary.
     pub(super) fn longest_silence(&self) -> Duration {
         (self.heartbeat + 2 * HOP).max(self.election_timeout * 2 / 5)
     }

@@ -8,8 +8,8 @@ use super::{Cluster, HOP, Reached, TIMEOUT, names};
 const FIRST_VALUE: u64 = 777_000;
 
 impl Cluster<'_, '_> {
-    /// Sends a write of a new value to a node, and returns the key and the value. A new key is a multiple of 3, so that it belongs to the
-    /// first group in the lab `open-shards`.
+    /// Sends a write of a new value to a node, and returns the key and the value. A new key is a multiple of
+    /// 3, so that it belongs to the first group in the lab `open-shards`.
     fn send_write(&mut self, node: usize, key: Option<u64>) -> (u64, u64) {
         self.nodes[node].has_acted = true;
         self.writes += 1;
@@ -19,13 +19,15 @@ impl Cluster<'_, '_> {
         (key, value)
     }
 
-    /// Runs the timers of a node until it tries to pass a value on, which a node that sends batches does not do at once.
+    /// Runs the timers of a node until it tries to pass a value on, which a node that sends batches does not
+    /// do at once.
     fn await_sending(&mut self, node: usize, value: u64) {
         self.pass(HOP, &[]);
         self.wait_for(node, self.profile.longest_silence(), &|body| body.contains(&value.to_string()));
     }
 
-    /// Asks a node to write some new keys, and waits until it tries to pass the last value on. Returns that value.
+    /// Asks a node to write some new keys, and waits until it tries to pass the last value on. Returns that
+    /// value.
     pub(crate) fn propose(&mut self, node: usize, count: u32) -> u64 {
         self.point();
         let writes: Vec<(u64, u64)> = (0..count).map(|_| self.send_write(node, None)).collect();
@@ -40,8 +42,8 @@ impl Cluster<'_, '_> {
         value
     }
 
-    /// Writes a key through a node, while the leader talks to these peers. Stops at the reply, so that followers do not learn of the
-    /// commit. Returns the key and the value.
+    /// Writes a key through a node, while the leader talks to these peers. Stops at the reply, so that
+    /// followers do not learn of the commit. Returns the key and the value.
     pub(crate) fn write(
         &mut self,
         node: usize,

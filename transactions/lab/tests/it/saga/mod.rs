@@ -1,11 +1,11 @@
 //! Sagas under the simulator and the model checker.
 //!
-//! A sweep simulates many seeds with random faults. Its goals are rare situations that some seed must reach. A scope is a small cluster
-//! that the model checker explores exhaustively; `scopes/` records (pins) the expected state counts. `run_sweep` takes the number of seeds,
-//! the faults and the settings.
+//! A sweep simulates many seeds with random faults. Its goals are rare situations that some seed must reach.
+//! A scope is a small cluster that the model checker explores exhaustively; `scopes/` records (pins) the
+//! expected state counts. `run_sweep` takes the number of seeds, the faults and the settings.
 //!
-//! A mark is a semantic lock that a step holds on its key until its saga ends. G1a is a read of an aborted write, and G-single is read
-//! skew.
+//! A mark is a semantic lock that a step holds on its key until its saga ends. G1a is a read of an aborted
+//! write, and G-single is read skew.
 use synod_lab_checks as checks;
 use synod_lab_core::Simulated;
 use synod_protocol::ClientId;
@@ -37,7 +37,8 @@ fn the_smallest_scope_of_saga_holds() {
     checks::smallest_scope_holds::<Saga>(include_str!("../../../scopes/saga.toml"));
 }
 
-/// The sweep counts anomalies instead of failing, so only this test and the next notice if marks stop giving isolation.
+/// The sweep counts anomalies instead of failing, so only this test and the next notice if marks stop giving
+/// isolation.
 #[test]
 #[ignore = "slow"]
 fn marks_remove_the_anomalies() {

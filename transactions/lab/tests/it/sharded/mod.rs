@@ -1,11 +1,13 @@
 //! The sharded store with Raft: sweeps, scopes, bad input, and messages that no correct node sends.
 //!
-//! A sweep simulates many seeds with random faults. Its goals are rare situations that some seed must reach. A scope is a small cluster
-//! that the model checker explores exhaustively; `scopes/` records (pins) the expected state counts.
+//! A sweep simulates many seeds with random faults. Its goals are rare situations that some seed must reach.
+//! A scope is a small cluster that the model checker explores exhaustively; `scopes/` records (pins) the
+//! expected state counts.
 //!
-//! n1 to n3 are group 0, whose leader is the controller; n4 to n6 are g1, and n7 to n9 are g2. The key x is in shard 0. The controller
-//! moves a shard with three orders: freeze it at the old group, install it at the new one, and delete the old copy. A group answers each
-//! with a report. `call` takes the receiving node, the client, the number of its call, and the request.
+//! n1 to n3 are group 0, whose leader is the controller; n4 to n6 are g1, and n7 to n9 are g2. The key x is
+//! in shard 0. The controller moves a shard with three orders: freeze it at the old group, install it at the
+//! new one, and delete the old copy. A group answers each with a report. `call` takes the receiving node, the
+//! client, the number of its call, and the request.
 use std::sync::Arc;
 
 use insta::assert_snapshot;
@@ -43,7 +45,8 @@ fn the_smallest_scope_of_sharded_holds() {
     checks::smallest_scope_holds::<Sharded>(include_str!("../../../scopes/sharded.toml"));
 }
 
-/// Three groups of three servers, led by n1, n4 and n7. Shard 0 is in g1. A snapshot is always due, if a test fires its timer.
+/// Three groups of three servers, led by n1, n4 and n7. Shard 0 is in g1. A snapshot is always due, if a test
+/// fires its timer.
 fn nine<W: Observer<ShardedNode> + Default>() -> Cluster<ShardedNode, W> {
     let config = Config { shards: 2, snapshot_after_bytes: Some(1), ..Config::new(9) };
     let mut cluster = Cluster::with(config, 9, |_| Ok(()));
@@ -52,7 +55,8 @@ fn nine<W: Observer<ShardedNode> + Default>() -> Cluster<ShardedNode, W> {
     cluster
 }
 
-/// Sends call `number` of client 1 to node `via`, and returns the last answer. The same number again is a retry.
+/// Sends call `number` of client 1 to node `via`, and returns the last answer. The same number again is a
+/// retry.
 fn ask<W: Observer<ShardedNode> + Default>(
     cluster: &mut Cluster<ShardedNode, W>,
     via: u32,
@@ -153,7 +157,8 @@ fn settings_that_leave_a_key_or_a_node_without_a_group_are_refused() {
     ");
 }
 
-/// Forged orders may break the invariants, so these are not checked. The cluster still checks that actions write before they send.
+/// Forged orders may break the invariants, so these are not checked. The cluster still checks that actions
+/// write before they send.
 #[test]
 fn no_order_report_or_route_makes_a_node_panic() {
     for seed in 0..20 {

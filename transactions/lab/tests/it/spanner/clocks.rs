@@ -1,8 +1,9 @@
 //! Tests the guarantees of each kind of clock, and what clients see when a clock exceeds its bound.
 //!
-//! With TrueTime, writers wait out the clock uncertainty `EPSILON`. With hybrid clocks, readers restart instead, and plain clocks ignore
-//! it. `Fault::Clock` makes clocks drift within the bound, and `Fault::ClockJump` breaks it. `config` takes a seed, a `run_size(nodes,
-//! calls, seconds)` and the faults to inject.
+//! With TrueTime, writers wait out the clock uncertainty `EPSILON`. With hybrid clocks, readers restart
+//! instead, and plain clocks ignore it. `Fault::Clock` makes clocks drift within the bound, and
+//! `Fault::ClockJump` breaks it. `config` takes a seed, a `run_size(nodes, calls, seconds)` and the faults to
+//! inject.
 use std::time::Duration;
 
 use synod_lab_checks as checks;
@@ -32,7 +33,8 @@ impl Observer<SpannerNode> for ClockErrors {
     }
 }
 
-/// Counts the runs of eight seeds that are not strictly serializable. Each must be serializable, and keep its invariants.
+/// Counts the runs of eight seeds that are not strictly serializable. Each must be serializable, and keep its
+/// invariants.
 fn stale_runs(node: &Config, faults: &[Fault], errors: &mut ClockErrors) -> usize {
     let is_stale = |seed: &u64| {
         let mut config = checks::config::<Spanner>(*seed, &checks::run_size(node.servers, 100, 2), faults);
@@ -75,7 +77,8 @@ fn the_check_of_histories_finds_a_stale_read_without_the_wait_or_outside_the_bou
     }
 }
 
-/// The invariant No Stale Reads holds. Strict serializability need not: a read may see a write without an earlier one to another key.
+/// The invariant No Stale Reads holds. Strict serializability need not: a read may see a write without an
+/// earlier one to another key.
 #[test]
 #[ignore = "slow"]
 fn hybrid_clocks_are_serializable_and_never_stale() {

@@ -1,8 +1,8 @@
 //! A scripted change of leader in one Raft group of three.
 //!
-//! Timestamps are in microseconds. The clock uncertainty is 7 ms, so TrueTime's `latest` starts at 107,000. The floor of a group is the
-//! greatest timestamp that it has assigned, applied or served a read at. With hybrid clocks, a read's limit is the end of its uncertainty
-//! interval.
+//! Timestamps are in microseconds. The clock uncertainty is 7 ms, so TrueTime's `latest` starts at 107,000.
+//! The floor of a group is the greatest timestamp that it has assigned, applied or served a read at. With
+//! hybrid clocks, a read's limit is the end of its uncertainty interval.
 use std::time::Duration;
 
 use synod_protocol::{Answer, Caller, Time, by_hand};
@@ -24,7 +24,8 @@ fn cluster(clock: Clock) -> Cluster {
 /// Cuts n1 off, which goes on believing that it leads, and elects n2.
 fn depose(cluster: &mut Cluster) {
     cluster.isolate(1);
-    // The followers first let their contact with n1 expire, because they refuse to vote while they have a live leader.
+    // The followers first let their contact with n1 expire, because they refuse to vote while they have a
+    // live leader.
     for (id, timer) in
         [(2, raft::Timer::LeaderContact), (3, raft::Timer::LeaderContact), (2, raft::Timer::Election)]
     {
@@ -48,7 +49,8 @@ fn read(cluster: &mut Cluster, via: u32, client: u32) -> Caller {
     ask(cluster, via, client, Request::Transaction { reads: vec![0], appends: vec![] })
 }
 
-/// Advances the clocks past the commit wait of the first prepared transaction at this server, and fires its timer.
+/// Advances the clocks past the commit wait of the first prepared transaction at this server, and fires its
+/// timer.
 fn end_wait(cluster: &mut Cluster, id: u32) {
     let txn = *cluster.node(id).as_ref().group().prepared.keys().next().expect("a transaction waits");
     cluster.now = cluster.now.after(Duration::from_millis(20));
@@ -115,7 +117,8 @@ fn a_deposed_leader_serves_the_past_and_nothing_else() {
     assert_eq!(cluster.node(1).as_ref().group().versions, cluster.node(2).as_ref().group().versions);
 }
 
-/// The floor of n1 covers the read, but a version within the read's limit has been committed since (CockroachDB 23749).
+/// The floor of n1 covers the read, but a version within the read's limit has been committed since
+/// (CockroachDB 23749).
 #[test]
 fn with_hybrid_clocks_a_deposed_leader_serves_no_fresh_read() {
     let mut cluster = cluster(Clock::Hybrid);

@@ -1,8 +1,9 @@
 //! Spanner under the simulator and the model checker.
 //!
-//! A sweep simulates many seeds with random faults. Its goals are rare situations that some seed must reach. A scope is a small cluster
-//! that the model checker explores exhaustively; `scopes/` records (pins) the expected state counts. `run_size` takes nodes, calls and
-//! seconds, and `run_sweep_with_coverage` takes a number of seeds.
+//! A sweep simulates many seeds with random faults. Its goals are rare situations that some seed must reach.
+//! A scope is a small cluster that the model checker explores exhaustively; `scopes/` records (pins) the
+//! expected state counts. `run_size` takes nodes, calls and seconds, and `run_sweep_with_coverage` takes a
+//! number of seeds.
 use synod_lab_checks as checks;
 use synod_lab_core::{Fault, Simulated};
 use synod_transactions_lab::spanner::Spanner;
@@ -64,7 +65,8 @@ fn a_typed_request_reads_as_it_is_displayed() {
     }
 }
 
-/// No seed draws hybrid clocks, because they are not strictly serializable. So their invariant needs a sweep of its own.
+/// No seed draws hybrid clocks, because they are not strictly serializable. So their invariant needs a sweep
+/// of its own.
 #[test]
 fn a_sweep_with_hybrid_clocks_checks_for_stale_reads() {
     let faults = <Spanner as synod_lab_core::Simulated>::FAULTS;
@@ -72,7 +74,8 @@ fn a_sweep_with_hybrid_clocks_checks_for_stale_reads() {
     assert!(coverage.iter().any(|it| it.property == "No Stale Reads" && it.holds == 3), "{coverage:?}");
 }
 
-/// Each write holds its keys for 1.2 s, so many clients give up. The run must answer ten more calls at its end.
+/// Each write holds its keys for 1.2 s, so many clients give up. The run must answer ten more calls at its
+/// end.
 #[test]
 #[ignore = "slow"]
 fn abandoned_calls_leave_the_locks_to_clients_that_wait() {

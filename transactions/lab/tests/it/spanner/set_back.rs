@@ -1,6 +1,7 @@
 //! All servers restart with clocks that were set back, so that acknowledged writes lie in the future.
 //!
-//! There are two groups. The first holds x and has n1. The second holds y, and its last server takes the calls.
+//! There are two groups. The first holds x and has n1. The second holds y, and its last server takes the
+//! calls.
 use std::time::Duration;
 
 use synod_lab_core::Simulated;
@@ -133,7 +134,8 @@ fn a_server_that_boots_after_its_timestamps_have_passed_hides_nothing_from_an_ol
     assert_eq!(outcome(cluster, read), Some(vec![vec![1]]));
 }
 
-/// n1 prepares 7 ms before `AHEAD`, and the commit timestamp is 7 ms after it. The second read falls between the two.
+/// n1 prepares 7 ms before `AHEAD`, and the commit timestamp is 7 ms after it. The second read falls between
+/// the two.
 #[test]
 fn a_write_that_is_only_prepared_at_a_participant_is_not_hidden() {
     for now in [RIGHT, Time(AHEAD.0 - 7_000_000)] {

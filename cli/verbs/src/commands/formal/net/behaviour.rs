@@ -1,8 +1,8 @@
 //! Reports what the search has found out about a net.
 //!
-//! A pump proves a Petri net unbounded: after its `prefix`, each firing of its `cycle` adds tokens to some places. `dies` names a
-//! transition with a firing sequence after which it can never fire. `report.row` adds a line, and `report.check` adds one that decides
-//! the exit code.
+//! A pump proves a Petri net unbounded: after its `prefix`, each firing of its `cycle` adds tokens to some
+//! places. `dies` names a transition with a firing sequence after which it can never fire. `report.row` adds
+//! a line, and `report.check` adds one that decides the exit code.
 use serde_json::{Value, json};
 use synod_concurrency_nets::{Analysis, Bound, End, ExtendedNet, Net, Reachability, Witness};
 
@@ -158,7 +158,8 @@ fn live(net: &Net, analysis: &Analysis, report: &mut Report) -> Finding {
     (Some(false), lines)
 }
 
-/// Returns whether the marking is reachable (`None` if unknown), lines that explain it, and the witness as JSON.
+/// Returns whether the marking is reachable (`None` if unknown), lines that explain it, and the witness as
+/// JSON.
 fn reachability(net: &Net, answer: &Reachability) -> (Option<bool>, Vec<String>, Value) {
     match answer {
         Reachability::Reachable(Some(found)) => {
