@@ -11,7 +11,7 @@
 //! The first four are about a whole run, and [`crate::Watch`] checks them. In Paxos Commit a leader has a yes
 //! when that vote is chosen, and [`Tally`](crate::paxos_commit::Tally) extends AC1 and AC2 to the accepted
 //! votes. The fifth is about the end of a run: after the faults are healed, every prepared participant that
-//! is up must learn the decision (`Simulated::unsettled`, and `live.cfg` of the specs). This module checks
+//! is up must learn the decision (`Simulated::pending_work`, and `live.cfg` of the specs). This module checks
 //! what the current states can show.
 //!
 //! `Branches::past` says whether a transaction that is not prepared has ended there (`Closed`), was

@@ -41,8 +41,8 @@ pub mod compare {
 pub use synod_lab::{atomic_commit, chain, chain_raft, multi_paxos as multipaxos, paxos, raft};
 #[doc(hidden)]
 pub mod replay {
-    #[deprecated(note = "use `synod::holds`")]
+    #[deprecated(note = "use `synod::check_replay`")]
     pub fn holds<A: synod_lab::Simulated>(text: &str) -> Result<(), Box<dyn std::error::Error>> {
-        synod_lab::holds::<A>(text)
+        synod_lab::check_replay::<A>(text)
     }
 }

@@ -119,7 +119,7 @@ impl Reading {
         if self.has_rows && self.has_gap {
             return Ok(());
         }
-        let rows = self.interpreter.as_mut().and_then(|interpreter| interpreter.holds());
+        let rows = self.interpreter.as_mut().and_then(|interpreter| interpreter.state_rows());
         self.has_rows |= rows.is_some();
         recording.add_rows(index, rows.unwrap_or_else(|| lists_in(view.get())));
         Ok(())

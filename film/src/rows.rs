@@ -7,7 +7,10 @@ use std::{
 
 /// A row keeps its last cells only, so that a step of a node with a long log costs no more than one with a
 /// short log.
-pub const MOST_CELLS: usize = 24;
+pub const MAX_CELLS: usize = 24;
+#[doc(hidden)]
+#[deprecated(since = "0.1.2", note = "renamed to `MAX_CELLS`")]
+pub const MOST_CELLS: usize = MAX_CELLS;
 
 /// A cell has room for a few words. A longer text is cut to this many characters.
 const MAX_CHARACTERS: usize = 60;
@@ -66,9 +69,9 @@ impl Status {
 }
 
 impl Row {
-    /// Creates a row of the last `MOST_CELLS` (24) of these cells.
+    /// Creates a row of the last `MAX_CELLS` (24) of these cells.
     pub fn new(name: &str, mut cells: Vec<Cell>) -> Row {
-        let more = cells.len().saturating_sub(MOST_CELLS);
+        let more = cells.len().saturating_sub(MAX_CELLS);
         cells.drain(..more);
         Row { name: name.to_owned(), cells, more: more as u64, last: None, has_captions: true }
     }
@@ -79,11 +82,11 @@ impl Row {
     }
 
     /// Creates the row of a log whose entries are numbered from 1. The replica still has those in `kept`.
-    /// `entry` is called only for the last `MOST_CELLS` (24), and returns `None` for a hole. The timeline
+    /// `entry` is called only for the last `MAX_CELLS` (24), and returns `None` for a hole. The timeline
     /// aligns equal indexes of all replicas.
     pub fn log(name: &str, kept: RangeInclusive<u64>, entry: &dyn Fn(u64) -> Option<Cell>) -> Row {
         let (first, last) = kept.into_inner();
-        let first = first.max(last.saturating_sub(MOST_CELLS as u64 - 1));
+        let first = first.max(last.saturating_sub(MAX_CELLS as u64 - 1));
         let cells = (first..=last).filter_map(|number| Some(Cell { number: Some(number), ..entry(number)? }));
         Row {
             name: name.to_owned(),

@@ -83,7 +83,7 @@ pub enum Command {
         /// The last name of the page before.
         #[serde(default)]
         after: Option<Box<str>>,
-        /// The page has at most this many names. 0 stands for [`Page::MOST_NAMES`], and so does any larger
+        /// The page has at most this many names. 0 stands for [`Page::MAX_NAMES`], and so does any larger
         /// number.
         #[serde(default)]
         limit: u32,
@@ -184,7 +184,7 @@ pub enum Output {
 /// A part of a listing.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Page {
-    /// At most [`Page::MOST_NAMES`] names, in the order of their bytes.
+    /// At most [`Page::MAX_NAMES`] names, in the order of their bytes.
     pub names: Vec<String>,
     /// More names follow the last one.
     pub more: bool,
@@ -195,9 +195,15 @@ pub struct Page {
 
 impl Page {
     /// The maximum number of names in a page.
-    pub const MOST_NAMES: usize = 1_000;
+    pub const MAX_NAMES: usize = 1_000;
+    #[doc(hidden)]
+    #[deprecated(since = "0.1.2", note = "renamed to `MAX_NAMES`")]
+    pub const MOST_NAMES: usize = Self::MAX_NAMES;
     /// A page ends with the name that brings it to this many bytes.
-    pub const MOST_BYTES: usize = 64 << 10;
+    pub const MAX_BYTES: usize = 64 << 10;
+    #[doc(hidden)]
+    #[deprecated(since = "0.1.2", note = "renamed to `MAX_BYTES`")]
+    pub const MOST_BYTES: usize = Self::MAX_BYTES;
 }
 
 /// Why the store refuses a write.

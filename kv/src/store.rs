@@ -104,9 +104,15 @@ enum Write<'a> {
 impl Store {
     /// No write takes [`bytes`](Store::bytes) past this. All replicas must agree on it, so it is not a
     /// setting.
-    pub const MOST_BYTES: u64 = 2 << 30;
+    pub const MAX_BYTES: u64 = 2 << 30;
+    #[doc(hidden)]
+    #[deprecated(since = "0.1.2", note = "renamed to `MAX_BYTES`")]
+    pub const MOST_BYTES: u64 = Self::MAX_BYTES;
     /// No append takes a value past this length. gRPC's clients refuse an answer of more than 4 MiB.
-    pub const MOST_VALUE_BYTES: u64 = 4_000_000;
+    pub const MAX_VALUE_BYTES: u64 = 4_000_000;
+    #[doc(hidden)]
+    #[deprecated(since = "0.1.2", note = "renamed to `MAX_VALUE_BYTES`")]
+    pub const MOST_VALUE_BYTES: u64 = Self::MAX_VALUE_BYTES;
     /// Each key counts this many bytes in addition to its name and value, which is about its overhead in
     /// memory.
     pub const BYTES_PER_KEY: u64 = 160;
@@ -153,15 +159,15 @@ impl Store {
         let total = self.bytes - old.map_or(0, Entry::bytes) + bytes(old_name.or(new_name), new_length);
         let is_longer = old_value.is_none_or(|old| new_length > length(old));
         if is_limited && is_longer {
-            if matches!(write, Write::Append(_)) && new_length as u64 > Store::MOST_VALUE_BYTES {
-                return Output::Refused(Refusal::ValueTooLong { limit: Store::MOST_VALUE_BYTES });
+            if matches!(write, Write::Append(_)) && new_length as u64 > Store::MAX_VALUE_BYTES {
+                return Output::Refused(Refusal::ValueTooLong { limit: Store::MAX_VALUE_BYTES });
             }
-            if total > Store::MOST_BYTES {
-                return Output::Refused(Refusal::StoreFull { limit: Store::MOST_BYTES });
+            if total > Store::MAX_BYTES {
+                return Output::Refused(Refusal::StoreFull { limit: Store::MAX_BYTES });
             }
         }
         // A full store still takes a shorter value for an old key, but has no room for the key's name.
-        let new_name = new_name.filter(|_| total <= Store::MOST_BYTES.max(self.bytes)).cloned();
+        let new_name = new_name.filter(|_| total <= Store::MAX_BYTES.max(self.bytes)).cloned();
         let Some(entry) = self.map.get_mut(&key) else {
             let value = match write {
                 Write::Put(value) | Write::Cas(_, value) => value.clone(),
@@ -304,7 +310,7 @@ impl StateMachine for Store {
 mod tests {
     use super::*;
 
-    const FULL: Output = Output::Refused(Refusal::StoreFull { limit: Store::MOST_BYTES });
+    const FULL: Output = Output::Refused(Refusal::StoreFull { limit: Store::MAX_BYTES });
 
     fn put(name: &str, value: &str) -> Command {
         Command::named(name, Op::Put(Value::Text(value.into())))
@@ -316,7 +322,7 @@ mod tests {
 
     #[test]
     fn a_full_store_refuses_only_to_grow() {
-        let mut store = Store { bytes: Store::MOST_BYTES - Store::BYTES_PER_KEY - 4, ..Store::default() };
+        let mut store = Store { bytes: Store::MAX_BYTES - Store::BYTES_PER_KEY - 4, ..Store::default() };
         assert_eq!(store.apply(&put("a", "1234")), FULL);
         assert_eq!(store.apply(&put("a", "123")), Output::Done);
         let full = store.clone();
@@ -326,7 +332,7 @@ mod tests {
             [put("a", "1234"), put("7", ""), put_by_number("7", ""), append, Command::named("b", cas)]
         {
             assert_eq!(store.apply(&grows), FULL, "{grows}");
-            assert_eq!((&store, store.bytes), (&full, Store::MOST_BYTES));
+            assert_eq!((&store, store.bytes), (&full, Store::MAX_BYTES));
         }
         for fits in [put("a", "abc"), put("a", ""), Command::named("a", Op::Delete), put("b", "123")] {
             assert_eq!(store.apply(&fits), Output::Done, "{fits}");
@@ -335,8 +341,8 @@ mod tests {
 
     #[test]
     fn a_log_without_names_is_replayed_past_the_limits() {
-        let mut store = Store { bytes: Store::MOST_BYTES, ..Store::default() };
-        let long = Command::Append { key: 1, text: "x".repeat(Store::MOST_VALUE_BYTES as usize + 1) };
+        let mut store = Store { bytes: Store::MAX_BYTES, ..Store::default() };
+        let long = Command::Append { key: 1, text: "x".repeat(Store::MAX_VALUE_BYTES as usize + 1) };
         assert_eq!(store.apply(&long), Output::Done);
         assert_eq!(store.apply(&put_by_number("old", "1234")), Output::Done);
         assert_eq!(store.apply(&put("new", "")), FULL);

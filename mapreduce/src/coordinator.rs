@@ -53,16 +53,22 @@ pub enum Response<O: synod_protocol::Data> {
     Finished(Shared<Finished<O>>),
     /// The job was rejected, because it has more tasks than this.
     TooManyTasks {
-        /// The limit, [`MOST_TASKS`].
+        /// The limit, [`MAX_TASKS`].
         most: u64,
     },
 }
 
 /// "There are practical bounds on how large M and R can be" (§3.5): the coordinator remembers each task.
-pub const MOST_TASKS: u64 = 1 << 20;
+pub const MAX_TASKS: u64 = 1 << 20;
+#[doc(hidden)]
+#[deprecated(since = "0.1.2", note = "renamed to `MAX_TASKS`")]
+pub const MOST_TASKS: u64 = MAX_TASKS;
 
 /// The maximum number of later jobs that may be accepted while a job waits to start.
-pub const MOST_LATER: u64 = 64;
+pub const MAX_LATER_JOBS: u64 = 64;
+#[doc(hidden)]
+#[deprecated(since = "0.1.2", note = "renamed to `MAX_LATER_JOBS`")]
+pub const MOST_LATER: u64 = MAX_LATER_JOBS;
 
 type Out<J> = Effects<Coordinator<J>>;
 
@@ -149,9 +155,9 @@ impl<J: Job> Node for Coordinator<J> {
             return out.note(again);
         }
         let tasks = u64::from(job.maps()) + u64::from(job.reduces());
-        if tasks > MOST_TASKS {
+        if tasks > MAX_TASKS {
             out.note(MapReduceEvent::Refused { tasks });
-            return out.reply(from, Response::TooManyTasks { most: MOST_TASKS });
+            return out.reply(from, Response::TooManyTasks { most: MAX_TASKS });
         }
         let id = self.ledger.next_job();
         let (maps, reduces) = (job.maps(), job.reduces());
@@ -189,7 +195,7 @@ impl<J: Job> Coordinator<J> {
     ///
     /// Spec: MapReduce!GiveUp
     fn give_up_jobs(&mut self, out: &mut Out<J>) {
-        let is_late = |job: &JobId| job.0.saturating_add(MOST_LATER) <= self.ledger.last_job().0;
+        let is_late = |job: &JobId| job.0.saturating_add(MAX_LATER_JOBS) <= self.ledger.last_job().0;
         let late = self.ledger.jobs().map(|(id, open)| (id, open.caller)).take_while(|(id, _)| is_late(id));
         for (job, caller) in late.filter(|(id, _)| !self.ledger.is_begun(*id)).collect::<Vec<_>>() {
             out.note(MapReduceEvent::GaveUp { job });

@@ -14,7 +14,10 @@ use serde::{Deserialize, Serialize};
 use crate::{NodeId, Time, fault::ByzantineFault};
 
 /// The maximum number of places in a cluster with liars, because a set of liars is a 32-bit mask.
-pub const MOST_PLACES: u32 = 32;
+pub const MAX_PLACES: u32 = 32;
+#[doc(hidden)]
+#[deprecated(since = "0.1.2", note = "renamed to `MAX_PLACES`")]
+pub const MOST_PLACES: u32 = MAX_PLACES;
 
 /// The Byzantine faults of a run. By default, all nodes are correct.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -149,7 +152,7 @@ impl Liars {
     /// Returns the places of the liars, for [`Nodes::with_liars`](crate::Nodes::with_liars). Bit 0 stands for
     /// place 1.
     pub fn bits(&self) -> u32 {
-        let places = 0..self.nodes_and_twins(self.nodes).min(MOST_PLACES);
+        let places = 0..self.nodes_and_twins(self.nodes).min(MAX_PLACES);
         places.filter(|bit| self.is_liar(NodeId(bit + 1))).fold(0, |bits, bit| bits | 1 << bit)
     }
 
@@ -172,9 +175,9 @@ impl Liars {
         if self.nodes != nodes {
             return Err(format!("the liars are planned for {} nodes, and there are {nodes}", self.nodes));
         }
-        if nodes.saturating_add(self.twins.len() as u32) > MOST_PLACES {
+        if nodes.saturating_add(self.twins.len() as u32) > MAX_PLACES {
             return Err(format!(
-                "a cluster with liars has {MOST_PLACES} nodes and twins at most; use fewer nodes"
+                "a cluster with liars has {MAX_PLACES} nodes and twins at most; use fewer nodes"
             ));
         }
         let sides = self.splits.iter().flat_map(|split| &split.side);

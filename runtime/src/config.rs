@@ -15,10 +15,13 @@ use thiserror::Error;
 use toml::Spanned;
 
 /// A node has a stream to each other one, so the streams grow with the square of this.
-pub const MOST_NODES: u32 = 99;
+pub const MAX_NODES: u32 = 99;
+#[doc(hidden)]
+#[deprecated(since = "0.1.2", note = "renamed to `MAX_NODES`")]
+pub const MOST_NODES: u32 = MAX_NODES;
 const MAX_BYTES: u64 = 1 << 20;
 
-/// A cluster of 1 to [`MOST_NODES`] nodes, as its file `cluster.toml` describes it to nodes and clients.
+/// A cluster of 1 to [`MAX_NODES`] nodes, as its file `cluster.toml` describes it to nodes and clients.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Config {
     /// Data folders, certificates and peers of a cluster with another name are refused.
@@ -36,7 +39,7 @@ pub struct Config {
 /// One `[[node]]` of a config.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Member {
-    /// A number from 1 to [`MOST_NODES`].
+    /// A number from 1 to [`MAX_NODES`].
     pub id: NodeId,
     /// Peers and clients reach the node at this `HOST:PORT`.
     pub address: String,
@@ -257,10 +260,10 @@ impl RawConfig {
             return Err((certs.span().start, "write either `certs` or `plaintext = true`".into()));
         }
         let count = self.node.len() as u32;
-        if !(1..=MOST_NODES).contains(&count) {
+        if !(1..=MAX_NODES).contains(&count) {
             return Err((
                 0,
-                format!("a cluster has 1 to {MOST_NODES} nodes, each a [[node]] with `id` and `address`"),
+                format!("a cluster has 1 to {MAX_NODES} nodes, each a [[node]] with `id` and `address`"),
             ));
         }
         let mut nodes = BTreeMap::<NodeId, Member>::new();
@@ -294,9 +297,9 @@ impl RawConfig {
 
 impl RawNode {
     fn validate(&self, folder: &Path, may_leave_loopback: bool) -> Result<Member, ErrorAtOffset> {
-        let node = |id: u32, at| match (1..=MOST_NODES).contains(&id) {
+        let node = |id: u32, at| match (1..=MAX_NODES).contains(&id) {
             true => Ok(NodeId(id)),
-            false => Err((at, format!("the id of a node is a number from 1 to {MOST_NODES}"))),
+            false => Err((at, format!("the id of a node is a number from 1 to {MAX_NODES}"))),
         };
         let permitted_address = |raw: &Spanned<String>| {
             let address = address(raw)?;

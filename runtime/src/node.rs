@@ -25,7 +25,7 @@ use tokio::sync::{mpsc, oneshot};
 
 use crate::{
     Config, ConfigFile, Error,
-    config::{MOST_NODES, host, is_loopback},
+    config::{MAX_NODES, host, is_loopback},
     error::printable,
     markers::LISTENS_ON,
     metrics::Metric,
@@ -147,8 +147,8 @@ struct NodeInfo {
 impl NodeInfo {
     /// Validates an address from a peer or a client by the rules of the config file.
     fn check_address(&self, id: NodeId, address: &str) -> Result<(), String> {
-        if !(1..=MOST_NODES).contains(&id.0) {
-            Err(format!("the id of a node is a number from 1 to {MOST_NODES}"))
+        if !(1..=MAX_NODES).contains(&id.0) {
+            Err(format!("the id of a node is a number from 1 to {MAX_NODES}"))
         } else if host(address).is_none_or(|host| host.len() > 253) {
             Err(format!("{} is not an address; write HOST:PORT, such as 127.0.0.1:7004", printable(address)))
         } else if !self.may_leave_loopback && !is_loopback(address) {

@@ -151,14 +151,14 @@ def listed(root: Path) -> dict[str, str | None]:
 
 
 def spec_of(root: Path, folder: str, listing: str) -> str | None:
-    """Follows a listing's `held_to_spec::<T>` to the `SPEC` of `T`."""
+    """Follows a listing's `with_trace_validation::<T>` to the `SPEC` of `T`."""
     path = f"{folder}/lib.rs"
     text = read(root, path)
     head = rf"^pub (?:const|static) {listing}: Listing"
     definition = re.search(rf"{head}.*?;$", text, re.MULTILINE | re.DOTALL)
     if not definition:
         raise Refused(path, 1, f"there is no `{listing}: Listing`, which {LIST} names")
-    held = re.search(r"held_to_spec::<(.*?)>\(\)", definition[0])
+    held = re.search(r"with_trace_validation::<(.*?)>\(\)", definition[0])
     if not held:
         return None
     implementation = re.compile(rf'impl Conforms for {re.escape(held[1])} \{{.*?const SPEC[^"]*"(.*?)"', re.DOTALL)

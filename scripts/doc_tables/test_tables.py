@@ -16,7 +16,7 @@ END = "<!-- end generated -->\n"
 FILES = {
     "lab/src/lib.rs": '// A list.\nlist! {\n    "a" synod_a_lab [a] "one" ONE, "2pc" TWO;\n}\n',
     "lab/Cargo.toml": '[dependencies]\nsynod-a-lab = { path = "../a/lab" }\n',
-    "a/lab/src/lib.rs": "pub const TWO: Listing = of();\npub const ONE: Listing = of()\n.held_to_spec::<One>();\n",
+    "a/lab/src/lib.rs": "pub const TWO: Listing = of();\npub const ONE: Listing = of()\n.with_trace_validation::<One>();\n",
     "a/lab/src/conform.rs": 'impl Conforms for One {\n    const SPEC: &str = "a/A";\n}\n',
     "a/README.md": "# A\n\n```\n<!-- generated: example -->\n```\n",
     "tla/a/A.tla": "",

@@ -251,6 +251,11 @@ pub struct Strikes {
 }
 
 impl Config {
+    /// Returns the time limit of the phase in which faults are injected. The setting's name is `safety`.
+    pub fn fault_phase(&self) -> Duration {
+        self.safety
+    }
+
     /// Creates a configuration with five nodes in one data centre, five clients and no faults.
     pub fn new(seed: u64) -> Config {
         let ms = Duration::from_millis;

@@ -72,7 +72,7 @@ pub enum Liveness {
         within: Duration,
     },
     /// All calls succeeded, but one of the healed nodes still had unfinished work
-    /// ([`Simulation::unsettled`](crate::Simulation::unsettled)).
+    /// ([`Simulation::pending_work`](crate::Simulation::pending_work)).
     Unsettled {
         /// The nodes that were healed.
         core: Vec<NodeId>,

@@ -132,9 +132,16 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
     /// Selects the nodes that may fail, but never permanently, because no other node can take their place: no
     /// fault damages their disks, and the liveness phase heals them.
     #[must_use]
-    pub fn comes_back(mut self, comes_back: fn(NodeId) -> bool) -> Self {
-        self.state.always_restarts = comes_back;
+    pub fn must_restart(mut self, must_restart: fn(NodeId) -> bool) -> Self {
+        self.state.always_restarts = must_restart;
         self
+    }
+
+    #[doc(hidden)]
+    #[deprecated(since = "0.1.2", note = "renamed to `must_restart`")]
+    #[must_use]
+    pub fn comes_back(self, must_restart: fn(NodeId) -> bool) -> Self {
+        self.must_restart(must_restart)
     }
 
     /// Sets the groups that the nodes form under their settings, if each group needs some of its own members
@@ -181,9 +188,16 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
     /// Sets the function that describes a node's unfinished work, such as a transaction in doubt. Once the
     /// healed nodes have served, clients stop, and all such work must finish before a deadline.
     #[must_use]
-    pub fn unsettled(mut self, unsettled: fn(&N) -> Option<String>) -> Self {
-        self.state.cluster.hooks.unfinished_work = unsettled;
+    pub fn pending_work(mut self, pending_work: fn(&N) -> Option<String>) -> Self {
+        self.state.cluster.hooks.unfinished_work = pending_work;
         self
+    }
+
+    #[doc(hidden)]
+    #[deprecated(since = "0.1.2", note = "renamed to `pending_work`")]
+    #[must_use]
+    pub fn unsettled(self, pending_work: fn(&N) -> Option<String>) -> Self {
+        self.pending_work(pending_work)
     }
 
     /// Sets a final check of all nodes, such as that replicas are equal. When the healed nodes have finished

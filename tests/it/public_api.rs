@@ -18,10 +18,10 @@ const DOCUMENTED: &str = "
 const MEMBERS_OF_SIMULATED: &str = "
     ASKS_IN_ORDER CAN_BE_CLONED COMPOSE FAULTS HAS_LEADER KINDS LECTURE SAME_ON_ALL_NODES SERVES_WITHIN
     TICK_AND_FLUSH TRUSTS_TIMERS ask byzantine caption captions chronicle comes_back confirmed_reads count
-    deployment describe disagreement drawn_config drawn_load ends_session format_request format_response
+    deployment describe disagreement random_config random_workload ends_session format_request format_response
     groups has_rejoined holds invariants is_favourite is_whole label liveness load losing_disks max_down
-    meter narrator needed on_clocks predicates promise properties real_config renamed renumber repeats
-    request roles say signed_again sometimes summary takes_effect tolerance tolerance_under typed unsettled
+    meter narrator needed with_clock_drift predicates promise properties real_config renamed renumber repeats
+    request roles say re_sign sometimes summary takes_effect tolerance tolerance_under typed unsettled
     usual";
 
 #[test]

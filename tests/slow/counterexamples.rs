@@ -18,7 +18,7 @@ use insta::assert_snapshot;
 use synod_lab::{
     Counterexample, Fault, Simulated, Subject,
     counterexample::{
-        MOST_ROWS,
+        MAX_ROWS,
         replay::{Replayed, Until},
         search::investigate,
     },
@@ -96,7 +96,7 @@ fn a_violation_is_shown_in_a_few_steps_and_becomes_files() {
     assert_eq!(replay::<synod_lab::raft::Raft>(report.counterexample(), None, 1).violation, None);
     let test = file(report, ".rs");
     assert!(test.contains("#[test]\nfn doomed_two_terms_seed_"), "{test}");
-    assert!(test.contains("synod::holds::<synod_tests::wrong::Doomed>("), "{test}");
+    assert!(test.contains("synod::check_replay::<synod_tests::wrong::Doomed>("), "{test}");
     assert!(
         test.contains(&report.counterexample().text(&Subject::of::<Doomed>()))
             && test.contains("Election fires"),
@@ -269,5 +269,5 @@ fn a_padded_counterexample_is_shrunk_again() {
     let before = shrunk.before;
     assert_eq!((before, &*found.violation.property), (Some(twice.len()), "Two terms"));
     assert!(found.len() <= lines.len(), "{} actions", found.len());
-    assert!(found.diagram(&subject, MOST_ROWS).1 > 0);
+    assert!(found.diagram(&subject, MAX_ROWS).1 > 0);
 }

@@ -18,11 +18,11 @@ type RaftNode = <Raft as Algorithm>::Node;
 
 /// Returns the actions of a seed's run, the number of answered calls, and the coverage goals that it reached.
 fn run(seed: u64, spared: &BTreeSet<NodeId>) -> (Vec<Action<RaftNode>>, usize, Tally) {
-    let counting = RefCell::new(Counting::new(Raft::sometimes()));
+    let counting = RefCell::new(Counting::new(Raft::coverage_goals()));
     let observer: DynObserver<'_, RaftNode> = &counting;
     let mut world = UntimedCluster::new(3, Raft::config(3), observer);
     let moves =
-        WalkOptions { clients: 3, spared, request: &Raft::request, is_favourite: &Raft::is_favourite };
+        WalkOptions { clients: 3, spared, request: &Raft::request, is_favourite: &Raft::is_fault_target };
     let actions = random_walk(&mut world, seed, &moves);
     let answered = world.calls().iter().filter(|call| call.returned.is_some()).count();
     drop(world);

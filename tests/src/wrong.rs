@@ -56,8 +56,8 @@ macro_rules! like_raft {
             fn invariants() -> Box<dyn Invariants<RaftNode>> {
                 $invariants
             }
-            fn is_favourite(node: &RaftNode) -> bool {
-                Raft::is_favourite(node)
+            fn is_fault_target(node: &RaftNode) -> bool {
+                Raft::is_fault_target(node)
             }
             fn label(message: &RaftMessage<Command>) -> String {
                 Raft::label(message)

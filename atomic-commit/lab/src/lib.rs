@@ -1,8 +1,8 @@
 //! Two-phase commit, three-phase commit and Paxos Commit in the lab. This crate lets the harnesses simulate,
 //! model-check, validate and draw them.
 //!
-//! In a registry entry, `held_to_spec` enables trace validation against the TLA+ spec, and `explored` enables
-//! model checking.
+//! In a registry entry, `with_trace_validation` enables trace validation against the TLA+ spec, and
+//! `explored` enables model checking.
 use synod_atomic_commit::{paxos_commit::PaxosCommit, three_phase::ThreePhase, two_phase::TwoPhase};
 // This lets the modules below refer to the lab's core as `crate::…`.
 use synod_lab_core::*;
@@ -19,8 +19,8 @@ pub const TWO_PHASE: Listing = Listing {
         Entry::of::<Commit<TwoPhase>>(
             "two-phase commit with presumed abort (Mohan, Lindsay & Obermarck 1986)",
         )
-        .held_to_spec::<Commit<TwoPhase>>()
-        .explored::<Commit<TwoPhase>>(),
+        .with_trace_validation::<Commit<TwoPhase>>()
+        .with_model_checking::<Commit<TwoPhase>>(),
     )
 };
 
@@ -29,16 +29,16 @@ pub const THREE_PHASE: Listing = Listing {
     other_names: &["3PC", "three-phase-commit"],
     ..Listing::of(
         Entry::of::<Commit<ThreePhase>>("three-phase commit, for synchronous networks (Skeen 1981)")
-            .held_to_spec::<Commit<ThreePhase>>()
-            .explored::<Commit<ThreePhase>>(),
+            .with_trace_validation::<Commit<ThreePhase>>()
+            .with_model_checking::<Commit<ThreePhase>>(),
     )
 };
 
 /// The algorithm that `synod run paxos-commit` runs.
 pub const PAXOS_COMMIT: Listing = Listing::of(
     Entry::of::<Commit<PaxosCommit>>("Paxos Commit, which no single crash blocks (Gray & Lamport 2006)")
-        .held_to_spec::<Commit<PaxosCommit>>()
-        .explored::<Commit<PaxosCommit>>(),
+        .with_trace_validation::<Commit<PaxosCommit>>()
+        .with_model_checking::<Commit<PaxosCommit>>(),
 );
 
 /// This crate is optimised, so the hot loops are compiled here.

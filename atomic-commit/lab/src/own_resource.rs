@@ -147,6 +147,7 @@ fn validated<R: Workload>(work: BTreeMap<NodeId, R::Work>) -> BTreeMap<NodeId, R
     work
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl<P: CommitProtocol + ResourceProtocol, R: Workload> Algorithm for CommitOver<P, R> {
     type Node = Server<P, R>;
 
@@ -155,7 +156,7 @@ impl<P: CommitProtocol + ResourceProtocol, R: Workload> Algorithm for CommitOver
         b"2pc" => "own-resource-2pc",
         _ => "own-resource-paxos-commit",
     };
-    const LEAST_NODES: u32 = R::RESOURCES;
+    const MIN_NODES: u32 = R::RESOURCES;
 
     fn config(nodes: u32) -> Config {
         Commit::<P>::config(nodes)
@@ -174,6 +175,7 @@ const PROMISES: &str = "Promises Are Kept";
 const SERIALIZABILITY: &str = "Serializability";
 const WORKLOAD: &str = "Workload Invariant";
 
+#[synod_lab_core::with_deprecated_names]
 impl<P: CommitProtocol + ResourceProtocol, R: Workload> Simulated for CommitOver<P, R> {
     const SERVES_WITHIN: Duration = Commit::<P>::SERVES_WITHIN;
 
@@ -191,7 +193,7 @@ impl<P: CommitProtocol + ResourceProtocol, R: Workload> Simulated for CommitOver
         if R::IS_SERIALIZABLE { &[PROMISES, SERIALIZABILITY, WORKLOAD] } else { &[PROMISES, WORKLOAD] }
     }
 
-    fn unsettled(server: &Self::Node) -> Option<String> {
+    fn pending_work(server: &Self::Node) -> Option<String> {
         server.checked().first_prepared().map(|txn| format!("has {txn} prepared in its resource"))
     }
 
@@ -199,11 +201,11 @@ impl<P: CommitProtocol + ResourceProtocol, R: Workload> Simulated for CommitOver
         Commit::<P>::tolerance(nodes)
     }
 
-    fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
-        Commit::<P>::drawn_config(nodes, draws)
+    fn random_config(nodes: u32, draws: &mut Draws) -> Config {
+        Commit::<P>::random_config(nodes, draws)
     }
 
-    fn sometimes() -> Box<dyn Sometimes<Self::Node>> {
+    fn coverage_goals() -> Box<dyn Sometimes<Self::Node>> {
         Box::new(Goals)
     }
 

@@ -11,8 +11,8 @@ pub const BROADCAST: Listing = Listing::of(
     Entry::of::<Broadcast>(
         "a message to all: by best effort, reliably, in FIFO or causal order (Hadzilacos & Toueg 1994)",
     )
-    .held_to_spec::<Broadcast>()
-    .explored::<Broadcast>(),
+    .with_trace_validation::<Broadcast>()
+    .with_model_checking::<Broadcast>(),
 );
 
 /// This crate is optimised, so the hot loops are compiled here.

@@ -12,15 +12,15 @@ use pbft::Pbft;
 /// The algorithm that `synod run bracha` runs.
 pub const BRACHA: Listing = Listing::of(
     Entry::of::<Bracha>("reliable broadcast among nodes that lie (Bracha 1987)")
-        .held_to_spec::<Bracha>()
-        .explored::<Bracha>(),
+        .with_trace_validation::<Bracha>()
+        .with_model_checking::<Bracha>(),
 );
 
 /// The algorithm that `synod run pbft` runs.
 pub const PBFT: Listing = Listing::of(
     Entry::of::<Pbft>("a replicated key-value store whose servers may lie (Castro & Liskov 1999)")
-        .held_to_spec::<Pbft>()
-        .explored::<Pbft>()
+        .with_trace_validation::<Pbft>()
+        .with_model_checking::<Pbft>()
         .compared::<Pbft>(),
 );
 

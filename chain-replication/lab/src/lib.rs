@@ -1,8 +1,8 @@
 //! Chain replication and CRAQ in the lab. This crate lets the harnesses simulate, model-check, validate and
 //! draw them.
 //!
-//! In a registry entry, `held_to_spec` enables trace validation against the TLA+ spec, and `explored` enables
-//! model checking.
+//! In a registry entry, `with_trace_validation` enables trace validation against the TLA+ spec, and
+//! `explored` enables model checking.
 // This lets the modules below refer to the lab's core as `crate::…`.
 use synod_lab_core::*;
 
@@ -20,9 +20,9 @@ pub const CHAIN: Listing = Listing {
     restorable: Some(restore::CHAIN),
     ..Listing::of(
         Entry::of::<Chain>("updates along a chain, reads at its tail (van Renesse & Schneider 2004)")
-            .held_to_spec::<Chain>()
+            .with_trace_validation::<Chain>()
             .compared::<Chain>()
-            .explored::<Chain>(),
+            .with_model_checking::<Chain>(),
     )
 };
 
@@ -33,9 +33,9 @@ pub const CRAQ: Listing = Listing {
     restorable: Some(restore::CHAIN),
     ..Listing::of(
         Entry::of::<Craq>("a chain with reads at every server (Terrace & Freedman 2009)")
-            .held_to_spec::<Craq>()
+            .with_trace_validation::<Craq>()
             .compared::<Craq>()
-            .explored::<Craq>(),
+            .with_model_checking::<Craq>(),
     )
 };
 

@@ -38,16 +38,17 @@ impl<M: Workload> Algorithm for Chain<M> {
     }
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl<M: Workload> Simulated for Chain<M> {
     crate::forward! {
         request: machine::request::<Self::Node>,
-        typed: machine::typed::<Self::Node>,
+        parse_request: machine::parse_request::<Self::Node>,
         promise: machine::linearizable(),
         invariants: (MachineChecks::<M>::new(machine::check_state), (Watch::<M>::default(), ApplicationInvariants::default())),
         properties: const { &PropertyNames::of::<M>(PROPERTIES) }.as_slice(),
         describe: ChainEvent::describe,
         label: |message: &ChainMessage<M>| format!("{} in epoch {}", readable(&message.body), message.epoch),
-        holds: |node: &Self::Node| state_view::updates(node, |command| readable(command)),
+        state_renderer: |node: &Self::Node| state_view::updates(node, |command| readable(command)),
     }
 
     fn format_request(request: &M::Command) -> String {
@@ -69,7 +70,7 @@ impl<M: Workload> Simulated for Chain<M> {
         BuiltIn::needed(config)
     }
 
-    fn is_favourite(node: &Self::Node) -> bool {
+    fn is_fault_target(node: &Self::Node) -> bool {
         chain::is_at_an_end(node.role())
     }
 
@@ -77,8 +78,8 @@ impl<M: Workload> Simulated for Chain<M> {
         node.is_whole()
     }
 
-    fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
-        BuiltIn::drawn_config(nodes, draws)
+    fn random_config(nodes: u32, draws: &mut Draws) -> Config {
+        BuiltIn::random_config(nodes, draws)
     }
 
     fn losing_disks(config: Config) -> Config {

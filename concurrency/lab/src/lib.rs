@@ -9,8 +9,8 @@ use supervisor::Supervisor;
 /// The algorithm that `synod run supervisor` runs.
 pub const SUPERVISOR: Listing = Listing::of(
     Entry::of::<Supervisor>("actors with links, in a tree of supervisors that restart them (Erlang/OTP)")
-        .held_to_spec::<Supervisor>()
-        .explored::<Supervisor>(),
+        .with_trace_validation::<Supervisor>()
+        .with_model_checking::<Supervisor>(),
 );
 
 /// This crate is optimised, so the hot loops are compiled here.

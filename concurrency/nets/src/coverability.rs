@@ -26,7 +26,7 @@ pub(crate) fn decide(
     let mut is_covered = vec![false; conditions.len()];
     let mut must_stop = |markings: &Markings| {
         let all = markings.len();
-        !should_continue(all, markings.bytes() + 24 * all) || all >= Markings::MOST
+        !should_continue(all, markings.bytes() + 24 * all) || all >= Markings::MAX
     };
     'graph: while let Some(current) = unexplored.pop() {
         if must_stop(&markings) {

@@ -14,7 +14,7 @@ pub(crate) struct Markings {
 const EMPTY: u64 = u64::MAX;
 
 impl Markings {
-    pub(crate) const MOST: usize = 1 << 31;
+    pub(crate) const MAX: usize = 1 << 31;
 
     pub(crate) fn new(places: usize, bits: usize) -> Markings {
         Markings {

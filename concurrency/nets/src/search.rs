@@ -39,7 +39,7 @@ pub(crate) fn search(
     let mut bits = (max.max(1).ilog2() as usize + 1).next_power_of_two();
     loop {
         let (analysis, graph) = search_with(bits, net, rules, conditions, should_continue);
-        if analysis.end != End::Overflow || bits == 32 || graph.markings.len() >= Markings::MOST {
+        if analysis.end != End::Overflow || bits == 32 || graph.markings.len() >= Markings::MAX {
             return (analysis, graph);
         }
         // A place has outgrown its bits. That happens early in most nets, so starting again costs little.
@@ -79,7 +79,7 @@ fn search_with(
         match graph.parents.len() {
             all if all == current => break End::Complete,
             all if all >= MARKINGS_IF_UNBOUNDED && pump.is_some() => break End::Covered,
-            all if all >= Markings::MOST => break End::Overflow,
+            all if all >= Markings::MAX => break End::Overflow,
             all if !should_continue(all, graph.bytes()) => {
                 break if pump.is_some() { End::Covered } else { End::Stopped };
             }

@@ -23,18 +23,24 @@ pub use walk::{Exploration, Restricted, Step, Walk, explore, explore_restricted,
 pub type GoesOn<'a> = &'a mut dyn FnMut(usize, usize) -> bool;
 
 /// The maximum number of parallel components in one state. Recursion under `|` passes any such limit.
-pub const MOST_COMPONENTS: usize = 100;
+pub const MAX_COMPONENTS: usize = 100;
+#[doc(hidden)]
+#[deprecated(since = "0.1.2", note = "renamed to `MAX_COMPONENTS`")]
+pub const MOST_COMPONENTS: usize = MAX_COMPONENTS;
 /// The most work for the moves of one state, counted in terms and in moves.
-pub const MOST_MOVES: usize = 200_000;
+pub const MAX_MOVES: usize = 200_000;
+#[doc(hidden)]
+#[deprecated(since = "0.1.2", note = "renamed to `MAX_MOVES`")]
+pub const MOST_MOVES: usize = MAX_MOVES;
 
 /// Why the work ended without a verdict.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stop {
     /// The caller stopped the work.
     Asked,
-    /// A state has more than [`MOST_COMPONENTS`] components.
+    /// A state has more than [`MAX_COMPONENTS`] components.
     TooManyComponents,
-    /// A state needs more work than [`MOST_MOVES`].
+    /// A state needs more work than [`MAX_MOVES`].
     TooManyMoves,
 }
 
@@ -44,11 +50,11 @@ impl fmt::Display for Stop {
             Stop::Asked => write!(f, "the search was stopped"),
             Stop::TooManyComponents => write!(
                 f,
-                "a state has more than {MOST_COMPONENTS} parallel components; recursion under `|` can add them without end"
+                "a state has more than {MAX_COMPONENTS} parallel components; recursion under `|` can add them without end"
             ),
             Stop::TooManyMoves => write!(
                 f,
-                "one state has more than {MOST_MOVES} terms and moves; an input has a move for each tuple of names"
+                "one state has more than {MAX_MOVES} terms and moves; an input has a move for each tuple of names"
             ),
         }
     }

@@ -8,7 +8,7 @@
 use std::rc::Rc;
 
 use crate::{
-    MOST_COMPONENTS, MOST_MOVES, Program, Stop,
+    MAX_COMPONENTS, MAX_MOVES, Program, Stop,
     program::{NodeId, Operand, Term},
 };
 
@@ -62,7 +62,7 @@ pub(crate) struct Stepper<'p> {
     private: u32,
     /// The variables of the restrictions that were opened since. Their names follow those of the state.
     pub opened: Vec<&'p str>,
-    /// The effort so far, which `MOST_MOVES` limits.
+    /// The effort so far, which `MAX_MOVES` limits.
     work: usize,
 }
 
@@ -224,7 +224,7 @@ impl<'p> Stepper<'p> {
             Term::Call { agent, arguments } => {
                 self.unfold(program.agents[*agent].body, &mut arguments.iter().map(value).collect(), out)
             }
-            _ if out.len() >= MOST_COMPONENTS => Err(Stop::TooManyComponents),
+            _ if out.len() >= MAX_COMPONENTS => Err(Stop::TooManyComponents),
             _ => {
                 let values = program.nodes[node].free.iter().map(|slot| environment[*slot]);
                 out.push(std::iter::once(node as u32).chain(values).collect());
@@ -235,7 +235,7 @@ impl<'p> Stepper<'p> {
 
     fn spend(&mut self) -> Result<(), Stop> {
         self.work += 1;
-        if self.work > MOST_MOVES { Err(Stop::TooManyMoves) } else { Ok(()) }
+        if self.work > MAX_MOVES { Err(Stop::TooManyMoves) } else { Ok(()) }
     }
 
     fn term(&self, component: &[u32]) -> &'p Term {
@@ -305,7 +305,7 @@ pub(crate) fn tuples(globals: &[Name], fresh: u32, arity: usize) -> Result<Vec<V
             longer.extend(
                 (FRESH..=new).rev().chain(globals.iter().copied()).map(|name| [&tuple[..], &[name]].concat()),
             );
-            if longer.len() > MOST_MOVES {
+            if longer.len() > MAX_MOVES {
                 return Err(Stop::TooManyMoves);
             }
         }

@@ -13,8 +13,8 @@ pub const CRDT: Listing = Listing {
         Entry::of::<Crdt>(
             "replicated data types that merge concurrent updates (Almeida, Shoker & Baquero 2018)",
         )
-        .held_to_spec::<Crdt>()
-        .explored::<Crdt>(),
+        .with_trace_validation::<Crdt>()
+        .with_model_checking::<Crdt>(),
     )
 };
 

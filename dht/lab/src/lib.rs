@@ -9,8 +9,8 @@ use chord::Chord;
 /// The algorithm that `synod run chord` runs.
 pub const CHORD: Listing = Listing::of(
     Entry::of::<Chord>("a ring that finds keys in log n hops, with a store (Stoica et al. 2001, Zave 2017)")
-        .held_to_spec::<Chord>()
-        .explored::<Chord>(),
+        .with_trace_validation::<Chord>()
+        .with_model_checking::<Chord>(),
 );
 
 /// This crate is optimised, so the hot loops are compiled here.

@@ -7,7 +7,7 @@
 //! `[name, omitted cells, slots]`.
 use serde_json::{Value, json};
 use synod_film::{
-    Cell, Film, Interpretation, Interpreter, MOST_CELLS, Moment, Rank, Role, Row, Status, origin_in,
+    Cell, Film, Interpretation, Interpreter, MAX_CELLS, Moment, Rank, Role, Row, Status, origin_in,
 };
 use synod_protocol::NodeId;
 
@@ -39,7 +39,7 @@ impl Interpreter for Logs {
         Interpretation { role, ..Interpretation::default() }
     }
 
-    fn holds(&mut self) -> Option<Vec<Row>> {
+    fn state_rows(&mut self) -> Option<Vec<Row>> {
         Some(log(&self.0["log"]))
     }
 
@@ -134,7 +134,7 @@ fn the_beginning_of_a_long_log_is_left_out_and_not_taken_for_overwritten() {
     let long = |length: usize| holds((0..length).map(|it| json!([it.to_string(), 1])).collect());
     let film = interpreted(&trace(&[long(30), long(1_000)]));
     let row = &document(&page(&film))[7][1][2][0];
-    assert_eq!((&row[1], row[2].as_array().map(Vec::len)), (&json!(1_000 - MOST_CELLS), Some(MOST_CELLS)));
+    assert_eq!((&row[1], row[2].as_array().map(Vec::len)), (&json!(1_000 - MAX_CELLS), Some(MAX_CELLS)));
     assert!(!changes(&film).concat().contains('('), "{:?}", changes(&film));
 }
 

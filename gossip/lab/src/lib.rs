@@ -1,7 +1,8 @@
 //! Rumours and SWIM in the lab. This crate lets the harnesses simulate, model-check, validate, measure and
 //! draw them.
 //!
-//! `held_to_spec` enables trace validation against its TLA+ spec, and `explored` enables model checking.
+//! `with_trace_validation` enables trace validation against its TLA+ spec, and `explored` enables model
+//! checking.
 // This lets the modules below refer to the lab's core as `crate::…`.
 use synod_lab_core::*;
 
@@ -16,16 +17,16 @@ pub const RUMOUR: Listing = Listing {
     other_names: &["rumor"],
     ..Listing::of(
         Entry::of::<Rumour>("updates that spread as epidemics, and anti-entropy (Demers et al. 1987)")
-            .held_to_spec::<Rumour>()
-            .explored::<Rumour>(),
+            .with_trace_validation::<Rumour>()
+            .with_model_checking::<Rumour>(),
     )
 };
 
 /// The algorithm that `synod run swim` runs.
 pub const SWIM: Listing = Listing::of(
     Entry::of::<Swim>("membership by random probes and suspicion (Das, Gupta & Motivala 2002)")
-        .held_to_spec::<Swim>()
-        .explored::<Swim>(),
+        .with_trace_validation::<Swim>()
+        .with_model_checking::<Swim>(),
 );
 
 /// This crate is optimised, so the hot loops are compiled here.

@@ -15,7 +15,7 @@ impl Store {
     /// Returns the names that begin with `prefix` and sort after `after`. Each source yields one name beyond
     /// the limit, to find out whether more follow.
     pub(super) fn list(&self, prefix: &str, after: Option<&str>, limit: u32) -> Page {
-        let limit = if limit == 0 { Page::MOST_NAMES } else { Page::MOST_NAMES.min(limit as usize) };
+        let limit = if limit == 0 { Page::MAX_NAMES } else { Page::MAX_NAMES.min(limit as usize) };
         let is_before = |name: &str| name < prefix || after.is_some_and(|after| name <= after);
 
         // Numbers of equal length have the order of their texts, so each length is one sorted run.
@@ -35,7 +35,7 @@ impl Store {
         let mut page = Page { unnamed: (self.hashes - self.names.len()) as u64, ..Page::default() };
         let mut bytes = 0;
         for name in all {
-            page.more = page.names.len() == limit || bytes >= Page::MOST_BYTES;
+            page.more = page.names.len() == limit || bytes >= Page::MAX_BYTES;
             if page.more {
                 break;
             }

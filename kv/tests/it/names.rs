@@ -150,11 +150,11 @@ fn pages_and_values_are_bounded() {
         store.apply(&Command::Put { key: nth, value: text("") });
         store.apply(&Command::named(&format!("long{nth:01020}"), Op::Put(text(""))));
     }
-    for (prefix, names) in [("", Page::MOST_NAMES), ("long", Page::MOST_BYTES / 1_024)] {
+    for (prefix, names) in [("", Page::MAX_NAMES), ("long", Page::MAX_BYTES / 1_024)] {
         let page = page(&store, &list(prefix, None, u32::MAX));
         assert_eq!((page.names.len(), page.more), (names, true));
     }
-    let limit = Store::MOST_VALUE_BYTES;
+    let limit = Store::MAX_VALUE_BYTES;
     let mut append = |length| store.apply(&Command::named("a", Op::Append("x".repeat(length))));
     assert_eq!(append(limit as usize), Output::Done);
     assert_eq!(append(1), Output::Refused(Refusal::ValueTooLong { limit }));

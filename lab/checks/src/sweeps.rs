@@ -65,9 +65,9 @@ pub fn sweep_holds<A: Simulated>() {
     sweep_without_violation::<A>(seeds().unwrap_or(6), lost_disk_seeds);
 }
 
-/// Checks that a longer sweep finds no violation, reaches each coverage goal of [`Simulated::sometimes`], and
-/// checks each property in some seed. Each free setting of a built-in algorithm must also change node by
-/// node. It belongs in a slow test.
+/// Checks that a longer sweep finds no violation, reaches each coverage goal of
+/// [`Simulated::coverage_goals`], and checks each property in some seed. Each free setting of a built-in
+/// algorithm must also change node by node. It belongs in a slow test.
 pub fn sweep_reaches_every_goal<A: Simulated>() {
     let name = A::NAME;
     let lost_disk_seeds = 20;
@@ -124,7 +124,7 @@ fn sweep_without_violation<A: Simulated>(seeds: u64, lost_disk_seeds: u64) -> (G
     let count = goals.iter().count();
     assert!(
         count >= 4,
-        "{name} names {count} coverage goals in `Simulated::sometimes`: name four or more, to see what its runs test"
+        "{name} names {count} coverage goals in `Simulated::coverage_goals`: name four or more, to see what its runs test"
     );
     (goals, coverage)
 }

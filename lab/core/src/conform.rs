@@ -21,8 +21,8 @@ mod synchrony;
 
 /// An algorithm whose runs are validated against a TLA+ spec.
 ///
-/// Two methods are required: `actions` translates a step into the spec's actions, and `post` gives the node's
-/// state after that step.
+/// Two methods are required: `actions` translates a step into the spec's actions, and `post_state` gives the
+/// node's state after that step.
 ///
 /// The trace spec has the list of actions in its constant `Trace`, and its position in the variable `l`. Each
 /// of its steps takes the record `Trace[l]`. Two optional definitions keep its state small:
@@ -36,6 +36,7 @@ mod synchrony;
 ///
 /// A rejection prints the variables of the failing conjunct first. Of a large function, it shows the entries
 /// whose keys are in the event.
+#[allow(deprecated, reason = "a renamed method calls its former name")]
 pub trait Conforms: Simulated {
     /// The path of the spec below `tla/` or in the user's project, such as `raft/Raft`. Then
     /// `raft/RaftTrace.tla` with `raft/RaftTrace.follow.cfg` validates a trace, and
@@ -84,14 +85,13 @@ pub trait Conforms: Simulated {
     /// can.
     ///
     /// By default, it can follow only clusters with the default configuration.
-    fn unknown(config: &ConfigOf<Self>, nodes: u32) -> Option<&'static str> {
-        (*config != Self::config(nodes)).then_some("its nodes do not have the default configuration")
+    fn unsupported_reason(config: &ConfigOf<Self>, nodes: u32) -> Option<&'static str> {
+        Self::unknown(config, nodes)
     }
 
     /// Returns why the trace spec cannot follow a run in which a client makes this request; `None` if it can.
-    fn unknown_request(request: &<Self::Node as Node>::Request) -> Option<&'static str> {
-        let _ = request;
-        None
+    fn unsupported_request_reason(request: &<Self::Node as Node>::Request) -> Option<&'static str> {
+        Self::unknown_request(request)
     }
 
     /// Returns the constants of the trace spec for this cluster. Arrays stand for sets. The constant `Trace`
@@ -121,14 +121,16 @@ pub trait Conforms: Simulated {
     /// An action owns the first record from its index on, unless an output or another action comes first. A
     /// crash that loses this record undoes the action. Other records need no action, so a spec may cover only
     /// a part of the state.
-    fn actions(done: &Done<'_, Self::Node>) -> Vec<(usize, Json)>;
+    fn actions(step: &NodeStep<'_, Self::Node>) -> Vec<(usize, Json)>;
 
     /// Returns the state of a node after a step: an object whose fields the trace spec compares with its own.
     /// Null if there is nothing to compare, because the spec covers less than the view shows.
-    fn post(view: &<Self::Node as Node>::View) -> Json;
+    fn post_state(view: &<Self::Node as Node>::View) -> Json {
+        Self::post(view)
+    }
 
-    /// Returns the fields of [`post`](Self::post) that follow from a node's records. After each step they are
-    /// compared with the view, and so with the spec. By default there are none.
+    /// Returns the fields of [`post_state`](Self::post_state) that follow from a node's records. After each
+    /// step they are compared with the view, and so with the spec. By default there are none.
     fn on_disk(disk: &<Self::Node as Node>::Durable) -> Json {
         let _ = disk;
         Json::Null
@@ -149,26 +151,59 @@ pub trait Conforms: Simulated {
 
     /// Puts the actions of a run into the order that the spec expects, if that is not the order in which they
     /// happened.
+    fn postprocess(actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
+        Self::arranged(actions)
+    }
+
+    // The rest are former names. They hold the defaults, so that an implementation may override either name.
+
+    #[doc(hidden)]
+    #[deprecated(since = "0.1.2", note = "renamed to `unsupported_reason`")]
+    fn unknown(config: &ConfigOf<Self>, nodes: u32) -> Option<&'static str> {
+        (*config != Self::config(nodes)).then_some("its nodes do not have the default configuration")
+    }
+
+    #[doc(hidden)]
+    #[deprecated(since = "0.1.2", note = "renamed to `unsupported_request_reason`")]
+    fn unknown_request(request: &<Self::Node as Node>::Request) -> Option<&'static str> {
+        let _ = request;
+        None
+    }
+
+    #[doc(hidden)]
+    #[deprecated(since = "0.1.2", note = "renamed to `post_state`")]
+    fn post(view: &<Self::Node as Node>::View) -> Json {
+        let _ = view;
+        // A default of `Null` would let every run pass without a comparison.
+        panic!("{} must implement `Conforms::post_state`", Self::NAME)
+    }
+
+    #[doc(hidden)]
+    #[deprecated(since = "0.1.2", note = "renamed to `postprocess`")]
     fn arranged(actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
         actions
     }
 }
 
+#[doc(hidden)]
+#[deprecated(since = "0.1.2", note = "renamed to `NodeStep`")]
+pub use NodeStep as Done;
+
 /// The input and the effects of one step of a node.
 #[derive(Debug)]
-pub struct Done<'a, N: Node> {
+pub struct NodeStep<'a, N: Node> {
     /// The node that took the step.
     pub node: NodeId,
     /// The input that the node handled, or `None` for a boot.
     pub input: Option<&'a Input<N>>,
     /// The effects of the step, in order.
     pub effects: &'a [Effect<N>],
-    /// The node's view before this step; `None` if the node booted, or if [`Conforms::post`] has nothing to
-    /// compare.
+    /// The node's view before this step; `None` if the node booted, or if [`Conforms::post_state`] has
+    /// nothing to compare.
     pub before: Option<&'a N::View>,
 }
 
-impl<'a, N: Node> Done<'a, N> {
+impl<'a, N: Node> NodeStep<'a, N> {
     /// Returns the events that start an action, each with its index among the effects and the action's name.
     pub fn events(&self) -> impl Iterator<Item = (usize, &'static str, &'a N::Event)> + use<'a, N> {
         self.effects.iter().enumerate().filter_map(|(at, effect)| match effect {

@@ -38,7 +38,10 @@ pub mod search;
 const MAX_DEVIATIONS: usize = 40;
 
 /// How many rows of a long diagram are shown: the last ones.
-pub const MOST_ROWS: usize = 60;
+pub const MAX_ROWS: usize = 60;
+#[doc(hidden)]
+#[deprecated(since = "0.1.2", note = "renamed to `MAX_ROWS`")]
+pub const MOST_ROWS: usize = MAX_ROWS;
 
 /// The lines above the diagram of a counterexample.
 #[doc(hidden)]

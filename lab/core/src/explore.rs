@@ -106,8 +106,8 @@ fn select_scope<A: Simulated>(
     };
     let mut scope = scopes.swap_remove(index);
     if let Some(nodes) = options.nodes {
-        if nodes < A::LEAST_NODES {
-            return Err(OptionError::TooFew { nodes, algorithm: A::NAME, least: A::LEAST_NODES });
+        if nodes < A::MIN_NODES {
+            return Err(OptionError::TooFew { nodes, algorithm: A::NAME, least: A::MIN_NODES });
         }
         let highest_id = scope.opening.iter().filter_map(Opening::node).map(|id| id.0).max();
         if nodes != scope.nodes && !scope.liars.is_empty() {

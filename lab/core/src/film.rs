@@ -7,7 +7,10 @@
 use std::{fmt, mem};
 
 use serde_json::Value as Json;
-pub use synod_film::{Cell, InSnapshot, Look, MOST_CELLS, Rank, Role, Row, Status};
+#[doc(hidden)]
+#[allow(deprecated, reason = "released programs import this")]
+pub use synod_film::MOST_CELLS;
+pub use synod_film::{Cell, InSnapshot, Look, MAX_CELLS, Rank, Role, Row, Status};
 use synod_film::{Film, Interpretation, Interpreter, Moment, shows_role};
 use synod_protocol::{Effect, Node, NodeId, Note, Place, Step, StepKind, verdicts::Verdicts};
 use synod_simulator::{Config, from_json};
@@ -16,7 +19,7 @@ use synod_telemetry::trace_file::Header;
 pub use crate::presentation::{Captions, Described, Roles, StateRenderer};
 use crate::{
     byzantine,
-    conform::{Conforms, Done},
+    conform::{Conforms, NodeStep},
     counterexample::{Counterexample, replay::Until},
     simulated::{Simulated, new_config},
     subject::Subject,
@@ -42,7 +45,7 @@ struct SpecMapping<N: Node> {
     /// Returns the TLA+ module that defines the action of this name.
     module_of: fn(&str) -> &'static str,
     /// Returns a step's actions as JSON, each with the index of the effect at which it begins.
-    actions: fn(&Done<'_, N>) -> Vec<(usize, Json)>,
+    actions: fn(&NodeStep<'_, N>) -> Vec<(usize, Json)>,
 }
 
 /// Reads the lines of a trace with the types of the algorithm.
@@ -93,6 +96,7 @@ pub(crate) fn interpreter_with_spec<A: Conforms>(header: &Header) -> Option<Box<
     )))
 }
 
+#[crate::with_deprecated_names]
 impl<A: Simulated> Interpreter for TypedInterpreter<A> {
     fn step(&mut self, line: &[u8]) -> Interpretation {
         self.caption = None;
@@ -177,7 +181,7 @@ impl<A: Simulated> Interpreter for TypedInterpreter<A> {
     }
 
     /// Returns the node's contents after the last step, as rows of cells.
-    fn holds(&mut self) -> Option<Vec<Row>> {
+    fn state_rows(&mut self) -> Option<Vec<Row>> {
         self.replicas.as_ref().map(|_| mem::take(&mut self.rows))
     }
 
@@ -212,7 +216,7 @@ fn join_captions(mut captions: Vec<String>) -> Option<String> {
 
 impl<A: Simulated> TypedInterpreter<A> {
     fn new(header: &Header, spec: Option<SpecMapping<A::Node>>) -> Self {
-        let replicas = A::holds().and_then(|state_renderer| {
+        let replicas = A::state_renderer().and_then(|state_renderer| {
             let config = from_json(&header.node_config).ok()?;
             let cluster_size = header.members();
             A::validate(&config, cluster_size).ok()?;
@@ -254,7 +258,7 @@ impl<A: Simulated> TypedInterpreter<A> {
             }
         };
         let view_before = self.views[index].as_ref().filter(|_| input.is_some());
-        let finished_step = Done { node, input, effects, before: view_before };
+        let finished_step = NodeStep { node, input, effects, before: view_before };
         let mapped = (spec.actions)(&finished_step);
         let actions = qualified_names(spec.module_of, input.is_none(), &mapped);
         self.views[index] = Some(view.clone());

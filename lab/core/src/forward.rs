@@ -2,7 +2,8 @@
 //!
 //! For example, `forward! { label: text::label, invariants: Checks::default(), }` inside an `impl Simulated`
 //! defines `label` to call `text::label`, and `invariants` to return the boxed value. Each `@` rule below
-//! writes the method of its name.
+//! writes the method of its name. The rule of a renamed method also overrides its former name, so that the
+//! callers of both get the same result.
 
 /// Implements methods of [`Simulated`](crate::Simulated) from a list of `method: expression`.
 ///
@@ -13,60 +14,120 @@
 macro_rules! forward {
     ($($method:ident: $expression:expr,)+) => { $($crate::forward!(@$method $expression);)+ };
 
-    // These methods make the clients' requests. `load` builds a workload from its parameters, and
-    // `drawn_load` draws those for a seed.
+    // These methods make the clients' requests.
     (@request $call:expr) => {
-        fn request(client: $crate::ClientId, nth: u64, draws: &mut $crate::Draws) -> <Self::Node as $crate::Node>::Request {
+        fn request(
+            client: $crate::ClientId,
+            nth: u64,
+            draws: &mut $crate::Draws,
+        ) -> <Self::Node as $crate::Node>::Request {
             $call(client, nth, draws)
         }
     };
     (@load $call:expr) => {
-        fn load(params: &$crate::load::WorkloadParams) -> Result<$crate::load::Load<Self::Node>, $crate::simulator::KnobError> { $call(params) }
+        fn load(
+            params: &$crate::load::WorkloadParams,
+        ) -> Result<$crate::load::Load<Self::Node>, $crate::simulator::KnobError> {
+            $call(params)
+        }
     };
-    (@drawn_load $call:expr) => { fn drawn_load(_: u32, draws: &mut $crate::Draws) -> $crate::load::WorkloadParams { $call(draws) } };
-    // `typed` parses a request that a user has typed, and `renumber` shortens the values in a request for the
-    // debugger.
-    (@typed $call:expr) => {
-        fn typed(_: $crate::ClientId, text: &str) -> Result<<Self::Node as $crate::Node>::Request, String> { $call(text) }
+    (@random_workload $call:expr) => {
+        fn random_workload(_: u32, draws: &mut $crate::Draws) -> $crate::load::WorkloadParams {
+            $call(draws)
+        }
+        fn drawn_load(nodes: u32, draws: &mut $crate::Draws) -> $crate::load::WorkloadParams {
+            <Self as $crate::Simulated>::random_workload(nodes, draws)
+        }
+    };
+    (@parse_request $call:expr) => {
+        fn parse_request(
+            _: $crate::ClientId,
+            text: &str,
+        ) -> Result<<Self::Node as $crate::Node>::Request, String> {
+            $call(text)
+        }
+        fn typed(
+            client: $crate::ClientId,
+            text: &str,
+        ) -> Result<<Self::Node as $crate::Node>::Request, String> {
+            <Self as $crate::Simulated>::parse_request(client, text)
+        }
     };
     (@renumber $call:expr) => {
-        fn renumber(request: &mut <Self::Node as $crate::Node>::Request, number: &mut dyn FnMut(i64) -> i64) { $call(request, number) }
+        fn renumber(request: &mut <Self::Node as $crate::Node>::Request, number: &mut dyn FnMut(i64) -> i64) {
+            $call(request, number)
+        }
     };
-    // These methods give the texts of messages and events.
-    (@label $call:expr) => { fn label(message: &<Self::Node as $crate::Node>::Message) -> String { $call(message) } };
-    (@describe $call:expr) => { fn describe(event: &<Self::Node as $crate::Node>::Event) -> $crate::Note { $call(event) } };
 
-    // These rules also override the method's deprecated name, so that its callers get the same result.
+    // These methods give the texts of messages, events and calls.
+    (@label $call:expr) => {
+        fn label(message: &<Self::Node as $crate::Node>::Message) -> String { $call(message) }
+    };
+    (@describe $call:expr) => {
+        fn describe(event: &<Self::Node as $crate::Node>::Event) -> $crate::Note { $call(event) }
+    };
     (@format_request $call:expr) => {
         fn format_request(request: &<Self::Node as $crate::Node>::Request) -> String { $call(request) }
         fn ask(request: &<Self::Node as $crate::Node>::Request) -> String { Self::format_request(request) }
     };
     (@format_response $call:expr) => {
         fn format_response(response: &<Self::Node as $crate::Node>::Response) -> String { $call(response) }
-        fn say(response: &<Self::Node as $crate::Node>::Response) -> String { Self::format_response(response) }
+        fn say(response: &<Self::Node as $crate::Node>::Response) -> String {
+            Self::format_response(response)
+        }
+    };
+
+    // These methods say what a run checks, and what its faults and scenarios wait for.
+    (@promise $value:expr) => {
+        fn promise() -> $crate::Promise<Self::Node> { $value }
+    };
+    (@invariants $value:expr) => {
+        fn invariants() -> Box<dyn $crate::Invariants<Self::Node>> { Box::new($value) }
+    };
+    (@properties $value:expr) => {
+        fn properties(_: &$crate::ConfigOf<Self>) -> &'static [&'static str] { $value }
+    };
+    (@coverage_goals $value:expr) => {
+        fn coverage_goals() -> Box<dyn $crate::Sometimes<Self::Node>> { Box::new($value) }
+        fn sometimes() -> Box<dyn $crate::Sometimes<Self::Node>> {
+            <Self as $crate::Simulated>::coverage_goals()
+        }
     };
     (@has_rejoined $call:expr) => {
         fn has_rejoined(node: &Self::Node) -> bool { $call(node) }
         fn is_whole(node: &Self::Node) -> bool { Self::has_rejoined(node) }
     };
-    // Released code may still list the deprecated names.
-    (@ask $call:expr) => { $crate::forward!(@format_request $call); };
-    (@say $call:expr) => { $crate::forward!(@format_response $call); };
-
-    // These methods return the consistency model, the invariants, their names, the coverage goals, and the
-    // conditions for scenarios.
-    (@promise $value:expr) => { fn promise() -> $crate::Promise<Self::Node> { $value } };
-    (@invariants $value:expr) => { fn invariants() -> Box<dyn $crate::Invariants<Self::Node>> { Box::new($value) } };
-    (@properties $value:expr) => { fn properties(_: &$crate::ConfigOf<Self>) -> &'static [&'static str] { $value } };
-    (@sometimes $value:expr) => { fn sometimes() -> Box<dyn $crate::Sometimes<Self::Node>> { Box::new($value) } };
-    (@predicates $value:expr) => { fn predicates() -> $crate::simulator::Predicates<Self::Node> { $value } };
+    (@predicates $value:expr) => {
+        fn predicates() -> $crate::simulator::Predicates<Self::Node> { $value }
+    };
 
     // These methods render a run: each node's role and state in the timeline, the printed summary, and the
     // OpenTelemetry spans.
-    (@roles $value:expr) => { fn roles() -> Option<Box<dyn $crate::film::Roles<Self::Node>>> { Some(Box::new($value)) } };
-    (@holds $value:expr) => { fn holds() -> Option<Box<dyn $crate::film::StateRenderer<Self::Node>>> { Some(Box::new($value)) } };
-    (@summary $value:expr) => { fn summary() -> Box<dyn $crate::summary::Summary<Self::Node>> { Box::new($value) } };
-    (@narrator $value:expr) => { fn narrator() -> Box<dyn ::synod_telemetry::Narrator<Self::Node>> { Box::new($value) } };
+    (@roles $value:expr) => {
+        fn roles() -> Option<Box<dyn $crate::film::Roles<Self::Node>>> { Some(Box::new($value)) }
+    };
+    (@state_renderer $value:expr) => {
+        fn state_renderer() -> Option<Box<dyn $crate::film::StateRenderer<Self::Node>>> {
+            Some(Box::new($value))
+        }
+        fn holds() -> Option<Box<dyn $crate::film::StateRenderer<Self::Node>>> {
+            <Self as $crate::Simulated>::state_renderer()
+        }
+    };
+    (@summary $value:expr) => {
+        fn summary() -> Box<dyn $crate::summary::Summary<Self::Node>> { Box::new($value) }
+    };
+    (@narrator $value:expr) => {
+        fn narrator() -> Box<dyn ::synod_telemetry::Narrator<Self::Node>> { Box::new($value) }
+    };
+
+    // Released code may still list the former names.
+    (@ask $call:expr) => { $crate::forward!(@format_request $call); };
+    (@say $call:expr) => { $crate::forward!(@format_response $call); };
+    (@drawn_load $call:expr) => { $crate::forward!(@random_workload $call); };
+    (@typed $call:expr) => { $crate::forward!(@parse_request $call); };
+    (@sometimes $value:expr) => { $crate::forward!(@coverage_goals $value); };
+    (@holds $value:expr) => { $crate::forward!(@state_renderer $value); };
 }
 
 /// Implements `Narrator::service` and `Narrator::describe` from an algorithm's name and its descriptions of

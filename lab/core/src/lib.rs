@@ -106,7 +106,10 @@ pub mod prelude;
 #[deprecated(note = "renamed to `ReuseResponse`")]
 pub use self::ReuseResponse as Repeat;
 pub use confirmed_reads::ConfirmedReads;
-pub use counterexample::{Counterexample, replay::holds};
+#[doc(hidden)]
+#[allow(deprecated, reason = "released regression tests call this")]
+pub use counterexample::replay::holds;
+pub use counterexample::{Counterexample, replay::check_replay};
 pub use differing::differing;
 pub use explore::check::Check;
 pub use promise::Promise;
@@ -123,6 +126,8 @@ pub use strategy::sample;
 pub use subject::Subject;
 pub use synod_linearizability::{self as linearizability, DataType, Op, Operation, Output, transactions};
 pub use synod_protocol::{self as protocol, *};
+#[doc(hidden)]
+pub use synod_protocol_derive::with_deprecated_names;
 pub use synod_simulator::{
     self as simulator, ClientCall, Disagreement, Draws, Fault, Group, LivenessPromise, ReuseResponse,
     Sometimes, Tally, Tolerance,

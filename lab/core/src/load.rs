@@ -62,7 +62,7 @@ impl<N: Node> Load<N> {
     }
 
     /// Lets requests reuse earlier responses, such as a fencing token; see
-    /// [`Simulated::repeats`](crate::Simulated::repeats).
+    /// [`Simulated::reuse_response`](crate::Simulated::reuse_response).
     #[must_use]
     pub fn repeating(self, reuse_response: Option<ReuseResponse<N>>) -> Self {
         Load { reuse_response, ..self }

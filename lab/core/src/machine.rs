@@ -132,7 +132,7 @@ pub const fn listing<A: Replication>() -> Listing {
     Listing {
         #[cfg(feature = "nodes")]
         restorable: A::RESTORABLE,
-        ..Listing::of(Entry::of::<A>(A::ABOUT).explored::<A>())
+        ..Listing::of(Entry::of::<A>(A::ABOUT).with_model_checking::<A>())
     }
 }
 
@@ -158,16 +158,22 @@ pub fn request<N: Replica<Machine: Workload>>(_: ClientId, _: u64, draws: &mut D
     N::request_for(N::Machine::draw(draws))
 }
 
-/// Implements [`Simulated::typed`](crate::Simulated::typed): it reads a command as JSON. A variant without
-/// fields needs no quotation marks. The text is what a user has typed, and the error lists examples of valid
-/// commands.
+/// Implements [`Simulated::parse_request`](crate::Simulated::parse_request): it reads a command as JSON. A
+/// variant without fields needs no quotation marks. The text is what a user has typed, and the error lists
+/// examples of valid commands.
 #[doc(hidden)]
-pub fn typed<N: Replica<Machine: Workload>>(text: &str) -> Result<N::Request, String> {
+pub fn parse_request<N: Replica<Machine: Workload>>(text: &str) -> Result<N::Request, String> {
     let quoted = || codec::from_text_strictly(&format!("\"{text}\"")).ok().filter(|_| !text.is_empty());
     codec::from_text_strictly(text).ok().or_else(quoted).map(N::request_for).ok_or_else(|| {
         let examples = [false, true].into_iter().filter_map(example_command::<N::Machine>);
         Vec::from_iter(examples.filter_map(|it| serde_json::to_string(&it).ok())).join(" or ")
     })
+}
+
+#[doc(hidden)]
+#[deprecated(since = "0.1.2", note = "renamed to `parse_request`")]
+pub fn typed<N: Replica<Machine: Workload>>(text: &str) -> Result<N::Request, String> {
+    parse_request::<N>(text)
 }
 
 /// Formats a request as its command alone.

@@ -27,7 +27,10 @@ pub use timeline::{Timeline, over_time};
 
 /// The maximum number of seeds for one value. The latencies of all their calls are kept until the row is
 /// done.
-pub const MOST_SEEDS: u64 = 10_000;
+pub const MAX_SEEDS: u64 = 10_000;
+#[doc(hidden)]
+#[deprecated(since = "0.1.2", note = "renamed to `MAX_SEEDS`")]
+pub const MOST_SEEDS: u64 = MAX_SEEDS;
 
 /// The columns of every algorithm. `bytes` is measured only if it is asked for, because it encodes every
 /// message.
@@ -113,8 +116,8 @@ pub fn table(
 fn seed_count(Plan { seeds, .. }: &Plan) -> Result<u64, String> {
     let shard = None;
     match seeds.count(shard) {
-        count @ 1..=MOST_SEEDS => Ok(count),
-        count => Err(format!("{seeds} has {count} seeds; a measurement takes 1 to {MOST_SEEDS}")),
+        count @ 1..=MAX_SEEDS => Ok(count),
+        count => Err(format!("{seeds} has {count} seeds; a measurement takes 1 to {MAX_SEEDS}")),
     }
 }
 
@@ -162,9 +165,9 @@ impl RowBuilder {
 
     fn into_row(self, value: &str) -> Row {
         let RowBuilder { mut readings, latencies_ns, violated, undecided } = self;
-        if let Some(Waits { half_ns: p50_ns, most_ns: p99_ns, .. }) = Waits::of(latencies_ns) {
-            readings.sample("p50_ms", p50_ns as f64 / 1e6);
-            readings.sample("p99_ms", p99_ns as f64 / 1e6);
+        if let Some(waits) = Waits::of(latencies_ns) {
+            readings.sample("p50_ms", waits.p50().as_nanos() as f64 / 1e6);
+            readings.sample("p99_ms", waits.p99().as_nanos() as f64 / 1e6);
         }
         Row { value: value.to_owned(), readings, violated, undecided }
     }

@@ -67,7 +67,7 @@ impl Real {
             unbooted: unbooted::<A>,
             signs: A::SIGNS,
             request: request::<A>,
-            typed: |text| Ok(serde_json::to_string(&A::typed(ClientId(1), text)?).unwrap_or_default()),
+            typed: |text| Ok(serde_json::to_string(&A::parse_request(ClientId(1), text)?).unwrap_or_default()),
             ends_session: ends_session::<A>,
             promise: || A::promise().name(),
             history: history::<A>,
@@ -84,8 +84,11 @@ pub(crate) fn unbooted<A: Simulated>(
     let span_builder = spans.map(|spans| NodeSpans::new(spans, A::narrator()).with(rules));
     let tracer = span_builder.map(|span_builder| Box::new(SpanTracer(span_builder)) as _);
     // The node that fault injection prefers (`is_favourite`) counts as the leader.
-    let setup =
-        Setup::<A::Node> { config: node_config_from_json::<A>(node_config), leads: A::is_favourite, tracer };
+    let setup = Setup::<A::Node> {
+        config: node_config_from_json::<A>(node_config),
+        leads: A::is_fault_target,
+        tracer,
+    };
     // A deployment tells the runtime which settings may change, and when the node is ready. If the algorithm
     // declares none, that of its node type applies.
     let deployment = A::deployment().or(A::Node::default_deployment());

@@ -36,7 +36,7 @@ mod subject;
 /// ```
 /// # use synod_lab_core::{Entry, explore::Explored};
 /// # fn entry<Ring: Explored>() -> Entry {
-/// Entry::of::<Ring>("a token ring").explored::<Ring>()
+/// Entry::of::<Ring>("a token ring").with_model_checking::<Ring>()
 /// # }
 /// ```
 #[allow(
@@ -96,7 +96,7 @@ impl Entry {
         let entry = Entry {
             subject: Subject::of::<A>(),
             about,
-            usual: A::usual,
+            usual: A::run_defaults,
             scenario: scenario::<A>,
             run: run::run::<A>,
             record: record::record::<A>,
@@ -142,8 +142,14 @@ impl Entry {
     }
 
     /// Adds the algorithm's own scopes (small clusters with their fault budgets) for `synod check`.
-    pub const fn explored<A: Explored>(self) -> Entry {
+    pub const fn with_model_checking<A: Explored>(self) -> Entry {
         self.with_model_checker(model_checker::<A>())
+    }
+
+    #[doc(hidden)]
+    #[deprecated(since = "0.1.2", note = "renamed to `with_model_checking`")]
+    pub const fn explored<A: Explored>(self) -> Entry {
+        self.with_model_checking::<A>()
     }
 
     /// Model-checks one scope. Returns `None` if the algorithm has no [`check`](Entry::check).
@@ -168,7 +174,7 @@ impl Entry {
     }
 
     /// Adds the spec against which `synod conform` checks the algorithm's runs.
-    pub const fn held_to_spec<A: Conforms>(self) -> Entry {
+    pub const fn with_trace_validation<A: Conforms>(self) -> Entry {
         let spec = Spec {
             name: A::SPEC,
             #[cfg(feature = "spec")]
@@ -177,6 +183,12 @@ impl Entry {
         // The interpreter reads steps for the HTML timeline. This one also knows the spec's actions.
         let subject = Subject { interpreter: film::interpreter_with_spec::<A>, ..self.subject };
         Entry { subject, spec: Some(spec), ..self }
+    }
+
+    #[doc(hidden)]
+    #[deprecated(since = "0.1.2", note = "renamed to `with_trace_validation`")]
+    pub const fn held_to_spec<A: Conforms>(self) -> Entry {
+        self.with_trace_validation::<A>()
     }
 
     /// Adds the algorithm to the comparison of those that replicate the key–value store.

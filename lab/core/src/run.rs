@@ -73,6 +73,21 @@ pub struct Waits {
 }
 
 impl Waits {
+    /// Returns the median.
+    pub fn p50(&self) -> Duration {
+        Duration::from_nanos(self.half_ns)
+    }
+
+    /// Returns the 99th percentile.
+    pub fn p99(&self) -> Duration {
+        Duration::from_nanos(self.most_ns)
+    }
+
+    /// Returns the longest latency.
+    pub fn max(&self) -> Duration {
+        Duration::from_nanos(self.all_ns)
+    }
+
     pub(crate) fn of(mut waits: Vec<u64>) -> Option<Waits> {
         waits.sort_unstable();
         let all_ns = *waits.last()?;
@@ -156,7 +171,7 @@ pub fn run<A: Simulated>(
     // This observer collects the run's notable events, such as elections, for the printed summary.
     let main_events =
         WithFirstEvents { collector: SummaryCollector::new(A::summary(), verbose), describe: A::describe };
-    let coverage = Counting::new(A::sometimes());
+    let coverage = Counting::new(A::coverage_goals());
     let add_event_to_chart = A::count;
     let is_successful_response = A::takes_effect;
     let time_series = SeriesRecorder::new(config, add_event_to_chart, is_successful_response);

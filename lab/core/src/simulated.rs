@@ -62,15 +62,16 @@ type EventOf<A> = <<A as Algorithm>::Node as Node>::Event;
 ///
 /// | group | members |
 /// |---|---|
-/// | Workload | [`ASKS_IN_ORDER`](Self::ASKS_IN_ORDER), [`repeats`](Self::repeats), [`load`](Self::load), [`drawn_load`](Self::drawn_load), [`ends_session`](Self::ends_session) |
+/// | Workload | [`ASKS_IN_ORDER`](Self::ASKS_IN_ORDER), [`reuse_response`](Self::reuse_response), [`load`](Self::load), [`random_workload`](Self::random_workload), [`ends_session`](Self::ends_session) |
 /// | Safety | [`properties`](Self::properties), [`confirmed_reads`](Self::confirmed_reads) |
-/// | Liveness and convergence | [`liveness`](Self::liveness), [`SERVES_WITHIN`](Self::SERVES_WITHIN), [`takes_effect`](Self::takes_effect), [`unsettled`](Self::unsettled), [`disagreement`](Self::disagreement) |
-/// | Fault model | [`FAULTS`](Self::FAULTS), [`TRUSTS_TIMERS`](Self::TRUSTS_TIMERS), [`tolerance_under`](Self::tolerance_under), [`needed`](Self::needed), [`groups`](Self::groups), [`max_down`](Self::max_down), [`comes_back`](Self::comes_back), [`is_favourite`](Self::is_favourite), [`has_rejoined`](Self::has_rejoined) |
-/// | Byzantine faults | [`byzantine`](Self::byzantine), [`signed_again`](Self::signed_again), [`COMPOSE`](Self::COMPOSE) |
-/// | Node configuration | [`drawn_config`](Self::drawn_config), [`real_config`](Self::real_config), [`deployment`](Self::deployment), [`SAME_ON_ALL_NODES`](Self::SAME_ON_ALL_NODES), [`losing_disks`](Self::losing_disks), [`on_clocks`](Self::on_clocks) |
-/// | Coverage goals and scenarios | [`sometimes`](Self::sometimes), [`predicates`](Self::predicates), [`KINDS`](Self::KINDS), [`usual`](Self::usual), [`HAS_LEADER`](Self::HAS_LEADER), [`LECTURE`](Self::LECTURE), [`meter`](Self::meter), [`count`](Self::count) |
+/// | Liveness and convergence | [`liveness`](Self::liveness), [`SERVES_WITHIN`](Self::SERVES_WITHIN), [`takes_effect`](Self::takes_effect), [`pending_work`](Self::pending_work), [`disagreement`](Self::disagreement) |
+/// | Fault model | [`FAULTS`](Self::FAULTS), [`TRUSTS_TIMERS`](Self::TRUSTS_TIMERS), [`tolerance_under`](Self::tolerance_under), [`needed`](Self::needed), [`groups`](Self::groups), [`max_down`](Self::max_down), [`must_restart`](Self::must_restart), [`is_fault_target`](Self::is_fault_target), [`has_rejoined`](Self::has_rejoined) |
+/// | Byzantine faults | [`byzantine`](Self::byzantine), [`re_sign`](Self::re_sign), [`COMPOSE`](Self::COMPOSE) |
+/// | Node configuration | [`random_config`](Self::random_config), [`real_config`](Self::real_config), [`deployment`](Self::deployment), [`SAME_ON_ALL_NODES`](Self::SAME_ON_ALL_NODES), [`losing_disks`](Self::losing_disks), [`with_clock_drift`](Self::with_clock_drift) |
+/// | Coverage goals and scenarios | [`coverage_goals`](Self::coverage_goals), [`predicates`](Self::predicates), [`KINDS`](Self::KINDS), [`run_defaults`](Self::run_defaults), [`HAS_LEADER`](Self::HAS_LEADER), [`LECTURE`](Self::LECTURE), [`meter`](Self::meter), [`count`](Self::count) |
 /// | Text in diagrams and reports | [`describe`](Self::describe), [`label`](Self::label), [`caption`](Self::caption), [`format_request`](Self::format_request), [`format_response`](Self::format_response), [`summary`](Self::summary) |
-/// | HTML timelines, the debugger and spans | [`captions`](Self::captions), [`roles`](Self::roles), [`holds`](Self::holds), [`renamed`](Self::renamed), [`typed`](Self::typed), [`renumber`](Self::renumber), [`narrator`](Self::narrator) |
+/// | HTML timelines, the debugger and spans | [`captions`](Self::captions), [`roles`](Self::roles), [`state_renderer`](Self::state_renderer), [`renamed`](Self::renamed), [`parse_request`](Self::parse_request), [`renumber`](Self::renumber), [`narrator`](Self::narrator) |
+#[allow(deprecated, reason = "a renamed method calls its former name")]
 pub trait Simulated: Algorithm {
     /// Returns the request for a client's `nth` call, counted from 1. Equal arguments and draws must give
     /// equal requests. A client that abandons a call is replaced by a new one, which starts at 1. If a
@@ -115,15 +116,15 @@ pub trait Simulated: Algorithm {
     /// # enum Ask { Acquire, Write { token: u64, value: i64 } }
     /// # #[derive(Clone, Debug, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
     /// # enum Answer { Token(u64), Written(bool) }
-    /// # fn repeats<N: Node<Request = Ask, Response = Answer>>() -> Option<ReuseResponse<N>> {
+    /// # fn reuse_response<N: Node<Request = Ask, Response = Answer>>() -> Option<ReuseResponse<N>> {
     /// Some(|request, earlier| match (request, &earlier.returned) {
     ///     (Ask::Write { value, .. }, Some((_, Answer::Token(token)))) => Some(Ask::Write { token: *token, value: *value }),
     ///     _ => None,
     /// })
     /// # }
     /// ```
-    fn repeats() -> Option<ReuseResponse<Self::Node>> {
-        None
+    fn reuse_response() -> Option<ReuseResponse<Self::Node>> {
+        Self::repeats()
     }
 
     /// Lists the invariants' names, as their violations spell them. Reports and timelines give each a verdict
@@ -152,9 +153,8 @@ pub trait Simulated: Algorithm {
 
     /// Describes a node's unfinished work, as text that follows its name: `has given the lock to n3`. After
     /// the faults and the requests end, every node must finish all such work.
-    fn unsettled(node: &Self::Node) -> Option<String> {
-        let _ = node;
-        None
+    fn pending_work(node: &Self::Node) -> Option<String> {
+        Self::unsettled(node)
     }
 
     /// Says whether a response is a success and not a refusal. Only a success counts as progress for the
@@ -179,7 +179,7 @@ pub trait Simulated: Algorithm {
 
     /// The time within which calls should succeed after the faults end, 20 s by default. A timed run then
     /// stops its load, to tell an overloaded cluster from a stuck one. For [unfinished
-    /// work](Self::unsettled), nodes get this time once for every 3,000 calls of the run. For convergence,
+    /// work](Self::pending_work), nodes get this time once for every 3,000 calls of the run. For convergence,
     /// they get it once for every eight nodes.
     const SERVES_WITHIN: Duration = Duration::from_secs(20);
 
@@ -233,9 +233,8 @@ pub trait Simulated: Algorithm {
 
     /// Says whether this node must always recover, because no other node can replace it. No fault damages its
     /// disk, and it is healed before the liveness check.
-    fn comes_back(node: NodeId) -> bool {
-        let _ = node;
-        false
+    fn must_restart(node: NodeId) -> bool {
+        Self::comes_back(node)
     }
 
     /// Says how many nodes may be Byzantine, and which never are. If any are tolerated, sweeps inject them.
@@ -246,8 +245,8 @@ pub trait Simulated: Algorithm {
 
     /// Signs again the parts of a mutated message that bear the Byzantine node's name. By default, the old
     /// signatures stay, and receivers never get past their check.
-    fn signed_again(message: &mut MessageOf<Self>, liar: NodeId, sign: &dyn Fn(&[u8]) -> Signature) {
-        let _ = (message, liar, sign);
+    fn re_sign(message: &mut MessageOf<Self>, liar: NodeId, sign: &dyn Fn(&[u8]) -> Signature) {
+        Self::signed_again(message, liar, sign)
     }
 
     /// Builds a message from the signed parts that a Byzantine node has seen. Small mutations hardly ever
@@ -255,15 +254,13 @@ pub trait Simulated: Algorithm {
     /// of the mutating Byzantine nodes do this instead.
     const COMPOSE: Option<Compose<MessageOf<Self>>> = None;
 
-    /// Whether [`is_favourite`](Self::is_favourite) selects the cluster's one leader. Only then is a
+    /// Whether [`is_fault_target`](Self::is_fault_target) selects the cluster's one leader. Only then is a
     /// scenario's `stable_leader` checked.
     const HAS_LEADER: bool = false;
 
     /// Says whether fault injection should prefer this node, usually because it leads.
-    #[doc(alias = "is_fault_target")]
-    fn is_favourite(node: &Self::Node) -> bool {
-        let _ = node;
-        false
+    fn is_fault_target(node: &Self::Node) -> bool {
+        Self::is_favourite(node)
     }
 
     /// Says whether a node with a new disk has recovered all its data. No disk is wiped while another node is
@@ -271,21 +268,12 @@ pub trait Simulated: Algorithm {
     /// durable. With [`max_down`](Self::max_down), this is also asked after an ordinary restart, and may then
     /// be `false` again.
     fn has_rejoined(node: &Self::Node) -> bool {
-        #[allow(deprecated, reason = "an algorithm may override the old name")]
         Self::is_whole(node)
     }
 
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `has_rejoined`")]
-    fn is_whole(node: &Self::Node) -> bool {
-        let _ = node;
-        true
-    }
-
     /// Draws a random configuration for one seed, such as a batch size, because the defaults hide some bugs.
-    fn drawn_config(nodes: u32, draws: &mut Draws) -> ConfigOf<Self> {
-        let _ = draws;
-        Self::config(nodes)
+    fn random_config(nodes: u32, draws: &mut Draws) -> ConfigOf<Self> {
+        Self::drawn_config(nodes, draws)
     }
 
     /// Returns the configuration of real nodes, if the default suits only short runs.
@@ -311,9 +299,8 @@ pub trait Simulated: Algorithm {
 
     /// Adapts the configuration to a clock drift of at most `off_by_ppm`; `None` means that there is no
     /// bound. Only algorithms that trust clocks need this.
-    fn on_clocks(config: ConfigOf<Self>, off_by_ppm: Option<u32>) -> ConfigOf<Self> {
-        let _ = off_by_ppm;
-        config
+    fn with_clock_drift(config: ConfigOf<Self>, off_by_ppm: Option<u32>) -> ConfigOf<Self> {
+        Self::on_clocks(config, off_by_ppm)
     }
 
     /// Builds the workload from parameters such as `load.keys = 3`.
@@ -331,15 +318,14 @@ pub trait Simulated: Algorithm {
     /// give a call up and go on under the same id, and `cluster.nodes = 5`, which replaces the drawn size of
     /// the cluster. Shrinking then keeps that size. With `liveness.promise = under-load`, the cluster must
     /// keep up with the load of this seed, unless the user changes its settings.
-    fn drawn_load(nodes: u32, draws: &mut Draws) -> WorkloadParams {
-        let _ = (nodes, draws);
-        WorkloadParams::new()
+    fn random_workload(nodes: u32, draws: &mut Draws) -> WorkloadParams {
+        Self::drawn_load(nodes, draws)
     }
 
     /// Returns the coverage goals: situations that some seed should reach. A sweep reports the others as
     /// untested.
-    fn sometimes() -> Box<dyn Sometimes<Self::Node>> {
-        Box::new(())
+    fn coverage_goals() -> Box<dyn Sometimes<Self::Node>> {
+        Self::sometimes()
     }
 
     /// Adds the algorithm's own columns to `synod measure`, such as hops per lookup.
@@ -398,26 +384,12 @@ pub trait Simulated: Algorithm {
 
     /// Formats a request for diagrams. The default shows its name and fields.
     fn format_request(request: &RequestOf<Self>) -> String {
-        #[allow(deprecated, reason = "an algorithm may override the old name")]
         Self::ask(request)
-    }
-
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `format_request`")]
-    fn ask(request: &RequestOf<Self>) -> String {
-        readable(request)
     }
 
     /// Formats a response for diagrams. The default shows its name and fields.
     fn format_response(response: &ResponseOf<Self>) -> String {
-        #[allow(deprecated, reason = "an algorithm may override the old name")]
         Self::say(response)
-    }
-
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `format_response`")]
-    fn say(response: &ResponseOf<Self>) -> String {
-        readable(response)
     }
 
     /// Overrides the captions of the timeline and the debugger. `synod::film::Described` keeps those of
@@ -439,12 +411,12 @@ pub trait Simulated: Algorithm {
     /// ```
     /// # use synod_lab_core::{film::{StateRenderer, Row}, protocol::Node};
     /// # trait Queued: Node { fn queue(&self) -> &[u64]; }
-    /// # fn holds<Server: Queued>() -> Option<Box<dyn StateRenderer<Server>>> {
+    /// # fn state_renderer<Server: Queued>() -> Option<Box<dyn StateRenderer<Server>>> {
     /// Some(Box::new(|node: &Server| vec![Row::list("queue", node.queue())]))
     /// # }
     /// ```
-    fn holds() -> Option<Box<dyn StateRenderer<Self::Node>>> {
-        None
+    fn state_renderer() -> Option<Box<dyn StateRenderer<Self::Node>>> {
+        Self::holds()
     }
 
     /// Parses a request from the debugger or from a scenario, such as `x=1`. The default reads JSON, as in
@@ -453,12 +425,8 @@ pub trait Simulated: Algorithm {
     /// # Errors
     /// The text is not a request. The error must contain only example requests, because the debugger also
     /// shows it as a placeholder.
-    fn typed(client: ClientId, text: &str) -> Result<RequestOf<Self>, String> {
-        let _ = client;
-        let mut example = Self::request(ClientId(1), 1, &mut Draws::new(0, Site::Workload, 0, 0));
-        let mut small = 1..;
-        Self::renumber(&mut example, &mut |value| small.next().unwrap_or(value));
-        parse_json_request(text, &example)
+    fn parse_request(client: ClientId, text: &str) -> Result<RequestOf<Self>, String> {
+        Self::typed(client, text)
     }
 
     /// Replaces each value that a request writes by `number(value)`. A workload's values are often long, so
@@ -482,15 +450,7 @@ pub trait Simulated: Algorithm {
     /// [`describe`](Simulated::describe) marks as important. Override this for totals, and for lines that
     /// depend on earlier events.
     fn summary() -> Box<dyn Summary<Self::Node>> {
-        #[allow(deprecated, reason = "an algorithm may still override the old name")]
         Self::chronicle()
-    }
-
-    /// The earlier name of [`summary`](Simulated::summary).
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `summary`")]
-    fn chronicle() -> Box<dyn Summary<Self::Node>> {
-        Box::new(DefaultSummary::by(Self::describe))
     }
 
     /// Says which steps and messages make one trace in Jaeger. A narrator of your own passes the notes on in
@@ -500,8 +460,117 @@ pub trait Simulated: Algorithm {
     }
 
     /// Returns the size, the length and the scenario of `synod run NAME`.
+    fn run_defaults() -> RunDefaults {
+        Self::usual()
+    }
+
+    // The rest are former names. They hold the defaults, so that an implementation may override either name.
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `has_rejoined`")]
+    fn is_whole(node: &Self::Node) -> bool {
+        let _ = node;
+        true
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `format_request`")]
+    fn ask(request: &RequestOf<Self>) -> String {
+        readable(request)
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `format_response`")]
+    fn say(response: &ResponseOf<Self>) -> String {
+        readable(response)
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `summary`")]
+    fn chronicle() -> Box<dyn Summary<Self::Node>> {
+        Box::new(DefaultSummary::by(Self::describe))
+    }
+
+    #[doc(hidden)]
+    #[deprecated(since = "0.1.2", note = "renamed to `state_renderer`")]
+    fn holds() -> Option<Box<dyn StateRenderer<Self::Node>>> {
+        None
+    }
+
+    #[doc(hidden)]
+    #[deprecated(since = "0.1.2", note = "renamed to `parse_request`")]
+    fn typed(client: ClientId, text: &str) -> Result<RequestOf<Self>, String> {
+        let _ = client;
+        let mut example = Self::request(ClientId(1), 1, &mut Draws::new(0, Site::Workload, 0, 0));
+        let mut small = 1..;
+        Self::renumber(&mut example, &mut |value| small.next().unwrap_or(value));
+        parse_json_request(text, &example)
+    }
+
+    #[doc(hidden)]
+    #[deprecated(since = "0.1.2", note = "renamed to `run_defaults`")]
     fn usual() -> RunDefaults {
         RunDefaults::default()
+    }
+
+    #[doc(hidden)]
+    #[deprecated(since = "0.1.2", note = "renamed to `coverage_goals`")]
+    fn sometimes() -> Box<dyn Sometimes<Self::Node>> {
+        Box::new(())
+    }
+
+    #[doc(hidden)]
+    #[deprecated(since = "0.1.2", note = "renamed to `is_fault_target`")]
+    fn is_favourite(node: &Self::Node) -> bool {
+        let _ = node;
+        false
+    }
+
+    #[doc(hidden)]
+    #[deprecated(since = "0.1.2", note = "renamed to `pending_work`")]
+    fn unsettled(node: &Self::Node) -> Option<String> {
+        let _ = node;
+        None
+    }
+
+    #[doc(hidden)]
+    #[deprecated(since = "0.1.2", note = "renamed to `must_restart`")]
+    fn comes_back(node: NodeId) -> bool {
+        let _ = node;
+        false
+    }
+
+    #[doc(hidden)]
+    #[deprecated(since = "0.1.2", note = "renamed to `reuse_response`")]
+    fn repeats() -> Option<ReuseResponse<Self::Node>> {
+        None
+    }
+
+    #[doc(hidden)]
+    #[deprecated(since = "0.1.2", note = "renamed to `random_config`")]
+    fn drawn_config(nodes: u32, draws: &mut Draws) -> ConfigOf<Self> {
+        let _ = draws;
+        Self::config(nodes)
+    }
+
+    #[doc(hidden)]
+    #[deprecated(since = "0.1.2", note = "renamed to `random_workload`")]
+    fn drawn_load(nodes: u32, draws: &mut Draws) -> WorkloadParams {
+        let _ = (nodes, draws);
+        WorkloadParams::new()
+    }
+
+    #[doc(hidden)]
+    #[deprecated(since = "0.1.2", note = "renamed to `with_clock_drift`")]
+    fn on_clocks(config: ConfigOf<Self>, off_by_ppm: Option<u32>) -> ConfigOf<Self> {
+        let _ = off_by_ppm;
+        config
+    }
+
+    #[doc(hidden)]
+    #[deprecated(since = "0.1.2", note = "renamed to `re_sign`")]
+    fn signed_again(message: &mut MessageOf<Self>, liar: NodeId, sign: &dyn Fn(&[u8]) -> Signature) {
+        let _ = (message, liar, sign);
     }
 }
 

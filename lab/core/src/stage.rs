@@ -173,7 +173,7 @@ fn requests<A: Simulated, O: Observer<A::Node>>(
     for _ in 0..REQUEST_SAMPLES {
         let mut request = A::request(client, nth, &mut draws);
         // Some requests quote an earlier response, such as a fencing token.
-        if let Some(insert_response) = A::repeats() {
+        if let Some(insert_response) = A::reuse_response() {
             request = repeating(insert_response, request, client, calls, &mut draws);
         }
         let kind = mem::discriminant(&request);

@@ -57,8 +57,8 @@ pub struct Subject {
     pub liars: compat::Traits,
     /// Rejects workload parameters that the algorithm does not know.
     pub check_load: fn(&WorkloadParams) -> Result<(), KnobError>,
-    /// Draws a seed's workload parameters ([`Simulated::drawn_load`]), and overrides of the size thresholds
-    /// in the algorithm's code. The result is meant for [`Config::load`].
+    /// Draws a seed's workload parameters ([`Simulated::random_workload`]), and overrides of the size
+    /// thresholds in the algorithm's code. The result is meant for [`Config::load`].
     pub drawn_load: fn(u32, &mut Draws) -> WorkloadParams,
 
     /// Returns the default node settings for this run.
@@ -113,7 +113,7 @@ const NODE_SETTINGS_KEY: u64 = 1_001;
 /// Returns the seed's random node configuration, adapted to the run's faults.
 pub(crate) fn drawn_node_config<A: Simulated>(config: &Config) -> ConfigOf<A> {
     let node_config =
-        A::drawn_config(config.nodes, &mut Draws::new(config.seed, Site::Swarm, NODE_SETTINGS_KEY, 0));
+        A::random_config(config.nodes, &mut Draws::new(config.seed, Site::Swarm, NODE_SETTINGS_KEY, 0));
     adapted_to_faults::<A>(config, node_config)
 }
 
@@ -180,7 +180,7 @@ pub(crate) fn timed_run<A: Simulated>(
     node_config: Option<&Json>,
 ) -> Result<TimedRun, ConfigError> {
     let node_config = node_config.map_or_else(|| drawn_node_config::<A>(config), node_config_from_json::<A>);
-    let coverage_goals = A::sometimes();
+    let coverage_goals = A::coverage_goals();
     let (ended, verdicts, mut counting, liveness) =
         run_with_liveness::<A, _>(config, node_config, Counting::new(coverage_goals))?;
     // A cluster that served only after its load had stopped violates nothing. Such seeds are counted like a

@@ -23,7 +23,7 @@ use tracing::dispatcher::with_default;
 
 use crate::{
     byzantine, commands, context,
-    counterexample::{Counterexample, MOST_ROWS, search},
+    counterexample::{Counterexample, MAX_ROWS, search},
     draw::{Overrides, draw},
     node_knobs,
     step_log::{self, logged},
@@ -360,7 +360,7 @@ impl Report {
             )
         };
         lines.push(String::new());
-        let max = if counterexample.needs_timing() { MAX_TIMED_ROWS } else { MOST_ROWS };
+        let max = if counterexample.needs_timing() { MAX_TIMED_ROWS } else { MAX_ROWS };
         // The report offers a command that shows the state of the node that took the last step.
         let (diagram, steps, last_node) = counterexample.diagram_with_last_node(subject, max);
         lines.extend(diagram);

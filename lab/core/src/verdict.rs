@@ -206,7 +206,7 @@ pub(crate) fn tolerance_allows_wipe(tolerance: &Tolerance, nodes: u32, node: Nod
 /// Returns whether the algorithm survives the loss of this node's disk while all other nodes are healthy.
 pub(crate) fn algorithm_survives_wipe<A: Simulated>(config: &ConfigOf<A>, nodes: u32, node: NodeId) -> bool {
     let already_lost = [];
-    let is_irreplaceable = || A::comes_back(node);
+    let is_irreplaceable = || A::must_restart(node);
     // Enough nodes must remain for progress by three measures: the node settings (`needed`), the default
     // workload's fault tolerance, and each group with a quorum of its own, such as a shard.
     A::FAULTS.contains(&Fault::Wipe)
@@ -269,7 +269,7 @@ impl<A: Simulated> UntimedChecker<A> {
         let mut expected = LivenessCheck {
             clients: CLIENTS,
             request: &A::request,
-            unsettled: A::unsettled,
+            unsettled: A::pending_work,
             disagreement: A::disagreement(),
             within: within.unwrap_or(A::SERVES_WITHIN),
         };
@@ -303,8 +303,8 @@ impl<A: Simulated> untimed::Judge<A::Node> for UntimedChecker<A> {
     /// Returns the smallest cluster that the shrinker may try.
     fn least_nodes(&self) -> u32 {
         // A plan is made for one size, and a smaller cluster would tolerate fewer Byzantine nodes.
-        let workload_fixes_size = || chooses_size(A::drawn_load, self.nodes);
-        if self.liars.is_empty() && !workload_fixes_size() { A::LEAST_NODES } else { self.nodes }
+        let workload_fixes_size = || chooses_size(A::random_workload, self.nodes);
+        if self.liars.is_empty() && !workload_fixes_size() { A::MIN_NODES } else { self.nodes }
     }
 
     /// Boots a cluster with the fault model of the algorithm.
@@ -353,7 +353,7 @@ impl<A: Simulated> untimed::Judge<A::Node> for UntimedChecker<A> {
     /// Returns the function that updates a request which quotes an earlier response, because shrinking
     /// changes the responses.
     fn repeats(&self) -> Option<ReuseResponse<A::Node>> {
-        A::repeats()
+        A::reuse_response()
     }
 
     /// Returns the checks that run after each step.

@@ -17,9 +17,8 @@ use std::{
 };
 
 use synod_lab_core::{
-    Entry, Fault, LivenessPromise, Simulated, Subject, context,
+    Entry, Fault, LivenessPromise, Simulated, Subject, check_replay, context,
     counterexample::search::Shrunk,
-    holds,
     testing::{Sweep, Test},
     verdict::CONFIRMED_READS,
 };
@@ -341,7 +340,7 @@ impl Cluster {
     /// # Errors
     /// Returns the violation, or the reason why the text is not a valid replay file.
     pub fn replay(&self, text: &str) -> Result<(), String> {
-        let replay = || holds::<AnyLibrary>(text).map_err(|error| error.to_string());
+        let replay = || check_replay::<AnyLibrary>(text).map_err(|error| error.to_string());
         context::with(Some(Arc::new(self.clone())), replay)
     }
 

@@ -46,10 +46,11 @@ fn settings(nodes: u32, seed: u64, mut pick: impl FnMut(&[u64]) -> u64) -> Setti
     Settings::new(all.map(|(name, value)| (name.to_owned(), value)).collect())
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Algorithm for AnyLibrary {
     type Node = Hosted;
     const NAME: &'static str = "library";
-    const LEAST_NODES: u32 = 3;
+    const MIN_NODES: u32 = 3;
 
     fn config(nodes: u32) -> Settings {
         let seed = 0;
@@ -77,6 +78,7 @@ impl Algorithm for AnyLibrary {
     }
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Simulated for AnyLibrary {
     const FAULTS: &'static [Fault] = &Fault::WITH_DISCONNECT;
     /// A library counts ticks and processes its inputs in batches, so untimed runs must fire these two timers
@@ -86,13 +88,13 @@ impl Simulated for AnyLibrary {
     const CAN_BE_CLONED: bool = false;
 
     /// Chooses random node settings for one seed of a sweep.
-    fn drawn_config(nodes: u32, draws: &mut Draws) -> Settings {
+    fn random_config(nodes: u32, draws: &mut Draws) -> Settings {
         settings(nodes, draws.below(1_000_000), |values| values[draws.below(values.len() as u64) as usize])
     }
 
     /// Chooses random workload parameters for one seed, and one of the cluster sizes that the test lists, if
     /// it lists any.
-    fn drawn_load(_: u32, draws: &mut Draws) -> WorkloadParams {
+    fn random_workload(_: u32, draws: &mut Draws) -> WorkloadParams {
         let cluster = cluster_under_test();
         let mut params =
             if cluster.kind == LibraryKind::Log { key_value::drawn(draws) } else { WorkloadParams::new() };
@@ -113,7 +115,7 @@ impl Simulated for AnyLibrary {
     }
 
     /// If the voters can change, any node may become one, so no node may fail permanently.
-    fn comes_back(_: NodeId) -> bool {
+    fn must_restart(_: NodeId) -> bool {
         cluster_under_test().voters.is_some()
     }
 
@@ -210,14 +212,14 @@ impl Simulated for AnyLibrary {
     }
 
     /// Keeps a run going until its membership has been checked.
-    fn unsettled(node: &Hosted) -> Option<String> {
+    fn pending_work(node: &Hosted) -> Option<String> {
         LiveMembers::reason_to_wait(node)
     }
 
     const HAS_LEADER: bool = true;
 
     /// Faults prefer the leader.
-    fn is_favourite(node: &Hosted) -> bool {
+    fn is_fault_target(node: &Hosted) -> bool {
         node.observed.leads()
     }
 

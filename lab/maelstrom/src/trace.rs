@@ -232,7 +232,7 @@ impl Narrator<ExternalNode> for SpanNames<'_> {
     }
 
     /// Labels a request's span with the `type` of its message.
-    fn question(&self, message: &Body) -> Option<&'static str> {
+    fn request_span_name(&self, message: &Body) -> Option<&'static str> {
         Some(synod_protocol::Message::kind(message))
     }
 

@@ -6,9 +6,15 @@
 use std::{ffi::OsString, fmt, io, path::PathBuf, time::Duration};
 
 /// A program that prints more lines than this in one step floods its output.
-pub const MOST_LINES: usize = 100_000;
+pub const MAX_LINES: usize = 100_000;
+#[doc(hidden)]
+#[deprecated(since = "0.1.2", note = "renamed to `MAX_LINES`")]
+pub const MOST_LINES: usize = MAX_LINES;
 /// A program that prints more bytes than this in one step floods its output.
-pub const MOST_BYTES: usize = 64 << 20;
+pub const MAX_BYTES: usize = 64 << 20;
+#[doc(hidden)]
+#[deprecated(since = "0.1.2", note = "renamed to `MAX_BYTES`")]
+pub const MOST_BYTES: usize = MAX_BYTES;
 
 /// How to start one life of a program.
 #[derive(Clone, Debug)]
@@ -60,7 +66,7 @@ pub enum Stopped {
     Exited(String),
     /// The program was still busy after [`Launch::step_timeout`].
     Spins(Duration),
-    /// The program printed more than [`MOST_LINES`] or [`MOST_BYTES`] in one step.
+    /// The program printed more than [`MAX_LINES`] or [`MAX_BYTES`] in one step.
     Floods,
     /// The program printed this line, which breaks the stepped protocol.
     BadLine {
@@ -81,7 +87,7 @@ impl fmt::Display for Stopped {
             Stopped::Exited(how) => f.write_str(how),
             Stopped::Spins(limit) => write!(f, "was still busy with one input after {limit:?} of real time"),
             Stopped::Floods => {
-                write!(f, "printed more than {MOST_LINES} lines or {} MiB at once", MOST_BYTES >> 20)
+                write!(f, "printed more than {MAX_LINES} lines or {} MiB at once", MAX_BYTES >> 20)
             }
             Stopped::BadLine { line, why } => write!(f, "printed a line that {why}: {line:.200}"),
             Stopped::Unsupported(what) => write!(f, "uses {what}, which virtual time does not support"),

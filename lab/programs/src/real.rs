@@ -9,7 +9,7 @@ use std::{
     time::Duration,
 };
 
-use crate::{Launch, MOST_BYTES, Stopped};
+use crate::{Launch, MAX_BYTES, Stopped};
 
 /// The log of a program keeps this many bytes of stderr from its start, and [`TAIL_BYTES`] bytes from its
 /// end.
@@ -21,7 +21,7 @@ const TAIL_BYTES: usize = 8192;
 pub enum Printed {
     /// The process printed this line.
     Line(String),
-    /// The process printed more than [`MOST_BYTES`] without a line end.
+    /// The process printed more than [`MAX_BYTES`] without a line end.
     Flood,
     /// The process closed stdout. [`Process::ending`] tells why.
     End,
@@ -133,9 +133,9 @@ fn read_lines(stdout: &mut dyn BufRead, mut on_output: Box<dyn FnMut(Printed) ->
     let mut bytes = Vec::new();
     loop {
         bytes.clear();
-        let next = match stdout.take(MOST_BYTES as u64).read_until(b'\n', &mut bytes) {
+        let next = match stdout.take(MAX_BYTES as u64).read_until(b'\n', &mut bytes) {
             Ok(0) | Err(_) => Printed::End,
-            Ok(MOST_BYTES) => Printed::Flood,
+            Ok(MAX_BYTES) => Printed::Flood,
             Ok(_) => Printed::Line(String::from_utf8_lossy(&bytes).trim_end_matches(['\n', '\r']).into()),
         };
         let is_last = !matches!(next, Printed::Line(_));

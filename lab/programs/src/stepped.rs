@@ -10,7 +10,7 @@ use std::{
 
 use serde_json::{Value, json};
 
-use crate::{Launch, MOST_LINES, Output, Program, Stopped, program::Random};
+use crate::{Launch, MAX_LINES, Output, Program, Stopped, program::Random};
 
 mod session;
 
@@ -100,6 +100,6 @@ impl Stepped {
                 self.timers.insert(name, key);
             }
         }
-        if output.lines.len() > MOST_LINES { Err(Stopped::Floods) } else { Ok(()) }
+        if output.lines.len() > MAX_LINES { Err(Stopped::Floods) } else { Ok(()) }
     }
 }

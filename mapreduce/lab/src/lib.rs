@@ -11,8 +11,8 @@ pub const MAPREDUCE: Listing = Listing {
     other_names: &["map-reduce", "MapReduce"],
     ..Listing::of(
         Entry::of::<MapReduce>("jobs of many tasks, on workers that may fail (Dean & Ghemawat 2004)")
-            .held_to_spec::<MapReduce>()
-            .explored::<MapReduce>(),
+            .with_trace_validation::<MapReduce>()
+            .with_model_checking::<MapReduce>(),
     )
 };
 

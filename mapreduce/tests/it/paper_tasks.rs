@@ -3,7 +3,7 @@
 //! `run(number, job)` also runs it to its end. `in_progress` lists (worker, phase, task number), `assigned`
 //! counts attempts, and `times` counts events.
 use synod_mapreduce::{
-    BadRecord, Config, MOST_TASKS, MapReduceEvent, Phase, Response,
+    BadRecord, Config, MAX_TASKS, MapReduceEvent, Phase, Response,
     text::{CRASHES_MAP, CRASHES_REDUCE, Program, TextJob, partition},
 };
 use synod_protocol::{Answer, NodeId};
@@ -114,7 +114,7 @@ fn the_smallest_jobs_come_to_an_end() {
 fn a_job_of_too_many_tasks_is_refused() {
     let mut cluster = Cluster::new(1);
     let caller = cluster.call(1, 1, 1, count(u32::MAX, "a"));
-    assert_eq!(cluster.answers_to(caller), [&Answer::Done(Response::TooManyTasks { most: MOST_TASKS })]);
+    assert_eq!(cluster.answers_to(caller), [&Answer::Done(Response::TooManyTasks { most: MAX_TASKS })]);
     assert_eq!(cluster.records(1), []);
 }
 

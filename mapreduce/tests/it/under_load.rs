@@ -1,7 +1,7 @@
 //! Clients ask for more than the workers can do, and give up. Clients that still wait come first.
 //!
-//! `MOST_LATER` is how many later jobs make the coordinator abandon one that has not started.
-use synod_mapreduce::MOST_LATER;
+//! `MAX_LATER_JOBS` is how many later jobs make the coordinator abandon one that has not started.
+use synod_mapreduce::MAX_LATER_JOBS;
 use synod_protocol::{Answer, Caller};
 
 use crate::cluster::{Cluster, count};
@@ -77,13 +77,13 @@ fn after_a_restart_the_latest_job_comes_first() {
 fn a_job_that_waits_while_many_others_come_is_given_up() {
     let mut cluster = Cluster::new(1);
     let job = count(1, "a");
-    let max = MOST_LATER as u32;
+    let max = MAX_LATER_JOBS as u32;
     let begun = cluster.call(1, 1, 1, job.clone());
     let waits = cluster.call(1, 2, 1, job.clone());
     for client in 3..max + 2 {
         cluster.call(1, client, 1, job.clone());
     }
-    assert_eq!((cluster.jobs(), cluster.answers_to(waits).len()), (MOST_LATER as usize + 1, 0));
+    assert_eq!((cluster.jobs(), cluster.answers_to(waits).len()), (MAX_LATER_JOBS as usize + 1, 0));
     cluster.call(1, max + 2, 1, job.clone());
     assert_eq!(cluster.answers_to(waits), [&Answer::Elsewhere(None)]);
     // A client that still waits retries, and its job then comes before all that have not started.

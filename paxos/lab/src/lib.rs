@@ -1,8 +1,8 @@
 //! Paxos and Multi-Paxos in the lab. This crate lets the harnesses simulate, model-check, validate and draw
 //! them.
 //!
-//! In a registry entry, `held_to_spec` enables trace validation against the TLA+ spec, and `explored` enables
-//! model checking.
+//! In a registry entry, `with_trace_validation` enables trace validation against the TLA+ spec, and
+//! `explored` enables model checking.
 // This lets the modules below refer to the lab's core as `crate::…`.
 use synod_lab_core::*;
 
@@ -20,8 +20,8 @@ pub const PAXOS: Listing = Listing {
     other_names: &["Paxos"],
     ..Listing::of(
         Entry::of::<Paxos>("one value, chosen once (Lamport 2001)")
-            .held_to_spec::<Paxos>()
-            .explored::<Paxos>(),
+            .with_trace_validation::<Paxos>()
+            .with_model_checking::<Paxos>(),
     )
 };
 
@@ -32,9 +32,9 @@ pub const MULTI_PAXOS: Listing = Listing {
     restorable: Some(restore::MULTI_PAXOS),
     ..Listing::of(
         Entry::of::<MultiPaxos>("a replicated log, one instance of Paxos per slot (Lamport 2001, §3)")
-            .held_to_spec::<MultiPaxos>()
+            .with_trace_validation::<MultiPaxos>()
             .compared::<MultiPaxos>()
-            .explored::<MultiPaxos>(),
+            .with_model_checking::<MultiPaxos>(),
     )
 };
 

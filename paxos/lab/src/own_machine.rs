@@ -42,16 +42,17 @@ impl<M: Workload> Algorithm for MultiPaxos<M> {
     }
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl<M: Workload> Simulated for MultiPaxos<M> {
     crate::forward! {
         request: machine::request::<Self::Node>,
-        typed: machine::typed::<Self::Node>,
+        parse_request: machine::parse_request::<Self::Node>,
         promise: machine::linearizable(),
         invariants: (MachineChecks::<M>::new(machine::check_snapshot), (Watch::<M>::default(), ApplicationInvariants::default())),
         properties: const { &PropertyNames::of::<M>(PROPERTIES) }.as_slice(),
         describe: MultiPaxosEvent::describe,
         label: ToString::to_string,
-        holds: |node: &Self::Node| state_view::votes(node, |command| readable(command)),
+        state_renderer: |node: &Self::Node| state_view::votes(node, |command| readable(command)),
     }
 
     fn format_request(request: &Request<M::Command>) -> String {
@@ -69,7 +70,7 @@ impl<M: Workload> Simulated for MultiPaxos<M> {
         BuiltIn::needed(config)
     }
 
-    fn is_favourite(node: &Self::Node) -> bool {
+    fn is_fault_target(node: &Self::Node) -> bool {
         node.is_leader()
     }
 
@@ -77,12 +78,12 @@ impl<M: Workload> Simulated for MultiPaxos<M> {
         BuiltIn::real_config(nodes)
     }
 
-    fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
-        BuiltIn::drawn_config(nodes, draws)
+    fn random_config(nodes: u32, draws: &mut Draws) -> Config {
+        BuiltIn::random_config(nodes, draws)
     }
 
-    fn on_clocks(config: Config, off_by_ppm: Option<u32>) -> Config {
-        BuiltIn::on_clocks(config, off_by_ppm)
+    fn with_clock_drift(config: Config, off_by_ppm: Option<u32>) -> Config {
+        BuiltIn::with_clock_drift(config, off_by_ppm)
     }
 
     fn deployment() -> Deployment<Self::Node> {

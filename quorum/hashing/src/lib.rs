@@ -24,7 +24,10 @@ use core::hash::{Hash, Hasher};
 use synod_protocol::Digest;
 
 mod servers;
-pub use servers::{HashingError, MOST_PLACES, Servers};
+#[doc(hidden)]
+#[allow(deprecated, reason = "released programs import this")]
+pub use servers::MOST_PLACES;
+pub use servers::{HashingError, MAX_PLACES, Servers};
 
 mod ring;
 pub use ring::Ring;

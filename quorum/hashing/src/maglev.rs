@@ -3,7 +3,7 @@
 use alloc::{vec, vec::Vec};
 use core::hash::Hash;
 
-use crate::{HashingError, MOST_PLACES, Servers, hash};
+use crate::{HashingError, MAX_PLACES, Servers, hash};
 
 /// A table of slots, which the servers take in turns, each in an order of its own. A lookup is one index.
 ///
@@ -21,12 +21,12 @@ impl<S: Hash + Clone> Maglev<S> {
     /// most.
     ///
     /// # Errors
-    /// Fails if `slots` is not prime, less than the total weight, or more than [`MOST_PLACES`].
+    /// Fails if `slots` is not prime, less than the total weight, or more than [`MAX_PLACES`].
     pub fn new(servers: &Servers<S>, slots: u32) -> Result<Self, HashingError> {
         const FREE: u32 = u32::MAX;
         let size = u64::from(slots);
         let total_weight = servers.total_weight();
-        if size > MOST_PLACES {
+        if size > MAX_PLACES {
             return Err(HashingError::TooLarge { places: size });
         }
         // Only in a table of prime size does every stride reach every slot.

@@ -2,7 +2,7 @@
 use alloc::{collections::BTreeSet, vec, vec::Vec};
 use core::hash::Hash;
 
-use crate::{HashingError, MOST_PLACES, Servers, hash};
+use crate::{HashingError, MAX_PLACES, Servers, hash};
 
 /// Servers are placed at points of a circle of 2⁶⁴ numbers. A key belongs to the first server at or after its
 /// hash.
@@ -20,7 +20,7 @@ impl<S: Ord + Hash + Clone> Ring<S> {
     /// Gives each server `points` virtual nodes for each unit of its weight.
     ///
     /// # Errors
-    /// Fails if `points` is 0, or there would be more than [`MOST_PLACES`] in all.
+    /// Fails if `points` is 0, or there would be more than [`MAX_PLACES`] in all.
     pub fn new(servers: &Servers<S>, points: u32) -> Result<Self, HashingError> {
         Self::placed_by(servers, points, |server, nth| hash(&(server, nth)))
     }
@@ -39,7 +39,7 @@ impl<S: Ord + Hash + Clone> Ring<S> {
         if places == 0 {
             return Err(HashingError::NoPoints);
         }
-        if places > MOST_PLACES {
+        if places > MAX_PLACES {
             return Err(HashingError::TooLarge { places });
         }
         let mut all = Vec::with_capacity(places as usize);

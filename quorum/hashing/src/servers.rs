@@ -4,7 +4,10 @@ use core::fmt;
 
 /// A ring has at most this many points, and a table this many slots. A mistyped weight must not take all
 /// memory.
-pub const MOST_PLACES: u64 = 1 << 24;
+pub const MAX_PLACES: u64 = 1 << 24;
+#[doc(hidden)]
+#[deprecated(since = "0.1.2", note = "renamed to `MAX_PLACES`")]
+pub const MOST_PLACES: u64 = MAX_PLACES;
 
 /// At least one server, each with a weight above zero. A server of weight 2 gets twice the keys of one of
 /// weight 1.
@@ -24,7 +27,7 @@ impl<S: Ord> Servers<S> {
     ///
     /// # Errors
     /// Fails if there is no server, one is named twice, a weight is zero, or the weights add up to more than
-    /// [`MOST_PLACES`].
+    /// [`MAX_PLACES`].
     pub fn weighted(servers: impl IntoIterator<Item = (S, u32)>) -> Result<Self, HashingError> {
         let mut servers: Vec<_> = servers.into_iter().zip(0..).collect();
         if let Some((_, index)) = servers.iter().find(|((_, weight), _)| *weight == 0) {
@@ -38,7 +41,7 @@ impl<S: Ord> Servers<S> {
         let servers = Servers(servers.into_iter().map(|(server, _)| server).collect());
         match servers.total_weight() {
             0 => Err(HashingError::NoServers),
-            places if places > MOST_PLACES => Err(HashingError::TooLarge { places }),
+            places if places > MAX_PLACES => Err(HashingError::TooLarge { places }),
             _ => Ok(servers),
         }
     }
@@ -75,7 +78,7 @@ pub enum HashingError {
     },
     /// A ring was asked for with 0 points for each server.
     NoPoints,
-    /// The placement would have more than [`MOST_PLACES`] points or slots.
+    /// The placement would have more than [`MAX_PLACES`] points or slots.
     TooLarge {
         /// The number that it would have.
         places: u64,
@@ -108,7 +111,7 @@ impl fmt::Display for HashingError {
             HashingError::TooLarge { places } => {
                 write!(
                     f,
-                    "{places} points or slots are more than {MOST_PLACES}: use fewer, or smaller weights"
+                    "{places} points or slots are more than {MAX_PLACES}: use fewer, or smaller weights"
                 )
             }
             HashingError::NotPrime { slots } => {

@@ -1,7 +1,8 @@
 //! ABD registers and Dynamo in the lab. This crate lets the harnesses simulate, model-check, validate and
 //! draw them.
 //!
-//! `held_to_spec` enables trace validation against its TLA+ spec, and `explored` enables model checking.
+//! `with_trace_validation` enables trace validation against its TLA+ spec, and `explored` enables model
+//! checking.
 // This lets the modules below refer to the lab's core as `crate::…`.
 use synod_lab_core::*;
 
@@ -16,8 +17,8 @@ pub const ABD: Listing = Listing {
     other_names: &["ABD"],
     ..Listing::of(
         Entry::of::<Abd>("atomic registers from quorums, without a leader (Attiya, Bar-Noy & Dolev 1995)")
-            .held_to_spec::<Abd>()
-            .explored::<Abd>(),
+            .with_trace_validation::<Abd>()
+            .with_model_checking::<Abd>(),
     )
 };
 
@@ -26,8 +27,8 @@ pub const DYNAMO: Listing = Listing {
     other_names: &["Dynamo"],
     ..Listing::of(
         Entry::of::<Dynamo>("a store that stays writable, with sloppy quorums (DeCandia et al. 2007)")
-            .held_to_spec::<Dynamo>()
-            .explored::<Dynamo>(),
+            .with_trace_validation::<Dynamo>()
+            .with_model_checking::<Dynamo>(),
     )
 };
 

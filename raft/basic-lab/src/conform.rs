@@ -9,7 +9,7 @@
 //! * `unknown` returns the reason why runs with a configuration cannot be validated, if there is one.
 use serde_json::{Value as Json, json};
 use synod::{
-    conform::{Conforms, Done},
+    conform::{Conforms, NodeStep},
     prelude::*,
 };
 use synod_kv::Command;
@@ -19,15 +19,16 @@ use crate::{
     raft::{Action, Config, Entry, Persistent, Rpc, View},
 };
 
+#[synod::with_deprecated_names]
 impl Conforms for BasicRaft {
     const SPEC: &'static str = "raft/Raft";
 
     /// The spec allows any timeouts and any size of message.
-    fn unknown(_: &Config, _: u32) -> Option<&'static str> {
+    fn unsupported_reason(_: &Config, _: u32) -> Option<&'static str> {
         None
     }
 
-    fn actions(done: &Done<'_, KvServer>) -> Vec<(usize, Json)> {
+    fn actions(step: &NodeStep<'_, KvServer>) -> Vec<(usize, Json)> {
         let action = |effect: &Effect<KvServer>| match effect {
             Effect::Event(event) => {
                 // `basic` makes the trace spec take the action from Raft.tla, without pre-votes or sessions.
@@ -37,8 +38,8 @@ impl Conforms for BasicRaft {
                     Action::Commit { index, .. } => action["index"] = json!(index),
                     _ => {}
                 }
-                if let Some(Input::Message(from, rpc)) = done.input {
-                    action["m"] = message(*from, done.node, rpc);
+                if let Some(Input::Message(from, rpc)) = step.input {
+                    action["m"] = message(*from, step.node, rpc);
                 }
                 Some(action)
             }
@@ -50,13 +51,13 @@ impl Conforms for BasicRaft {
             _ => None,
         };
         let mut actions =
-            Vec::from_iter(done.effects.iter().enumerate().filter_map(|(at, it)| Some((at, action(it)?))));
+            Vec::from_iter(step.effects.iter().enumerate().filter_map(|(at, it)| Some((at, action(it)?))));
         // A request of the spec has no addressee, so equal requests to several followers are one message.
         actions.dedup_by(|one, other| one.1 == other.1);
         actions
     }
 
-    fn post(view: &View) -> Json {
+    fn post_state(view: &View) -> Json {
         json!({
             "role": view.role,
             "currentTerm": view.current_term,

@@ -1,8 +1,8 @@
 //! Figure 2 of the Raft paper, and nothing else. `raft.rs` is the whole algorithm, and the other files test
 //! it.
 //!
-//! In a registry entry, `held_to_spec` enables trace validation against the TLA+ spec, and `explored` enables
-//! model checking.
+//! In a registry entry, `with_trace_validation` enables trace validation against the TLA+ spec, and
+//! `explored` enables model checking.
 
 // `synod` lists this algorithm, so this crate cannot depend on `synod`. It uses the same items under the same
 // paths.
@@ -31,8 +31,8 @@ type KvServer = raft::Server<synod_kv::Store>;
 /// `synod run basic-raft`
 pub const BASIC_RAFT: Listing = Listing::of(
     Entry::of::<BasicRaft>("Raft's Figure 2 and nothing else (Ongaro & Ousterhout 2014)")
-        .held_to_spec::<BasicRaft>()
-        .explored::<BasicRaft>(),
+        .with_trace_validation::<BasicRaft>()
+        .with_model_checking::<BasicRaft>(),
 );
 
 /// This crate is optimised, so the hot loops are compiled here.

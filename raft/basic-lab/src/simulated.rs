@@ -2,7 +2,7 @@
 //! run.
 //!
 //! `promise` is the consistency model that the clients' history is checked against, and `sometimes` the
-//! coverage goals. Fault injection prefers the servers that `is_favourite` picks, and `drawn_config` picks
+//! coverage goals. Fault injection prefers the servers that `is_favourite` picks, and `random_config` picks
 //! random settings for each seed. `LECTURE` is the fault script of `synod run --lecture`. `typed` parses a
 //! request that a user types, and `holds` draws a server's state.
 //!
@@ -31,11 +31,12 @@ use crate::{
 #[derive(Debug)]
 pub struct BasicRaft;
 
+#[synod::with_deprecated_names]
 impl Algorithm for BasicRaft {
     type Node = KvServer;
     const NAME: &'static str = "basic-raft";
     const IS_BUILT_IN: bool = true;
-    const LEAST_NODES: u32 = 2;
+    const MIN_NODES: u32 = 2;
 
     fn config(nodes: u32) -> Config {
         Config {
@@ -66,6 +67,7 @@ impl Algorithm for BasicRaft {
     }
 }
 
+#[synod::with_deprecated_names]
 impl Simulated for BasicRaft {
     fn request(client: ClientId, nth: u64, draws: &mut Draws) -> Command {
         key_value::command(client, nth, draws)
@@ -91,18 +93,18 @@ impl Simulated for BasicRaft {
         History::ALWAYS
     }
 
-    fn sometimes() -> Box<dyn Sometimes<KvServer>> {
+    fn coverage_goals() -> Box<dyn Sometimes<KvServer>> {
         Box::new(Goals)
     }
 
     const HAS_LEADER: bool = true;
 
-    fn is_favourite(server: &KvServer) -> bool {
+    fn is_fault_target(server: &KvServer) -> bool {
         server.is_leader()
     }
 
     /// Figure 8 needs short messages, so that an old entry can arrive without the new leader's first one.
-    fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
+    fn random_config(nodes: u32, draws: &mut Draws) -> Config {
         Config { max_entries: [1, 2, 64][draws.below(3) as usize], ..Self::config(nodes) }
     }
 
@@ -112,8 +114,8 @@ impl Simulated for BasicRaft {
 
     const LECTURE: &'static str = synod::lecture::LEADER;
 
-    fn typed(_: ClientId, text: &str) -> Result<Command, String> {
-        key_value::short::typed(text)
+    fn parse_request(_: ClientId, text: &str) -> Result<Command, String> {
+        key_value::short::parse_request(text)
     }
 
     fn format_request(command: &Command) -> String {
@@ -153,7 +155,7 @@ impl Simulated for BasicRaft {
         Some(in_sentences(captions, crate::phrases::phrase))
     }
 
-    fn holds() -> Option<Box<dyn StateRenderer<KvServer>>> {
+    fn state_renderer() -> Option<Box<dyn StateRenderer<KvServer>>> {
         Some(Box::new(|server: &KvServer| {
             let log = Row::log("log", 1..=server.disk.log.len() as u64, &|index| {
                 let entry = server.disk.log.get(index as usize - 1)?;

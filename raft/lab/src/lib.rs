@@ -1,7 +1,7 @@
 //! Raft in the lab: what the harnesses need to simulate, model-check, validate and draw it.
 //!
-//! In a registry entry, `held_to_spec` enables trace validation against the TLA+ spec, and `explored` enables
-//! model checking.
+//! In a registry entry, `with_trace_validation` enables trace validation against the TLA+ spec, and
+//! `explored` enables model checking.
 // The modules below name the generic lab as `crate::…`.
 use synod_lab_core::*;
 
@@ -19,9 +19,9 @@ pub const RAFT: Listing = Listing {
     restorable: Some(restore::RAFT),
     ..Listing::of(
         Entry::of::<FullRaft>("a replicated log with a strong leader (Ongaro & Ousterhout 2014)")
-            .held_to_spec::<FullRaft>()
+            .with_trace_validation::<FullRaft>()
             .compared::<FullRaft>()
-            .explored::<FullRaft>(),
+            .with_model_checking::<FullRaft>(),
     )
 };
 

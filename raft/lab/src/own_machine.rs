@@ -44,16 +44,17 @@ impl<M: Workload> Algorithm for Raft<M> {
     }
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl<M: Workload> Simulated for Raft<M> {
     crate::forward! {
         request: machine::request::<Self::Node>,
-        typed: machine::typed::<Self::Node>,
+        parse_request: machine::parse_request::<Self::Node>,
         promise: machine::linearizable(),
         invariants: (MachineChecks::<M>::new(|_| Ok(())), (Watch::<M>::default(), ApplicationInvariants::default())),
         properties: const { &PropertyNames::of::<M>(PROPERTIES) }.as_slice(),
         describe: RaftEvent::describe,
         label: ToString::to_string,
-        holds: |node: &Server<M>| state_view::without_state(node, |command| readable(command)),
+        state_renderer: |node: &Server<M>| state_view::without_state(node, |command| readable(command)),
     }
 
     fn format_request(request: &Request<M::Command>) -> String {
@@ -80,7 +81,7 @@ impl<M: Workload> Simulated for Raft<M> {
         FullRaft::needed(settings)
     }
 
-    fn is_favourite(node: &Server<M>) -> bool {
+    fn is_fault_target(node: &Server<M>) -> bool {
         node.is_leader()
     }
 
@@ -92,12 +93,12 @@ impl<M: Workload> Simulated for Raft<M> {
         FullRaft::real_config(nodes)
     }
 
-    fn drawn_config(nodes: u32, draws: &mut Draws) -> Settings {
-        FullRaft::drawn_config(nodes, draws)
+    fn random_config(nodes: u32, draws: &mut Draws) -> Settings {
+        FullRaft::random_config(nodes, draws)
     }
 
-    fn on_clocks(settings: Settings, off_by_ppm: Option<u32>) -> Settings {
-        FullRaft::on_clocks(settings, off_by_ppm)
+    fn with_clock_drift(settings: Settings, off_by_ppm: Option<u32>) -> Settings {
+        FullRaft::with_clock_drift(settings, off_by_ppm)
     }
 
     fn deployment() -> Deployment<Server<M>> {

@@ -11,8 +11,8 @@ pub const RPC: Listing = Listing::of(
     Entry::of::<RemoteCalls>(
         "remote calls under overload: retries and metastable failures (Bronson et al. 2021)",
     )
-    .held_to_spec::<RemoteCalls>()
-    .explored::<RemoteCalls>(),
+    .with_trace_validation::<RemoteCalls>()
+    .with_model_checking::<RemoteCalls>(),
 );
 
 /// This crate is optimised, so the hot loops are compiled here.

@@ -16,7 +16,7 @@ use tonic::{Status, metadata::MetadataMap};
 
 use super::{meta::Meta, peer_table::identity};
 use crate::{
-    Config, backup::Source, config::MOST_NODES, error::printable, markers::MEMBERS_DIFFER, proto::Origin,
+    Config, backup::Source, config::MAX_NODES, error::printable, markers::MEMBERS_DIFFER, proto::Origin,
 };
 
 /// The key of the gRPC metadata in which a node sends its fixed settings to a peer.
@@ -113,7 +113,7 @@ impl FirstMembers {
         // A first member may have left the config.
         let ids = match member_settings.is_empty() {
             true => config.nodes.iter().map(|node| node.id).collect(),
-            false => (1..=MOST_NODES).map(NodeId).filter(is_first_member).collect(),
+            false => (1..=MAX_NODES).map(NodeId).filter(is_first_member).collect(),
         };
         let growth_advice = match node_config.get("spares") {
             _ if declared.replicates_members() => "To grow a cluster, leave `members` out of [settings], start each new node with an \

@@ -18,7 +18,7 @@ use tokio::time::sleep;
 use super::mistakes::{EXIT_REFUSED, POLL_INTERVAL, TIMEOUT};
 use crate::{
     Config, Error, Launch, Member, certs,
-    config::MOST_NODES,
+    config::MAX_NODES,
     free_ports,
     markers::{AWAITS_ADDITION, LISTENS_ON, MEMBERS_DIFFER, WAITS_FOR_MEMBERS},
     signing,
@@ -52,7 +52,7 @@ pub(super) async fn add_nodes(
     let count = old_config.nodes.len() + 1;
     let port =
         ports.map_or_else(|| free_ports(count as u16 + 1), |it| (it.len() > count).then_some(it.start));
-    let Some(port) = port.filter(|_| old_config.nodes.len() + count <= MOST_NODES as usize) else {
+    let Some(port) = port.filter(|_| old_config.nodes.len() + count <= MAX_NODES as usize) else {
         return Ok(None);
     };
     let io_error = Error::file(&folder);

@@ -122,7 +122,7 @@ fn the_healed_nodes_are_up_and_connected_and_the_others_are_cut_off() {
 fn unfinished_work_of_healed_nodes_is_completed_or_reported() {
     let config = short_config(2).with_faults(&Fault::DEFAULT);
     let run_with_unfinished_work =
-        |owes: fn(&Ledger) -> Option<String>| simulation(config.clone(), ()).unsettled(owes).run();
+        |owes: fn(&Ledger) -> Option<String>| simulation(config.clone(), ()).pending_work(owes).run();
     let settled =
         run_with_unfinished_work(|ledger| ledger.is_pending().then(|| "waits for a majority".to_owned()));
     assert!(matches!(settled.liveness, Liveness::Live { .. }), "{:?}", settled.liveness);

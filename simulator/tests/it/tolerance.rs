@@ -66,7 +66,7 @@ fn nodes_that_come_back_crash_and_are_never_gone_for_good() {
         let config = Config { tolerance, ..short_config(seed) }.with_faults(&Fault::DEFAULT);
         let mut recording = Recording::default();
         let liveness = simulation(config, as_dyn_observer(&mut recording))
-            .comes_back(|id| id == PROTECTED)
+            .must_restart(|id| id == PROTECTED)
             .run()
             .liveness;
         let steps: Vec<Step<'static, Ledger>> = recording.into_steps();
@@ -91,7 +91,7 @@ fn nodes_that_come_back_crash_and_are_never_gone_for_good() {
 
 #[test]
 fn all_that_come_back_are_healed() {
-    match simulation(short_config(3).with_faults(&[Fault::Crash]), ()).comes_back(|_| true).run().liveness {
+    match simulation(short_config(3).with_faults(&[Fault::Crash]), ()).must_restart(|_| true).run().liveness {
         Liveness::Live { core: healed, .. } => assert_eq!(healed.len(), 5),
         other => panic!("{other:?}"),
     }

@@ -1,7 +1,8 @@
 //! Global snapshots and stream checkpoints in the lab. This crate lets the harnesses simulate, model-check,
 //! validate and draw them.
 //!
-//! `held_to_spec` enables trace validation against its TLA+ spec, and `explored` enables model checking.
+//! `with_trace_validation` enables trace validation against its TLA+ spec, and `explored` enables model
+//! checking.
 // This lets the modules below refer to the lab's core as `crate::…`.
 use synod_lab_core::*;
 
@@ -16,16 +17,16 @@ pub const SNAPSHOT: Listing = Listing {
     other_names: &["chandy-lamport", "Chandy-Lamport"],
     ..Listing::of(
         Entry::of::<Snapshot>("a consistent snapshot of a running system (Chandy & Lamport 1985)")
-            .held_to_spec::<Snapshot>()
-            .explored::<Snapshot>(),
+            .with_trace_validation::<Snapshot>()
+            .with_model_checking::<Snapshot>(),
     )
 };
 
 /// The algorithm that `synod run stream` runs.
 pub const STREAM: Listing = Listing::of(
     Entry::of::<Stream>("checkpoints of a stream, by aligned or unaligned barriers (Carbone et al. 2015)")
-        .held_to_spec::<Stream>()
-        .explored::<Stream>(),
+        .with_trace_validation::<Stream>()
+        .with_model_checking::<Stream>(),
 );
 
 /// This crate is optimised, so the hot loops are compiled here.

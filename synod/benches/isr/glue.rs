@@ -6,7 +6,7 @@ pub(crate) struct Isr;
 impl Algorithm for Isr {
     type Node = Server;
     const NAME: &'static str = "isr";
-    const LEAST_NODES: u32 = 3;
+    const MIN_NODES: u32 = 3;
 
     fn config(nodes: u32) -> Config {
         Config { nodes, min_isr: 1, batch: 64, bug: Right }
@@ -64,7 +64,7 @@ impl Simulated for Isr {
         Some(if config.min_isr == 1 { config.nodes } else { (config.nodes - 1).max(3) })
     }
 
-    fn comes_back(node: NodeId) -> bool {
+    fn must_restart(node: NodeId) -> bool {
         node == CONTROLLER
     }
 

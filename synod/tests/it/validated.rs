@@ -6,7 +6,7 @@
 use serde_json::Value as Json;
 use synod::{
     Draws, Promise, Simulated, Tolerance,
-    conform::{Conforms, Done},
+    conform::{Conforms, NodeStep},
     protocol::*,
 };
 
@@ -41,12 +41,12 @@ impl Simulated for Hasty {
 impl Conforms for Hasty {
     const SPEC: &'static str = Register::SPEC;
 
-    fn actions(done: &Done<'_, Server>) -> Vec<(usize, Json)> {
-        Register::actions(done)
+    fn actions(step: &NodeStep<'_, Server>) -> Vec<(usize, Json)> {
+        Register::actions(step)
     }
 
-    fn post(view: &(u64, Option<i64>)) -> Json {
-        Register::post(view)
+    fn post_state(view: &(u64, Option<i64>)) -> Json {
+        Register::post_state(view)
     }
 }
 

@@ -266,11 +266,11 @@ impl<const FORGETS: bool> Simulated for Abd<FORGETS> {
     }
 
     /// No other node can take the place of a client's home.
-    fn comes_back(_: NodeId) -> bool {
+    fn must_restart(_: NodeId) -> bool {
         true
     }
 
-    fn unsettled(node: &Server) -> Option<String> {
+    fn pending_work(node: &Server) -> Option<String> {
         node.running.keys().next().map(|client| format!("the call of {client}"))
     }
 }

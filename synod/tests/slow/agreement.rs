@@ -2,7 +2,7 @@
 //!
 //! After the faults, the simulator heals all nodes, and `disagreement` must then find no difference. A
 //! `Subject` is a table of type-erased functions for one algorithm. `draw` builds a seed's configuration,
-//! `drawn_config` and `drawn_node` give its node settings, `investigate` shrinks its failure, and `holds`
+//! `random_config` and `drawn_node` give its node settings, `investigate` shrinks its failure, and `holds`
 //! replays the text of a counterexample.
 use std::{collections::BTreeSet, sync::atomic::AtomicBool, time::Duration};
 
@@ -143,7 +143,7 @@ impl<const VARIANT: u8> Simulated for Replicas<VARIANT> {
         Tolerance { needed: Some(1), ..Tolerance::default() }
     }
 
-    fn drawn_config(nodes: u32, draws: &mut Draws) -> Settings {
+    fn random_config(nodes: u32, draws: &mut Draws) -> Settings {
         if VARIANT == SOME_FORGET {
             Settings { nodes, repairs: draws.chance(0.5) }
         } else {

@@ -89,7 +89,7 @@ struct Dice<const DEFECT: u8>;
 impl<const DEFECT: u8> Algorithm for Dice<DEFECT> {
     type Node = Player;
     const NAME: &'static str = "dice";
-    const LEAST_NODES: u32 = 2;
+    const MIN_NODES: u32 = 2;
 
     fn config(_: u32) -> u8 {
         DEFECT

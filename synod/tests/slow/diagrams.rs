@@ -8,7 +8,7 @@
 //! diagram shortened to about n rows, after a header line.
 use synod::{
     Counterexample, Simulated, Subject,
-    counterexample::{MOST_ROWS, Schedule, no_violation, replay::Until},
+    counterexample::{MAX_ROWS, Schedule, no_violation, replay::Until},
     draw::{Overrides, draw},
     testing::Sweep,
 };
@@ -24,7 +24,7 @@ fn read<A: Simulated>(text: &str) -> Counterexample {
 
 /// The headline and the diagram, without colours.
 fn render<A: Simulated>(found: &Counterexample) -> String {
-    let (rows, _) = found.diagram(&Subject::of::<A>(), MOST_ROWS);
+    let (rows, _) = found.diagram(&Subject::of::<A>(), MAX_ROWS);
     let lines = found.replayed_headline(&Subject::of::<A>(), None).into_iter().chain(rows);
     lines.map(|line| anstream::adapter::strip_str(&line).to_string() + "\n").collect()
 }

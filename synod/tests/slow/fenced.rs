@@ -226,7 +226,7 @@ const BUGS: [(Bug, &str); 4] = [
 impl<const BUG: u8> Algorithm for Fenced<BUG> {
     type Node = Server;
     const NAME: &'static str = BUGS[BUG as usize].1;
-    const LEAST_NODES: u32 = 2;
+    const MIN_NODES: u32 = 2;
 
     fn config(nodes: u32) -> Config {
         Config { bug: BUGS[BUG as usize].0, nodes }
@@ -256,12 +256,12 @@ impl<const BUG: u8> Simulated for Fenced<BUG> {
         })
     }
 
-    fn unsettled(node: &Server) -> Option<String> {
+    fn pending_work(node: &Server) -> Option<String> {
         node.holder.map(|holder| format!("has given the lock to {holder}"))
     }
 
     /// No other node can replace the lock or the store.
-    fn comes_back(node: NodeId) -> bool {
+    fn must_restart(node: NodeId) -> bool {
         node <= STORE
     }
 }

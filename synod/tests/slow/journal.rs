@@ -124,7 +124,7 @@ impl Simulated for Journal {
         Box::new(CountsOnce)
     }
 
-    fn unsettled(_: &Journal) -> Option<String> {
+    fn pending_work(_: &Journal) -> Option<String> {
         Some("is never done".to_owned())
     }
 }

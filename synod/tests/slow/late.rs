@@ -94,7 +94,7 @@ struct RollCall;
 impl Algorithm for RollCall {
     type Node = Server;
     const NAME: &'static str = "roll-call";
-    const LEAST_NODES: u32 = 2;
+    const MIN_NODES: u32 = 2;
 
     fn config(nodes: u32) -> (u32, u8) {
         // Only `losing_disks` turns on `LOST_DISKS`, so the tests fail if a run with wipes does not use those

@@ -160,7 +160,7 @@ impl<const VARIANT: u8> Simulated for Lease<VARIANT> {
     }
 
     /// The variants with bugs draw nothing, as most algorithms do at first.
-    fn drawn_config(nodes: u32, draws: &mut Draws) -> Settings {
+    fn random_config(nodes: u32, draws: &mut Draws) -> Settings {
         Settings { is_verbose: VARIANT == CORRECT && draws.chance(0.5), ..Self::config(nodes) }
     }
 
@@ -229,7 +229,7 @@ fn a_failure_repeats_from_its_seed_and_from_its_file() {
     let first = (0..400).find_map(report).expect("a seed fails");
     assert_eq!(report(first.seed).expect("it fails again").files, first.files);
     let file = first.counterexample().text(&BUGGY);
-    let replayed = synod::holds::<Lease<OWN_LENGTH>>(&file).expect_err("the replay fails");
+    let replayed = synod::check_replay::<Lease<OWN_LENGTH>>(&file).expect_err("the replay fails");
     assert_eq!(replayed.to_string(), first.counterexample().violation.to_string());
 }
 

@@ -70,7 +70,7 @@ struct Acks;
 impl Algorithm for Acks {
     type Node = Server;
     const NAME: &'static str = "acks";
-    const LEAST_NODES: u32 = 3;
+    const MIN_NODES: u32 = 3;
     fn config(nodes: u32) -> Config {
         Config { nodes, acks: nodes }
     }

@@ -59,7 +59,7 @@ fn the_right_algorithm_passes_with_and_without_a_disk() {
 #[cfg(feature = "spec")]
 mod validation {
     use serde_json::{Value, json};
-    use synod::conform::{Conforms, Done, drawn::actions_of_seed};
+    use synod::conform::{Conforms, NodeStep, drawn::actions_of_seed};
 
     use crate::planted::{
         variant::with_bug,
@@ -69,11 +69,11 @@ mod validation {
     impl Conforms for Vr {
         const SPEC: &'static str = "unused";
 
-        fn actions(_: &Done<'_, Replica>) -> Vec<(usize, Value)> {
+        fn actions(_: &NodeStep<'_, Replica>) -> Vec<(usize, Value)> {
             Vec::new()
         }
 
-        fn post(_: &View) -> Value {
+        fn post_state(_: &View) -> Value {
             json!({ "constant": 0 })
         }
     }

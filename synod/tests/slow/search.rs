@@ -255,7 +255,7 @@ fn raced(bug: &'static str, nodes: u32, spared: &[u32], mut seeds: Range<u64>) -
     let config = with_bug(bug, || EPaxos::config(nodes));
     let spared = &spared.iter().copied().map(NodeId).collect();
     let moves =
-        WalkOptions { clients: 3, spared, request: &EPaxos::request, is_favourite: &EPaxos::is_favourite };
+        WalkOptions { clients: 3, spared, request: &EPaxos::request, is_favourite: &EPaxos::is_fault_target };
     seeds.find_map(|seed| {
         let mut world = UntimedCluster::new(nodes, config.clone(), EPaxos::invariants());
         with_race(&mut world, seed, &moves, None);

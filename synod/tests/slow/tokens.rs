@@ -119,7 +119,7 @@ impl<const STRICT: bool> Simulated for Tokens<STRICT> {
         if nth == 1 { Ask::Acquire } else { Ask::Write { token: 0 } }
     }
 
-    fn repeats() -> Option<ReuseResponse<Server>> {
+    fn reuse_response() -> Option<ReuseResponse<Server>> {
         Some(|ask, earlier| match (ask, &earlier.returned) {
             (Ask::Write { .. }, Some((_, Answer::Token(token)))) => Some(Ask::Write { token: *token }),
             _ => None,
@@ -134,7 +134,7 @@ impl<const STRICT: bool> Simulated for Tokens<STRICT> {
         Tolerance { needed: Some(nodes), ..Tolerance::default() }
     }
 
-    fn comes_back(node: NodeId) -> bool {
+    fn must_restart(node: NodeId) -> bool {
         node == NodeId(1)
     }
 }

@@ -10,7 +10,7 @@
 use synod_byzantine::bracha::{self, BrachaEvent, BrachaMessage, Config, Name, Values, Watch, watch};
 use synod_lab::{
     Byzantine, Disagreement, Draws, Invariants, Simulated, Tolerance,
-    film::{Captions, Described, MOST_CELLS, Row, StateRenderer},
+    film::{Captions, Described, MAX_CELLS, Row, StateRenderer},
     protocol::*,
 };
 use synod_teaching_judge::{Done, Trial, Verdict, counted, holds, script};
@@ -173,7 +173,7 @@ struct Bracha;
 impl Algorithm for Bracha {
     type Node = Server;
     const NAME: &'static str = "bracha";
-    const LEAST_NODES: u32 = 4;
+    const MIN_NODES: u32 = 4;
 
     fn config(nodes: u32) -> Config {
         Config { window: 4, ..Config::new(nodes) }
@@ -243,9 +243,9 @@ impl Simulated for Bracha {
         }))
     }
 
-    fn holds() -> Option<Box<dyn StateRenderer<Server>>> {
+    fn state_renderer() -> Option<Box<dyn StateRenderer<Server>>> {
         fn row(title: &'static str, values: &Values<u64>) -> Row {
-            let last = values.all().skip(values.count().saturating_sub(MOST_CELLS));
+            let last = values.all().skip(values.count().saturating_sub(MAX_CELLS));
             Row::list(title, last.map(|(name, value)| format!("{name}={value}"))).out_of(values.count())
         }
         Some(Box::new(|node: &Server| {

@@ -299,7 +299,7 @@ fn spare(nodes: u32) -> u32 {
 impl Algorithm for Chain {
     type Node = ChainNode;
     const NAME: &'static str = "chain";
-    const LEAST_NODES: u32 = 2;
+    const MIN_NODES: u32 = 2;
 
     fn config(nodes: u32) -> Config {
         Config { least: spare(nodes) as usize + 1, ..Config::new((1..nodes).map(NodeId), NodeId(nodes)) }
@@ -317,13 +317,13 @@ impl Simulated for Chain {
     forward! {
         request: key_value::command,
         renumber: key_value::renumber,
-        typed: key_value::short::typed,
+        parse_request: key_value::short::parse_request,
         promise: key_value::promise(),
         properties: synod_chain_replication::invariants::PROPERTIES,
         label: ToString::to_string,
         describe: ChainEvent::describe,
         format_request: ToString::to_string,
-        holds: state_view::store_and_updates,
+        state_renderer: state_view::store_and_updates,
     }
 
     fn invariants() -> Box<dyn Invariants<ChainNode>> {
@@ -338,12 +338,12 @@ impl Simulated for Chain {
         }
     }
 
-    fn is_favourite(server: &ChainNode) -> bool {
+    fn is_fault_target(server: &ChainNode) -> bool {
         matches!(server.role(), RoleName::Head | RoleName::Tail)
     }
 
     /// Messages of two entries overlap in more ways than long ones.
-    fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
+    fn random_config(nodes: u32, draws: &mut Draws) -> Config {
         Config { max_entries_per_update: if draws.chance(0.5) { 2 } else { 64 }, ..Self::config(nodes) }
     }
 

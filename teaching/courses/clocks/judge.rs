@@ -360,10 +360,10 @@ impl Simulated for Broadcast {
         }))
     }
 
-    fn holds() -> Option<Box<dyn film::StateRenderer<Server>>> {
+    fn state_renderer() -> Option<Box<dyn film::StateRenderer<Server>>> {
         Some(Box::new(|node: &Server| {
             let messages = &node.log().messages;
-            let last = &messages[messages.len().saturating_sub(film::MOST_CELLS)..];
+            let last = &messages[messages.len().saturating_sub(film::MAX_CELLS)..];
             vec![
                 film::Row::list("delivered", last.iter().map(|message| message.dot())).out_of(messages.len()),
             ]

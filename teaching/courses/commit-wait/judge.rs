@@ -278,8 +278,8 @@ impl<const HAS_INVARIANTS: bool> Simulated for Wait<HAS_INVARIANTS> {
         response.to_string()
     }
 
-    fn typed(_: ClientId, text: &str) -> Result<Request, String> {
-        clients::typed(text).ok_or_else(|| "x+=1, x y, x y+=2, x @12.5".to_owned())
+    fn parse_request(_: ClientId, text: &str) -> Result<Request, String> {
+        clients::parse_request(text).ok_or_else(|| "x+=1, x y, x y+=2, x @12.5".to_owned())
     }
 
     fn captions() -> Option<Box<dyn Captions<Spanner>>> {
@@ -290,7 +290,7 @@ impl<const HAS_INVARIANTS: bool> Simulated for Wait<HAS_INVARIANTS> {
         }))
     }
 
-    fn holds() -> Option<Box<dyn StateRenderer<Spanner>>> {
+    fn state_renderer() -> Option<Box<dyn StateRenderer<Spanner>>> {
         Some(Box::new(state_view::rows))
     }
 

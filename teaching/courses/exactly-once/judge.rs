@@ -171,7 +171,7 @@ struct Tickets;
 impl Algorithm for Tickets {
     type Node = Peer;
     const NAME: &'static str = "exactly-once";
-    const LEAST_NODES: u32 = 2;
+    const MIN_NODES: u32 = 2;
 
     fn config(_: u32) {}
 }
@@ -184,7 +184,7 @@ impl Simulated for Tickets {
     }
 
     /// There is only one request, so any word in the debugger stands for it.
-    fn typed(_: ClientId, text: &str) -> Result<Buy, String> {
+    fn parse_request(_: ClientId, text: &str) -> Result<Buy, String> {
         if text.is_empty() { Err("buy".into()) } else { Ok(Buy) }
     }
 

@@ -322,7 +322,7 @@ struct MapReduce;
 impl Algorithm for MapReduce {
     type Node = MapReduceNode;
     const NAME: &'static str = "mapreduce";
-    const LEAST_NODES: u32 = 2;
+    const MIN_NODES: u32 = 2;
 
     fn config(nodes: u32) -> Config {
         Config::new(NodeId(1), (2..=nodes).map(NodeId))
@@ -344,7 +344,7 @@ impl Simulated for MapReduce {
         describe: MapReduceEvent::describe,
         format_request: clients::describe,
         format_response: clients::said,
-        holds: state_view::tasks,
+        state_renderer: state_view::tasks,
     }
 
     fn request(_: ClientId, _: u64, draws: &mut Draws) -> TextJob {
@@ -355,7 +355,7 @@ impl Simulated for MapReduce {
         counted::<Self>(200_000, Watch::<TextJob>::default())
     }
 
-    fn unsettled(node: &MapReduceNode) -> Option<String> {
+    fn pending_work(node: &MapReduceNode) -> Option<String> {
         let (job, _) = node.coordinator()?.ledger().jobs().next()?;
         Some(format!("has not finished {job}"))
     }
@@ -365,17 +365,17 @@ impl Simulated for MapReduce {
         Tolerance { needed: Some(2), ..Tolerance::default() }
     }
 
-    fn comes_back(node: NodeId) -> bool {
+    fn must_restart(node: NodeId) -> bool {
         node == NodeId(1)
     }
 
     /// Faults prefer workers with regions, which a crash loses.
-    fn is_favourite(node: &MapReduceNode) -> bool {
+    fn is_fault_target(node: &MapReduceNode) -> bool {
         node.worker().is_some_and(|worker| worker.keeps().len() > 0)
     }
 
     /// Early backups meet lost regions more often.
-    fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
+    fn random_config(nodes: u32, draws: &mut Draws) -> Config {
         Config { backup_after: Some(if draws.chance(0.7) { 1 } else { 4 }), ..Self::config(nodes) }
     }
 
@@ -388,7 +388,7 @@ impl Simulated for MapReduce {
     }
 
     /// Reads a text whose words are counted. Commas separate its splits.
-    fn typed(_: ClientId, text: &str) -> Result<TextJob, String> {
+    fn parse_request(_: ClientId, text: &str) -> Result<TextJob, String> {
         let splits = text.split(',').map(|line| vec![line.to_owned()]).collect();
         let job = TextJob { program: Program::WordCount, splits, partitions: 2 };
         if text.is_empty() { Err("to be or, not to be".into()) } else { Ok(job) }

@@ -14,7 +14,7 @@ use synod_rpc::{
 use synod_teaching_judge::{
     Script, Trial, Verdict, counted, holds,
     library::{
-        film::{Captions, Described, MOST_CELLS, Rank, Role, Roles, Row, StateRenderer},
+        film::{Captions, Described, MAX_CELLS, Rank, Role, Roles, Row, StateRenderer},
         *,
     },
     script,
@@ -186,7 +186,7 @@ struct Service;
 impl Algorithm for Service {
     type Node = Rpc;
     const NAME: &'static str = "rpc";
-    const LEAST_NODES: u32 = 2;
+    const MIN_NODES: u32 = 2;
 
     fn config(nodes: u32) -> Config {
         Config::new(nodes)
@@ -221,7 +221,7 @@ impl Simulated for Service {
         outcome.map_or_else(|why| why.as_str().into(), |receipt| receipt.to_string())
     }
 
-    fn typed(_: ClientId, text: &str) -> Result<Work, String> {
+    fn parse_request(_: ClientId, text: &str) -> Result<Work, String> {
         if text.trim() == "work" { Ok(Work) } else { Err("work".into()) }
     }
 
@@ -241,11 +241,11 @@ impl Simulated for Service {
         }))
     }
 
-    fn holds() -> Option<Box<dyn StateRenderer<Rpc>>> {
+    fn state_renderer() -> Option<Box<dyn StateRenderer<Rpc>>> {
         Some(Box::new(|node: &Rpc| {
             let View { is_server, calls, queued, .. } = node.view();
             vec![match is_server {
-                true => Row::list("queue", node.queued().take(MOST_CELLS)).out_of(queued as usize),
+                true => Row::list("queue", node.queued().take(MAX_CELLS)).out_of(queued as usize),
                 false => Row::list("open calls", [calls]),
             }]
         }))

@@ -322,11 +322,11 @@ impl Simulated for Paxos {
         single::invariants::PROPERTIES
     }
 
-    fn is_favourite(server: &PaxosNode) -> bool {
+    fn is_fault_target(server: &PaxosNode) -> bool {
         server.phase() != Phase::Idle
     }
 
-    fn holds() -> Option<Box<dyn film::StateRenderer<PaxosNode>>> {
+    fn state_renderer() -> Option<Box<dyn film::StateRenderer<PaxosNode>>> {
         Some(Box::new(state_view::register))
     }
 

@@ -81,7 +81,7 @@ struct RollCall;
 impl Algorithm for RollCall {
     type Node = Server;
     const NAME: &'static str = "ping";
-    const LEAST_NODES: u32 = 2;
+    const MIN_NODES: u32 = 2;
 
     fn config(nodes: u32) -> u32 {
         nodes
@@ -96,7 +96,7 @@ impl Simulated for RollCall {
     }
 
     /// There is only one request, so any word in the debugger stands for it.
-    fn typed(_: ClientId, text: &str) -> Result<IsEverybodyThere, String> {
+    fn parse_request(_: ClientId, text: &str) -> Result<IsEverybodyThere, String> {
         if text.is_empty() { Err("ask".into()) } else { Ok(IsEverybodyThere) }
     }
 

@@ -54,7 +54,7 @@ impl<L: Lab> Algorithm for Raft<L> {
     const IS_BUILT_IN: bool = true;
     // The timeline chooses its picture of the algorithm by this name.
     const NAME: &'static str = "raft";
-    const LEAST_NODES: u32 = 3;
+    const MIN_NODES: u32 = 3;
 
     fn config(nodes: u32) -> Settings {
         let mut settings = settings(nodes);
@@ -90,15 +90,15 @@ impl<L: Lab> Simulated for Raft<L> {
         clients::load(words)
     }
 
-    fn drawn_load(nodes: u32, draws: &mut Draws) -> WorkloadParams {
+    fn random_workload(nodes: u32, draws: &mut Draws) -> WorkloadParams {
         let mut load =
-            if L::GOES_BEYOND_FIGURE_2 { clients::drawn_load(nodes, draws) } else { key_value::drawn(draws) };
+            if L::GOES_BEYOND_FIGURE_2 { clients::random_workload(nodes, draws) } else { key_value::drawn(draws) };
         // No lab is about transfers of the leadership.
         load.remove("transfers");
         load
     }
 
-    fn drawn_config(nodes: u32, draws: &mut Draws) -> Settings {
+    fn random_config(nodes: u32, draws: &mut Draws) -> Settings {
         let mut settings = Self::config(nodes);
         // Messages of one entry show mistakes that longer ones hide.
         settings.max_entries_per_append = if draws.chance(0.5) { 1 } else { 256 };
@@ -133,11 +133,11 @@ impl<L: Lab> Simulated for Raft<L> {
         clients::tolerance(load, nodes)
     }
 
-    fn is_favourite(node: &FullNode) -> bool {
+    fn is_fault_target(node: &FullNode) -> bool {
         node.is_leader()
     }
 
-    fn holds() -> Option<Box<dyn StateRenderer<FullNode>>> {
+    fn state_renderer() -> Option<Box<dyn StateRenderer<FullNode>>> {
         // Shows the server's log, with each command abbreviated by `short::written`.
         Some(Box::new(|node: &FullNode| state_view::with_store(node, short::written)))
     }
@@ -171,7 +171,7 @@ impl<L: Lab> Simulated for Raft<L> {
         if is_pre_vote { &[("GotVote", "GotPreVote")] } else { &[] }
     }
 
-    fn typed(_: ClientId, text: &str) -> Result<Request<Command>, String> {
+    fn parse_request(_: ClientId, text: &str) -> Result<Request<Command>, String> {
         let more = if L::GOES_BEYOND_FIGURE_2 { ", members n1 n2" } else { "" };
         // The text is a change of members, such as `members n1 n2`, or a key-value command. An error lists
         // examples of valid input.
@@ -181,7 +181,7 @@ impl<L: Lab> Simulated for Raft<L> {
                     voters.split_whitespace().map(|it| it.trim_start_matches('n').parse().ok().map(NodeId));
                 Some(Request::ChangeMembers { voters: voters.collect::<Option<_>>()?, learners: Vec::new() })
             });
-        change.map_or_else(|| short::typed(text).map(Into::into).map_err(|examples| examples + more), Ok)
+        change.map_or_else(|| short::parse_request(text).map(Into::into).map_err(|examples| examples + more), Ok)
     }
 
     fn format_request(request: &Request<Command>) -> String {

@@ -31,7 +31,7 @@ pub struct MyRaft;
 impl Algorithm for MyRaft {
     type Node = Hosted;
     const NAME: &'static str = "my-raft";
-    const LEAST_NODES: u32 = 3;
+    const MIN_NODES: u32 = 3;
 
     fn config(nodes: u32) -> Config {
         Config {
@@ -91,7 +91,7 @@ impl Simulated for MyRaft {
         }
     }
 
-    fn drawn_load(_: u32, draws: &mut Draws) -> WorkloadParams {
+    fn random_workload(_: u32, draws: &mut Draws) -> WorkloadParams {
         if Milestone::Store.is_reached() {
             key_value::drawn_with_deadlines(draws)
         } else {
@@ -106,7 +106,7 @@ impl Simulated for MyRaft {
     }
 
     /// Figure 8 needs short messages, and a short run needs a low limit to take snapshots.
-    fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
+    fn random_config(nodes: u32, draws: &mut Draws) -> Config {
         let config = Self::config(nodes);
         let max_entries = [1, 1, 2, 64][draws.below(4) as usize];
         let snapshot_after = config.snapshot_after.map(|_| [1, 2, 2, 3, 5, 20][draws.below(6) as usize]);
@@ -178,14 +178,14 @@ impl Simulated for MyRaft {
 
     const HAS_LEADER: bool = true;
 
-    fn is_favourite(server: &Hosted) -> bool {
+    fn is_fault_target(server: &Hosted) -> bool {
         server.is_leader()
     }
 
     const LECTURE: &'static str = synod_lab::lecture::LEADER;
 
-    fn typed(_: ClientId, text: &str) -> Result<Command, String> {
-        short::typed(text)
+    fn parse_request(_: ClientId, text: &str) -> Result<Command, String> {
+        short::parse_request(text)
     }
 
     fn format_request(command: &Command) -> String {
@@ -215,7 +215,7 @@ impl Simulated for MyRaft {
     }
 
     /// The judge does not see an entry's command, so a cell shows its term.
-    fn holds() -> Option<Box<dyn StateRenderer<Hosted>>> {
+    fn state_renderer() -> Option<Box<dyn StateRenderer<Hosted>>> {
         Some(Box::new(|server: &Hosted| {
             let view = server.view;
             vec![Row::log("log", view.snapshot_index as u64 + 1..=view.last_log_index as u64, &|index| {

@@ -30,7 +30,7 @@ impl Narrator<Hosted> for Spans {
         }
     }
 
-    fn question(&self, packet: &Packet) -> Option<&'static str> {
+    fn request_span_name(&self, packet: &Packet) -> Option<&'static str> {
         Some(if self.vote_request == Some(packet.kind()) { "vote" } else { packet.kind() })
     }
 

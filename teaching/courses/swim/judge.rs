@@ -237,7 +237,7 @@ impl Simulated for Group {
         event.describe()
     }
 
-    fn holds() -> Option<Box<dyn film::StateRenderer<Swim>>> {
+    fn state_renderer() -> Option<Box<dyn film::StateRenderer<Swim>>> {
         Some(Box::new(swim_summary::rows))
     }
 
@@ -253,7 +253,7 @@ impl Simulated for Group {
         format!("{request:?}").to_lowercase()
     }
 
-    fn typed(_: ClientId, text: &str) -> Result<Request, String> {
+    fn parse_request(_: ClientId, text: &str) -> Result<Request, String> {
         let mut requests = [Request::Members, Request::Leave, Request::Join].into_iter();
         requests.find(|it| Self::format_request(it) == text.trim()).ok_or("members, leave, join".into())
     }

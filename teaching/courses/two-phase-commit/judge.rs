@@ -347,7 +347,7 @@ impl<P: CommitProtocol> Simulated for Commit<P> {
     forward! {
         request: clients::request,
         renumber: clients::renumber,
-        typed: state_view::typed,
+        parse_request: state_view::parse_request,
         promise: clients::promise(),
         properties: synod_atomic_commit::invariants::PROPERTIES,
         label: ToString::to_string,
@@ -355,7 +355,7 @@ impl<P: CommitProtocol> Simulated for Commit<P> {
         format_request: ToString::to_string,
         format_response: ToString::to_string,
         roles: roles::CommitRoles::default(),
-        holds: state_view::Votes::default(),
+        state_renderer: state_view::Votes::default(),
     }
 
     fn invariants() -> Box<dyn Invariants<P>> {
@@ -370,7 +370,7 @@ impl<P: CommitProtocol> Simulated for Commit<P> {
     /// Many transactions abort because of a lock, so it takes long until enough have committed.
     const SERVES_WITHIN: Duration = Duration::from_secs(60);
 
-    fn unsettled(node: &P) -> Option<String> {
+    fn pending_work(node: &P) -> Option<String> {
         let (txn, _) = node.branches().prepared().next()?;
         Some(format!("has voted yes on {txn} and does not know how it ended"))
     }
@@ -380,7 +380,7 @@ impl<P: CommitProtocol> Simulated for Commit<P> {
         Tolerance { needed: Some(nodes), ..Tolerance::default() }
     }
 
-    fn is_favourite(node: &P) -> bool {
+    fn is_fault_target(node: &P) -> bool {
         let view = node.view();
         view.open > 0 || view.unacknowledged > 0
     }

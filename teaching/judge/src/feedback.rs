@@ -7,7 +7,7 @@ use std::{
     sync::{Mutex, Once, PoisonError},
 };
 
-use synod_lab::{Counterexample, Subject, counterexample::MOST_ROWS};
+use synod_lab::{Counterexample, Subject, counterexample::MAX_ROWS};
 use synod_teaching_pointer::recording;
 
 use crate::endless::{LOOP, Run, is_flood, shortest_loop};
@@ -45,7 +45,7 @@ impl Story {
         let in_short =
             is_flood(&found.violation.property).then(|| shortest_loop(subject, &[Run::of(&found)])).flatten();
         let found = Counterexample { seed: None, ..in_short.unwrap_or(found) };
-        let max = if found.needs_timing() { TIMED_ROWS } else { MOST_ROWS };
+        let max = if found.needs_timing() { TIMED_ROWS } else { MAX_ROWS };
         let ((diagram, steps), printed) = recording(|| found.diagram(subject, max));
         // The notes of a headline are for authors of invariants, so students do not see them.
         let headline = found.headline_parts(None);

@@ -191,7 +191,7 @@ impl History {
                     let exchange = match &reply {
                         Some((requester, reply)) if requester == to => Some(reply.clone()),
                         _ => narrator
-                            .question(message)
+                            .request_span_name(message)
                             .and_then(|question| self.on_request(node, *to, question)),
                     };
                     if leader.is_some() || exchange.is_some() {

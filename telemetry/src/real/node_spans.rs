@@ -139,7 +139,7 @@ impl<N: Node> NodeSpans<N> {
                 match &**input {
                     Input::Timer(timer) => {
                         // The narrator calls the key of a trace a story.
-                        let trace_key = self.narrator.timer_story(node, *timer, effects, view);
+                        let trace_key = self.narrator.timer_trace(node, *timer, effects, view);
                         let root = trace_key.and_then(|it| open_spans.find_or_begin_trace(it));
                         let title = self.narrator.timer_title(*timer);
                         self.write_step_span(
@@ -149,7 +149,7 @@ impl<N: Node> NodeSpans<N> {
                     }
                     Input::Message(from, message) => {
                         let kind = message.kind();
-                        let question = self.narrator.question(message);
+                        let question = self.narrator.request_span_name(message);
                         let packet = parent.map(|parent| SpanScope::of_packet(parent, headers));
                         if let Some((call, packet)) = self.narrator.carried_call(message).zip(packet.as_ref())
                         {
@@ -320,11 +320,11 @@ impl<N: Node> NodeSpans<N> {
                         _ if announcement.is_some() => None,
                         _ => open_spans
                             .elections
-                            .note_for_message(*to, Time(now), &|| narrator.question(message)),
+                            .note_for_message(*to, Time(now), &|| narrator.request_span_name(message)),
                     };
                     // The message's span goes into the first of these traces that is open here, or else into
                     // that of `scope`.
-                    let trace_keys = narrator.message_stories(node, *to, message);
+                    let trace_keys = narrator.message_traces(node, *to, message);
                     let (scope, trace_keys) = match &proposal_root {
                         Some(proposal_root) if !trace_keys.is_empty() => (proposal_root, Vec::new()),
                         _ => (&scope, trace_keys),
@@ -339,7 +339,7 @@ impl<N: Node> NodeSpans<N> {
                     output.attributes = fields_if_collected(&output.scope, message);
                     output.note = note;
                     if let Some((phase, note)) = &announcement
-                        && narrator.question(message) == Some(phase)
+                        && narrator.request_span_name(message) == Some(phase)
                     {
                         output.announces = Some(phase);
                         output.note = Some(note.clone());

@@ -61,7 +61,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         let title = self.narrator.timer_title(timer);
         let name = format!("timer {}", title_without_values(&title));
         // The narrator calls a trace's key a story.
-        let trace_key = self.narrator.timer_story(node, timer, effects, view).unwrap_or_else(|| {
+        let trace_key = self.narrator.timer_trace(node, timer, effects, view).unwrap_or_else(|| {
             let own_key = TraceKey::plain(RootOwner::Node(node), format!("step {}", self.number));
             own_key.titled(format!("timer {title} of {node}"))
         });
@@ -168,8 +168,8 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         to: NodeId,
         message: &N::Message,
     ) {
-        let trace_keys = self.narrator.message_stories(node, to, message);
-        let request_kind = self.narrator.question(message);
+        let trace_keys = self.narrator.message_traces(node, to, message);
+        let request_kind = self.narrator.request_span_name(message);
         let mut attributes = Attribute::fields_of(message);
         attributes.push(self.receiver_attribute(to));
         self.queue_output(node, step, effect_index, trace_keys, message.kind(), request_kind, attributes);

@@ -161,7 +161,7 @@ fn a_server_with_a_new_disk_names_it_in_its_campaigns_or_never_does() {
         }
     }
     // `arranged` is the last pass of the conversion to events, and adapts the traces of earlier versions.
-    let arranged = FullRaft::arranged((0..).zip(events).collect());
+    let arranged = FullRaft::postprocess((0..).zip(events).collect());
     assert!(is_accepted(&arranged.into_iter().map(|(_, event)| event).collect::<Vec<_>>()));
 }
 

@@ -1,7 +1,8 @@
 //! Transactions across groups of servers in the lab. This crate lets the harnesses simulate, model-check,
 //! validate and draw them.
 //!
-//! `held_to_spec` enables trace validation against its TLA+ spec, and `explored` enables model checking.
+//! `with_trace_validation` enables trace validation against its TLA+ spec, and `explored` enables model
+//! checking.
 // This lets the modules below refer to the lab's core as `crate::…`.
 use synod_lab_core::*;
 
@@ -17,8 +18,8 @@ use spanner::Spanner;
 /// The algorithm that `synod run sharded` runs.
 pub const SHARDED: Listing = Listing::of(
     Entry::of::<Sharded>("a key-value store whose shards move between Raft groups (MIT 6.5840, lab 5)")
-        .held_to_spec::<Sharded>()
-        .explored::<Sharded>(),
+        .with_trace_validation::<Sharded>()
+        .with_model_checking::<Sharded>(),
 );
 
 /// The algorithm that `synod run spanner` runs.
@@ -26,16 +27,16 @@ pub const SPANNER: Listing = Listing {
     other_names: &["Spanner"],
     ..Listing::of(
         Entry::of::<Spanner>("transactions across groups, ordered by TrueTime (Corbett et al. 2012)")
-            .held_to_spec::<Spanner>()
-            .explored::<Spanner>(),
+            .with_trace_validation::<Spanner>()
+            .with_model_checking::<Spanner>(),
     )
 };
 
 /// The algorithm that `synod run saga` runs.
 pub const SAGA: Listing = Listing::of(
     Entry::of::<Saga>("sagas: local transactions with compensations (Garcia-Molina & Salem 1987)")
-        .held_to_spec::<Saga>()
-        .explored::<Saga>(),
+        .with_trace_validation::<Saga>()
+        .with_model_checking::<Saga>(),
 );
 
 /// This crate is optimised, so the hot loops are compiled here.

@@ -79,7 +79,10 @@ pub struct Plan {
 
 impl Plan {
     /// The length of the longest plan that [`Plan::validate`] accepts.
-    pub const MOST_STEPS: usize = 32;
+    pub const MAX_STEPS: usize = 32;
+    #[doc(hidden)]
+    #[deprecated(since = "0.1.2", note = "renamed to `MAX_STEPS`")]
+    pub const MOST_STEPS: usize = Self::MAX_STEPS;
 
     /// Makes a plan whose pivot is its last step.
     pub fn new(steps: impl IntoIterator<Item = Step>) -> Plan {
@@ -92,7 +95,7 @@ impl Plan {
     pub fn validate(&self) -> Result<(), String> {
         let steps = self.steps.len();
         let pivot = usize::from(self.pivot);
-        let max = Plan::MOST_STEPS;
+        let max = Plan::MAX_STEPS;
         if !(1..=max).contains(&steps) {
             return Err(format!("a saga has 1 to {max} steps, and this one has {steps}"));
         }

@@ -28,7 +28,10 @@ mod machine;
 mod message;
 mod event;
 
-pub use configuration::{Change, Configuration, Configurations, Denial, GroupId, MOST_SHARDS, Move, ShardId};
+#[doc(hidden)]
+#[allow(deprecated, reason = "released programs import this")]
+pub use configuration::MOST_SHARDS;
+pub use configuration::{Change, Configuration, Configurations, Denial, GroupId, MAX_SHARDS, Move, ShardId};
 pub use controller::{Controller, Orders};
 pub use event::ShardEvent;
 pub use machine::{Entry, Machine, Outcome, Reply};

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use synod_protocol::{Caller, Image, NodeId, Replicated, Seen, StateMachine};
 
 use super::{
-    Configuration, GroupId, MOST_SHARDS, Order, Outcome, Reply, Report, Response, ShardEvent, ShardId,
+    Configuration, GroupId, MAX_SHARDS, Order, Outcome, Reply, Report, Response, ShardEvent, ShardId,
     Stamped, configuration::shard_of,
 };
 
@@ -45,7 +45,7 @@ impl<S: StateMachine> Shards<S> {
             number: 0,
             holding: if *owner == group { Holding::Serving(Replicated::default()) } else { Holding::Absent },
         };
-        Shards { slots: first.owners.iter().take(MOST_SHARDS as usize).map(slot).collect() }
+        Shards { slots: first.owners.iter().take(MAX_SHARDS as usize).map(slot).collect() }
     }
 
     /// Lists all shards of the store in ascending order, including the absent ones.

@@ -53,7 +53,7 @@ impl Display for Response {
                 at.fmt(f)
             }
             Response::Refused(Refusal::Size) => {
-                write!(f, "refused: ask for 1 to {} reads and appends", Request::MOST_OPERATIONS)
+                write!(f, "refused: ask for 1 to {} reads and appends", Request::MAX_OPERATIONS)
             }
             Response::Refused(Refusal::NoGroup(key)) => {
                 write!(f, "refused: no group holds key {key}; use a key below the setting `keys`")

@@ -115,7 +115,7 @@ impl Spanner {
     /// writers wait until then.
     fn refusal(&self, request: &Request, latest: Timestamp) -> Option<Refusal> {
         match *request {
-            _ if !(1..=Request::MOST_OPERATIONS).contains(&request.keys().count()) => Some(Refusal::Size),
+            _ if !(1..=Request::MAX_OPERATIONS).contains(&request.keys().count()) => Some(Refusal::Size),
             Request::Snapshot { at, .. } if at > latest => Some(Refusal::Future(latest)),
             _ => request.keys().find(|key| *key >= self.config.keys).map(Refusal::NoGroup),
         }

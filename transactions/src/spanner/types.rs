@@ -103,7 +103,10 @@ pub enum Request {
 
 impl Request {
     /// The maximum number of reads and appends of one request.
-    pub const MOST_OPERATIONS: usize = 256;
+    pub const MAX_OPERATIONS: usize = 256;
+    #[doc(hidden)]
+    #[deprecated(since = "0.1.2", note = "renamed to `MAX_OPERATIONS`")]
+    pub const MOST_OPERATIONS: usize = Self::MAX_OPERATIONS;
 
     /// Returns the keys to read, in the order of the lists in the response.
     pub fn reads(&self) -> &[Key] {
@@ -142,7 +145,7 @@ pub enum Response {
 /// Why a driver rejects a request before it asks any group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Refusal {
-    /// The request has no operation, or more than [`Request::MOST_OPERATIONS`].
+    /// The request has no operation, or more than [`Request::MAX_OPERATIONS`].
     Size,
     /// No group holds this key.
     NoGroup(Key),

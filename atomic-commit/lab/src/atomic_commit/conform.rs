@@ -15,7 +15,7 @@ use serde_json::{Value as Json, json};
 use synod_atomic_commit::{BranchRecord, CommitEvent, Decision, Protocol, TxnId};
 use synod_protocol::Effect;
 
-use crate::conform::Done;
+use crate::conform::NodeStep;
 
 mod judge;
 mod paxos_commit;
@@ -27,17 +27,17 @@ mod two_phase;
 /// variables after it. An action without such a record is `unwritten`, and must leave these variables
 /// unchanged.
 fn actions_of<P: Protocol>(
-    done: &Done<'_, P>,
+    step: &NodeStep<'_, P>,
     add_arguments: impl Fn(&CommitEvent, &[Effect<P>], &mut Json),
     add_state: impl Fn(&P::Record, &mut Json),
 ) -> Vec<(usize, Json)> {
     let mut actions = Vec::new();
-    for (at, name, event) in done.events() {
+    for (at, name, event) in step.events() {
         // A boot belongs to no transaction, and is already in the list of actions.
         let Some(txn) = event.txn() else { continue };
         let mut action =
             json!({ "action": name, "call": call_of(txn), "run": txn.run.life().unwrap_or_default() });
-        let rest = &done.effects[at + 1..];
+        let rest = &step.effects[at + 1..];
         let end = rest.iter().position(|effect| matches!(effect, Effect::Event(_))).unwrap_or(rest.len());
         let rest = &rest[..end];
         add_shared_arguments(event, rest, &mut action);

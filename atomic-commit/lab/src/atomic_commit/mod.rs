@@ -88,22 +88,23 @@ impl<P: CommitProtocol> Algorithm for Commit<P> {
     }
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl<P: CommitProtocol> Simulated for Commit<P> {
     crate::forward! {
         request: clients::request,
         renumber: clients::renumber,
         load: clients::load,
-        typed: state_view::typed,
+        parse_request: state_view::parse_request,
         promise: clients::promise(),
         invariants: Watch::<P>::default(),
         properties: synod_atomic_commit::invariants::PROPERTIES,
-        sometimes: coverage::CommitCoverage::default(),
+        coverage_goals: coverage::CommitCoverage::default(),
         predicates: coverage::predicates(),
         label: ToString::to_string,
         format_request: ToString::to_string,
         format_response: ToString::to_string,
         roles: roles::CommitRoles::default(),
-        holds: state_view::Votes::default(),
+        state_renderer: state_view::Votes::default(),
         summary: summary::CommitSummary::default(),
         narrator: spans::CommitNarrator::default(),
     }
@@ -120,7 +121,7 @@ impl<P: CommitProtocol> Simulated for Commit<P> {
     /// Property AC5: once all failures are repaired, every participant learns the decision. Until then it
     /// holds locks. The coordinator must learn the decision, too, or it never answers its client. No other
     /// check would notice, as that client has given up by then.
-    fn unsettled(node: &P) -> Option<String> {
+    fn pending_work(node: &P) -> Option<String> {
         if let Some((txn, _)) = node.branches().prepared().next() {
             return Some(format!("has voted yes on {txn} and does not know how it ended"));
         }
@@ -135,13 +136,13 @@ impl<P: CommitProtocol> Simulated for Commit<P> {
     }
 
     /// Faults prefer coordinators of transactions that are not over.
-    fn is_favourite(node: &P) -> bool {
+    fn is_fault_target(node: &P) -> bool {
         let view = node.view();
         view.open > 0 || view.unacknowledged > 0
     }
 
     /// With a short timeout, participants ask for the outcome while votes are still in flight.
-    fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
+    fn random_config(nodes: u32, draws: &mut Draws) -> Config {
         let ms = Duration::from_millis;
         let patience = draws.pick(&[40, 100, 250]).copied().unwrap_or(100);
         let doubt = patience + draws.pick(&[10, 60, 150]).copied().unwrap_or(150);
@@ -151,7 +152,7 @@ impl<P: CommitProtocol> Simulated for Commit<P> {
             resend: ms(draws.pick(&[30, 100]).copied().unwrap_or(100)),
             ..Self::config(nodes)
         };
-        P::drawn_config(config, draws)
+        P::random_config(config, draws)
     }
 
     fn describe(event: &CommitEvent) -> Note {
@@ -171,8 +172,8 @@ impl<P: CommitProtocol> Simulated for Commit<P> {
 
     const LECTURE: &'static str = P::LECTURE;
 
-    fn usual() -> RunDefaults {
-        P::usual()
+    fn run_defaults() -> RunDefaults {
+        P::run_defaults()
     }
 
     fn deployment() -> Deployment<Self::Node> {

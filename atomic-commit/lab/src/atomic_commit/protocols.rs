@@ -15,6 +15,7 @@ use super::Commit;
 use crate::RunDefaults;
 
 /// The protocol-specific part of the test setup. The part that all three protocols share is in `mod.rs`.
+#[allow(deprecated, reason = "a renamed method calls its former name")]
 pub trait CommitProtocol: Protocol<Message: fmt::Display> {
     /// The faults that the protocol tolerates.
     const FAULTS: &'static [Fault] = &Fault::DEFAULT;
@@ -26,8 +27,8 @@ pub trait CommitProtocol: Protocol<Message: fmt::Display> {
     const MAY_BLOCK: bool = true;
 
     /// Returns the defaults of `synod run`.
-    fn usual() -> RunDefaults {
-        RunDefaults::default()
+    fn run_defaults() -> RunDefaults {
+        Self::usual()
     }
 
     /// The scenario of `synod run --lecture`.
@@ -56,9 +57,8 @@ pub trait CommitProtocol: Protocol<Message: fmt::Display> {
 
     /// Returns the span name of a request message. A response has none, even if it goes to a node other than
     /// the requester.
-    fn question(message: &Self::Message) -> Option<&'static str> {
-        let questions = ["Prepare", "PreCommit", "Commit", "Abort", "Inquire", "AskState"];
-        Some(message.kind()).filter(|kind| questions.contains(kind))
+    fn request_span_name(message: &Self::Message) -> Option<&'static str> {
+        Self::question(message)
     }
 
     /// Returns the result that a response message carries, if no event of its sender shows it.
@@ -68,6 +68,27 @@ pub trait CommitProtocol: Protocol<Message: fmt::Display> {
 
     /// Adjusts a seed's random configuration to the protocol's limits. `patience` is the coordinator's
     /// timeout for votes, and `doubt` the participants' timeout for the decision.
+    fn random_config(config: Config, draws: &mut Draws) -> Config {
+        Self::drawn_config(config, draws)
+    }
+
+    // The rest are former names. They hold the defaults, so that an implementation may override either name.
+
+    #[doc(hidden)]
+    #[deprecated(since = "0.1.2", note = "renamed to `run_defaults`")]
+    fn usual() -> RunDefaults {
+        RunDefaults::default()
+    }
+
+    #[doc(hidden)]
+    #[deprecated(since = "0.1.2", note = "renamed to `request_span_name`")]
+    fn question(message: &Self::Message) -> Option<&'static str> {
+        let questions = ["Prepare", "PreCommit", "Commit", "Abort", "Inquire", "AskState"];
+        Some(message.kind()).filter(|kind| questions.contains(kind))
+    }
+
+    #[doc(hidden)]
+    #[deprecated(since = "0.1.2", note = "renamed to `random_config`")]
     fn drawn_config(config: Config, _draws: &mut Draws) -> Config {
         config
     }
@@ -95,6 +116,7 @@ impl CommitProtocol for TwoPhase {
     }
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl CommitProtocol for ThreePhase {
     /// Three-phase commit assumes a synchronous network: nodes may crash and come back, and a message between
     /// two nodes that are up arrives in time. Under faults that delay or lose messages its properties are
@@ -141,7 +163,7 @@ impl CommitProtocol for ThreePhase {
     }
 
     /// In a synchronous network, no timeout is shorter than the time for a message and two fsyncs.
-    fn drawn_config(config: Config, draws: &mut Draws) -> Config {
+    fn random_config(config: Config, draws: &mut Draws) -> Config {
         let ms = Duration::from_millis;
         let patience = draws.pick(&[60, 100, 250]).copied().unwrap_or(100);
         let doubt = patience + 100;
@@ -149,6 +171,7 @@ impl CommitProtocol for ThreePhase {
     }
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl CommitProtocol for PaxosCommit {
     const SOMETIMES: &'static [&'static str] = &[
         "call_was_seen_again",
@@ -166,7 +189,7 @@ impl CommitProtocol for PaxosCommit {
     const MAY_BLOCK: bool = false;
 
     /// Acceptors always respond to the leader, even if another node sent the request.
-    fn question(message: &PaxosCommitMessage) -> Option<&'static str> {
+    fn request_span_name(message: &PaxosCommitMessage) -> Option<&'static str> {
         use paxos_commit::Body;
         match &message.body {
             Body::Phase1a { .. } => Some("promise"),
@@ -186,7 +209,7 @@ impl CommitProtocol for PaxosCommit {
 
     /// The scenario crashes leaders in the middle of their transactions. Other nodes then finish these, which
     /// is the purpose of Paxos Commit.
-    fn usual() -> RunDefaults {
+    fn run_defaults() -> RunDefaults {
         let defaults = RunDefaults::following::<Commit<Self>>(include_str!("lost-leaders.toml"));
         RunDefaults { operations: 400, sim_time: Duration::from_secs(15), ..defaults }
     }

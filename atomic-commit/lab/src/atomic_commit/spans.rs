@@ -19,16 +19,17 @@ fn trace_key(txn: TxnId) -> TraceKey {
     TraceKey::call(txn.client, txn.number)
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl<N: CommitProtocol> Narrator<N> for CommitNarrator {
     fn service(&self, node: NodeId) -> String {
         format!("{}-{node}", N::NAME)
     }
 
-    fn timer_story(&mut self, _: NodeId, timer: N::Timer, _: &[Effect<N>], _: &View) -> Option<TraceKey> {
+    fn timer_trace(&mut self, _: NodeId, timer: N::Timer, _: &[Effect<N>], _: &View) -> Option<TraceKey> {
         Some(trace_key(N::txn_of_timer(timer)))
     }
 
-    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &N::Message) -> Vec<TraceKey> {
+    fn message_traces(&mut self, _: NodeId, _: NodeId, message: &N::Message) -> Vec<TraceKey> {
         vec![trace_key(N::txn_of(message))]
     }
 
@@ -46,8 +47,8 @@ impl<N: CommitProtocol> Narrator<N> for CommitNarrator {
         }
     }
 
-    fn question(&self, message: &N::Message) -> Option<&'static str> {
-        N::question(message)
+    fn request_span_name(&self, message: &N::Message) -> Option<&'static str> {
+        N::request_span_name(message)
     }
 
     fn answer(&self, message: &N::Message) -> Option<Verdict> {

@@ -87,7 +87,7 @@ pub(super) fn written(transaction: &Transaction) -> String {
 }
 
 /// Reads operations with commas between them. Each key has a list, so `x=1` appends to it.
-pub(super) fn typed(text: &str) -> Result<Transaction, String> {
+pub(super) fn parse_request(text: &str) -> Result<Transaction, String> {
     let operation = |text: &str| {
         Some(match text.split_once('=') {
             Some((key, value)) => MicroOp::Append {

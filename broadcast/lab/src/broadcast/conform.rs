@@ -7,16 +7,17 @@ use synod_protocol::{Answer, Effect, Event, Input};
 
 use super::{Broadcast, BroadcastNode};
 use crate::conform::{
-    Conforms, Context, Done, Judge, are_all_nodes,
+    Conforms, Context, Judge, NodeStep, are_all_nodes,
     audit::{check_response, format_call, short_json},
     names,
 };
 
+#[synod_lab_core::with_deprecated_names]
 impl Conforms for Broadcast {
     const SPEC: &'static str = "broadcast/Broadcast";
 
     /// Returns why runs with these settings cannot be validated, or `None` if they can.
-    fn unknown(config: &Config, nodes: u32) -> Option<&'static str> {
+    fn unsupported_reason(config: &Config, nodes: u32) -> Option<&'static str> {
         (!are_all_nodes(&config.members, nodes)).then_some("not all of its nodes are members of the group")
     }
 
@@ -26,11 +27,11 @@ impl Conforms for Broadcast {
 
     /// The arguments of an action are in the effect after its event: the record of a delivery, or the packet
     /// that passes messages on.
-    fn actions(done: &Done<'_, BroadcastNode>) -> Vec<(usize, Json)> {
+    fn actions(step: &NodeStep<'_, BroadcastNode>) -> Vec<(usize, Json)> {
         let mut actions = Vec::new();
-        for (at, effect) in done.effects.iter().enumerate() {
+        for (at, effect) in step.effects.iter().enumerate() {
             let Effect::Event(event) = effect else { continue };
-            let action = match (event, done.effects.get(at + 1)) {
+            let action = match (event, step.effects.get(at + 1)) {
                 (
                     BroadcastEvent::Sent { .. } | BroadcastEvent::Delivered { .. },
                     Some(Effect::Persist(message)),
@@ -52,7 +53,7 @@ impl Conforms for Broadcast {
     }
 
     /// Returns the state that is compared with the spec's after each step.
-    fn post(view: &View) -> Json {
+    fn post_state(view: &View) -> Json {
         json!({ "delivered": view.delivered })
     }
 

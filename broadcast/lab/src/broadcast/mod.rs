@@ -21,7 +21,7 @@ use synod_simulator::{CONVERGENCE, Disagreement, Draws, Tolerance};
 
 use crate::{
     Exemption, Invariants, RunDefaults, Simulated, differing,
-    film::{Captions, Described, MOST_CELLS, Rank, Role, Roles, Row, StateRenderer, in_sentences},
+    film::{Captions, Described, MAX_CELLS, Rank, Role, Roles, Row, StateRenderer, in_sentences},
 };
 
 mod coverage;
@@ -64,11 +64,12 @@ impl Algorithm for Broadcast {
     }
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Simulated for Broadcast {
     // Each line implements the trait method of that name. `sometimes` supplies coverage goals, and `narrator`
     // Jaeger traces.
     crate::forward! {
-        sometimes: coverage::BroadcastCoverage::default(),
+        coverage_goals: coverage::BroadcastCoverage::default(),
         predicates: coverage::predicates(),
         summary: BroadcastSummary::default(),
         narrator: BroadcastNarrator::default(),
@@ -120,12 +121,12 @@ impl Simulated for Broadcast {
     }
 
     /// Faults prefer servers with messages that wait, because a crash loses these.
-    fn is_favourite(node: &BroadcastNode) -> bool {
+    fn is_fault_target(node: &BroadcastNode) -> bool {
         node.waiting() > 0
     }
 
     /// Draws any of the guarantees, and sometimes a very small buffer for waiting messages.
-    fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
+    fn random_config(nodes: u32, draws: &mut Draws) -> Config {
         Config {
             guarantee: draws.pick(&GUARANTEES).copied().unwrap_or(Guarantee::Causal),
             exchange_interval: Duration::from_millis(draws.pick(&[10, 50, 200]).copied().unwrap_or(50)),
@@ -164,16 +165,16 @@ impl Simulated for Broadcast {
     const LECTURE: &'static str = include_str!("lecture.toml");
 
     /// Lays out a node's state as rows for the timeline and the debugger.
-    fn holds() -> Option<Box<dyn StateRenderer<BroadcastNode>>> {
+    fn state_renderer() -> Option<Box<dyn StateRenderer<BroadcastNode>>> {
         Some(Box::new(|node: &BroadcastNode| {
             let messages = &node.log().messages;
-            let last = &messages[messages.len().saturating_sub(MOST_CELLS)..];
+            let last = &messages[messages.len().saturating_sub(MAX_CELLS)..];
             vec![Row::list("delivered", last.iter().map(|message| message.dot())).out_of(messages.len())]
         }))
     }
 
     /// The default size of `synod run`. The run has few messages, so it is easy to follow.
-    fn usual() -> RunDefaults {
+    fn run_defaults() -> RunDefaults {
         RunDefaults {
             clients: 5,
             operations: 400,

@@ -18,6 +18,7 @@ pub struct BroadcastNarrator {
     calls: BTreeMap<Dot, TraceKey>,
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Narrator<BroadcastNode> for BroadcastNarrator {
     fn service(&self, node: NodeId) -> String {
         format!("broadcast-{node}")
@@ -33,7 +34,7 @@ impl Narrator<BroadcastNode> for BroadcastNarrator {
         }
     }
 
-    fn timer_story(
+    fn timer_trace(
         &mut self,
         node: NodeId,
         Timer::Exchange: Timer,
@@ -43,7 +44,7 @@ impl Narrator<BroadcastNode> for BroadcastNarrator {
         Some(TraceKey::background(node, format!("exchange by {node}")))
     }
 
-    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &BroadcastMessage<u64>) -> Vec<TraceKey> {
+    fn message_traces(&mut self, _: NodeId, _: NodeId, message: &BroadcastMessage<u64>) -> Vec<TraceKey> {
         let BroadcastMessage::Messages(messages) = message else { return Vec::new() };
         messages.iter().filter_map(|message| self.calls.get(&message.dot()).cloned()).collect()
     }

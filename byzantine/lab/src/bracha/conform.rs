@@ -4,35 +4,36 @@ use synod_byzantine::bracha::{BrachaEvent, BrachaMessage, Config, Log, Name, Rec
 use synod_protocol::{Answer, Effect, Input};
 
 use super::{Bracha, BrachaNode};
-use crate::conform::{Conforms, Context, Done, Judge, audit::short_json};
+use crate::conform::{Conforms, Context, Judge, NodeStep, audit::short_json};
 
+#[synod_lab_core::with_deprecated_names]
 impl Conforms for Bracha {
     const SPEC: &'static str = "bracha/Bracha";
     const LIARS: Option<&'static str> = Some("Liar");
 
     /// The spec has neither windows nor timers, so it follows nodes with any settings.
-    fn unknown(_: &Config, _: u32) -> Option<&'static str> {
+    fn unsupported_reason(_: &Config, _: u32) -> Option<&'static str> {
         None
     }
 
     /// Returns a step's spec actions, each with the index of the effect that reports it.
-    fn actions(done: &Done<'_, BrachaNode>) -> Vec<(usize, Json)> {
+    fn actions(step: &NodeStep<'_, BrachaNode>) -> Vec<(usize, Json)> {
         let action = |(at, action, event): (usize, &str, &BrachaEvent<u64>)| {
             let (Name { sender, number }, value) = subject(event)?;
             // Values are strings, because TLC's numbers have only 32 bits.
             let claim = json!({ "sender": sender.to_string(), "number": number, "value": value.to_string() });
             Some((at, json!({ "action": action, "claim": claim })))
         };
-        done.events().filter_map(action).collect()
+        step.events().filter_map(action).collect()
     }
 
     /// Returns the state that is compared with the spec's after each step.
-    fn post(view: &View) -> Json {
+    fn post_state(view: &View) -> Json {
         json!(view)
     }
 
     fn on_disk(log: &Log<u64>) -> Json {
-        Self::post(&View {
+        Self::post_state(&View {
             echoed: log.echoed.count(),
             ready: log.ready.count(),
             delivered: log.delivered.count(),

@@ -13,7 +13,7 @@ use synod_simulator::{Disagreement, Draws, Tolerance};
 
 use crate::{
     Byzantine, RunDefaults, Simulated,
-    film::{Captions, Described, MOST_CELLS, Row, StateRenderer, in_sentences},
+    film::{Captions, Described, MAX_CELLS, Row, StateRenderer, in_sentences},
 };
 
 mod coverage;
@@ -29,12 +29,13 @@ pub struct Bracha;
 /// A node that broadcasts numbers.
 pub type BrachaNode = synod_byzantine::bracha::Bracha<u64>;
 
+#[synod_lab_core::with_deprecated_names]
 impl Algorithm for Bracha {
     type Node = BrachaNode;
 
     const NAME: &'static str = "bracha";
     const IS_BUILT_IN: bool = true;
-    const LEAST_NODES: u32 = 4;
+    const MIN_NODES: u32 = 4;
 
     fn config(nodes: u32) -> Config {
         Config::new(nodes)
@@ -54,13 +55,14 @@ impl Algorithm for Bracha {
     }
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Simulated for Bracha {
     // Each line implements the trait method of that name. `sometimes` supplies coverage goals, and `narrator`
     // Jaeger traces.
     crate::forward! {
         invariants: Watch::<u64>::default(),
         properties: watch::PROPERTIES,
-        sometimes: coverage::CoverageGoals,
+        coverage_goals: coverage::CoverageGoals,
         label: ToString::to_string,
         describe: BrachaEvent::describe,
         summary: summary::Totals::default(),
@@ -93,21 +95,21 @@ impl Simulated for Bracha {
     }
 
     /// Faults prefer nodes with open broadcasts, because a crash loses their votes.
-    fn is_favourite(node: &BrachaNode) -> bool {
+    fn is_fault_target(node: &BrachaNode) -> bool {
         node.open() > 0
     }
 
     /// Picks random settings for one seed.
-    fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
+    fn random_config(nodes: u32, draws: &mut Draws) -> Config {
         let window = draws.pick(&[1, 2, 8]).copied().unwrap_or(1);
         let resend_interval = Duration::from_millis(draws.pick(&[200, 500]).copied().unwrap_or(200));
         Config { nodes, window, resend_interval }
     }
 
     /// Lays out a node's state as rows for the timeline and the debugger.
-    fn holds() -> Option<Box<dyn StateRenderer<BrachaNode>>> {
+    fn state_renderer() -> Option<Box<dyn StateRenderer<BrachaNode>>> {
         fn row(title: &'static str, values: &Values<u64>) -> Row {
-            let last = values.all().skip(values.count().saturating_sub(MOST_CELLS));
+            let last = values.all().skip(values.count().saturating_sub(MAX_CELLS));
             Row::list(title, last.map(|(name, value)| format!("{name}={value}"))).out_of(values.count())
         }
         Some(Box::new(|node: &BrachaNode| {
@@ -134,7 +136,7 @@ impl Simulated for Bracha {
     const LECTURE: &'static str = include_str!("lecture.toml");
 
     /// The default size of `synod run`.
-    fn usual() -> RunDefaults {
+    fn run_defaults() -> RunDefaults {
         RunDefaults {
             nodes: 4,
             clients: 4,

@@ -74,6 +74,7 @@ pub(super) struct Calls(BTreeMap<Name, TraceKey>);
 /// A real node runs for long, so only this many calls are remembered.
 const MAX_CALLS: usize = 1 << 16;
 
+#[synod_lab_core::with_deprecated_names]
 impl Narrator<BrachaNode> for Calls {
     crate::narrates!(super::Bracha);
 
@@ -89,7 +90,7 @@ impl Narrator<BrachaNode> for Calls {
         }
     }
 
-    fn timer_story(
+    fn timer_trace(
         &mut self,
         node: NodeId,
         _: Timer,
@@ -99,7 +100,7 @@ impl Narrator<BrachaNode> for Calls {
         Some(TraceKey::background(node, format!("resend to {node}")))
     }
 
-    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &BrachaMessage<u64>) -> Vec<TraceKey> {
+    fn message_traces(&mut self, _: NodeId, _: NodeId, message: &BrachaMessage<u64>) -> Vec<TraceKey> {
         let (BrachaMessage::Echo { name, .. } | BrachaMessage::Ready { name, .. }) = message else {
             return Vec::new();
         };

@@ -9,14 +9,15 @@ use synod_kv::Store;
 use synod_protocol::{Effect, Shared};
 
 use super::{Pbft, PbftNode};
-use crate::conform::{Conforms, Done, names};
+use crate::conform::{Conforms, NodeStep, names};
 
+#[synod_lab_core::with_deprecated_names]
 impl Conforms for Pbft {
     const SPEC: &'static str = "pbft/Pbft";
     const LIARS: Option<&'static str> = Some("Byzantine");
 
     /// Returns why runs with these settings cannot be validated, or `None` if they can.
-    fn unknown(_: &Config, _: u32) -> Option<&'static str> {
+    fn unsupported_reason(_: &Config, _: u32) -> Option<&'static str> {
         None
     }
 
@@ -31,9 +32,9 @@ impl Conforms for Pbft {
     }
 
     /// An action takes its arguments from its record, because that is what the replica acts on later.
-    fn actions(done: &Done<'_, PbftNode>) -> Vec<(usize, Json)> {
+    fn actions(step: &NodeStep<'_, PbftNode>) -> Vec<(usize, Json)> {
         let mut actions = vec![(0, json!({ "action": "Look" }))];
-        for (at, effect) in done.effects.iter().enumerate() {
+        for (at, effect) in step.effects.iter().enumerate() {
             if let Effect::Event(event) = effect
                 && let Some(name) = synod_protocol::Event::action(event)
             {
@@ -49,7 +50,7 @@ impl Conforms for Pbft {
                 Effect::Send(_, Message::Vote(vote) | Message::PrePrepare(vote, _)) => {
                     let mut sent = proposal(vote.body);
                     sent["phase"] = json!(format!("{:?}", vote.body.phase));
-                    sent["from"] = json!(done.node.to_string());
+                    sent["from"] = json!(step.node.to_string());
                     insert(&mut action["votes"], sent);
                 }
                 Effect::Send(_, Message::ViewChange(sent)) => insert(&mut action["asks"], change(sent)),
@@ -62,7 +63,7 @@ impl Conforms for Pbft {
     }
 
     /// Returns the state that is compared with the spec's after each step.
-    fn post(view: &View) -> Json {
+    fn post_state(view: &View) -> Json {
         json!({ "view": view.view, "changing": view.is_changing, "low": view.stable })
     }
 }

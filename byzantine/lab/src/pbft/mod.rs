@@ -36,12 +36,13 @@ pub struct Pbft;
 /// A replica of the key–value store, or the gateway.
 pub type PbftNode = pbft::Pbft<Store>;
 
+#[synod_lab_core::with_deprecated_names]
 impl Algorithm for Pbft {
     type Node = PbftNode;
 
     const NAME: &'static str = "pbft";
     const IS_BUILT_IN: bool = true;
-    const LEAST_NODES: u32 = 5;
+    const MIN_NODES: u32 = 5;
     const SIGNS: bool = true;
 
     fn config(nodes: u32) -> Config {
@@ -64,6 +65,7 @@ impl Algorithm for Pbft {
     }
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Simulated for Pbft {
     // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a
     // node's rows in the timeline, `narrator` Jaeger traces, `promise` the check of the clients' history, and
@@ -71,16 +73,16 @@ impl Simulated for Pbft {
     crate::forward! {
         request: key_value::command,
         load: key_value::read_load,
-        typed: key_value::short::typed,
+        parse_request: key_value::short::parse_request,
         renumber: key_value::renumber,
         promise: key_value::promise(),
         invariants: Watch::<Store>::default(),
         properties: pbft::PROPERTIES,
-        sometimes: coverage::PbftCoverage,
+        coverage_goals: coverage::PbftCoverage,
         label: ToString::to_string,
         describe: Event::describe,
         format_request: ToString::to_string,
-        holds: state_view::rows,
+        state_renderer: state_view::rows,
         narrator: spans::PbftNarrator::default(),
     }
 
@@ -103,7 +105,7 @@ impl Simulated for Pbft {
     }
 
     /// Repairs the liar's own signatures after the simulator has mutated its message.
-    fn signed_again(message: &mut Message<Store>, liar: NodeId, sign: &dyn Fn(&[u8]) -> Signature) {
+    fn re_sign(message: &mut Message<Store>, liar: NodeId, sign: &dyn Fn(&[u8]) -> Signature) {
         match message {
             Message::PrePrepare(vote, batch) => {
                 vote.body.digest = pbft::digest(batch);
@@ -131,13 +133,13 @@ impl Simulated for Pbft {
     const HAS_LEADER: bool = true;
 
     /// Fault injection prefers the primary.
-    fn is_favourite(node: &PbftNode) -> bool {
+    fn is_fault_target(node: &PbftNode) -> bool {
         node.replica().is_some_and(pbft::Replica::is_primary)
     }
 
     /// Clients that give up soon and call again must not keep a faulty primary in office, so their load goes
     /// on after the faults.
-    fn drawn_load(_: u32, draws: &mut Draws) -> crate::load::WorkloadParams {
+    fn random_workload(_: u32, draws: &mut Draws) -> crate::load::WorkloadParams {
         let mut params = key_value::drawn_with_deadlines(draws);
         if params.contains_key("client.keeps_id") {
             crate::load::require_progress_under_load(&mut params);
@@ -147,7 +149,7 @@ impl Simulated for Pbft {
 
     /// Small windows and frequent checkpoints make replicas fall behind, and small pieces make state transfer
     /// long.
-    fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
+    fn random_config(nodes: u32, draws: &mut Draws) -> Config {
         let mut pick = |among: [u64; 3]| among[draws.below(3) as usize];
         let checkpoint_every = pick([2, 5, 16]);
         Config {
@@ -201,7 +203,7 @@ impl Simulated for Pbft {
 
     /// The default size of `synod run`. Each batch takes two rounds of messages from all to all, so a minute
     /// of them makes a large trace.
-    fn usual() -> RunDefaults {
+    fn run_defaults() -> RunDefaults {
         RunDefaults { operations: 400, sim_time: Duration::from_secs(15), ..RunDefaults::default() }
     }
 
@@ -221,7 +223,7 @@ impl Simulated for Pbft {
                     return report.role("gateway");
                 }
                 report
-                    .role(if Self::is_favourite(node) { "primary" } else { "backup" })
+                    .role(if Self::is_fault_target(node) { "primary" } else { "backup" })
                     .detail("executed", view.executed)
                     .unready_if(view.is_changing, "it is changing views")
             })

@@ -138,6 +138,7 @@ impl PbftNarrator {
     }
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Narrator<PbftNode> for PbftNarrator {
     crate::narrates!(super::Pbft);
 
@@ -204,7 +205,7 @@ impl Narrator<PbftNode> for PbftNarrator {
         }
     }
 
-    fn timer_story(
+    fn timer_trace(
         &mut self,
         node: NodeId,
         timer: Timer,
@@ -223,14 +224,14 @@ impl Narrator<PbftNode> for PbftNarrator {
         }
     }
 
-    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &Message<Store>) -> Vec<TraceKey> {
+    fn message_traces(&mut self, _: NodeId, _: NodeId, message: &Message<Store>) -> Vec<TraceKey> {
         match message {
             Message::PrePrepare(_, batch) => calls(batch),
             _ => Vec::from_iter(self.carried_call(message)),
         }
     }
 
-    fn question(&self, message: &Message<Store>) -> Option<&'static str> {
+    fn request_span_name(&self, message: &Message<Store>) -> Option<&'static str> {
         match message {
             Message::Request(_) => Some("request"),
             Message::PrePrepare(..) => Some("pre-prepare"),

@@ -15,18 +15,19 @@ use synod_kv::{Command, Output, Store};
 use synod_protocol::{Caller, Effect, Event, Input};
 
 use crate::chain::{Chain, ChainNode, Craq};
-use crate::conform::{Conforms, Done, Judge, are_all_nodes, names, read_id, with_first_calls};
+use crate::conform::{Conforms, Judge, NodeStep, are_all_nodes, names, read_id, with_first_calls};
 
 mod judge;
 
+#[synod_lab_core::with_deprecated_names]
 impl Conforms for Chain {
     const SPEC: &'static str = "chain-replication/ChainReplication";
 
-    fn unknown_request(request: &Command) -> Option<&'static str> {
+    fn unsupported_request_reason(request: &Command) -> Option<&'static str> {
         crate::conform::executed::unknown_command(request)
     }
 
-    fn unknown(config: &Config, nodes: u32) -> Option<&'static str> {
+    fn unsupported_reason(config: &Config, nodes: u32) -> Option<&'static str> {
         let reads = (config.reads != Reads::Tail).then_some("reads are answered elsewhere than at the tail");
         reads.or_else(|| unknown(config, nodes))
     }
@@ -39,11 +40,11 @@ impl Conforms for Chain {
         ]
     }
 
-    fn actions(done: &Done<'_, ChainNode>) -> Vec<(usize, Json)> {
-        actions(done, false)
+    fn actions(step: &NodeStep<'_, ChainNode>) -> Vec<(usize, Json)> {
+        actions(step, false)
     }
 
-    fn post(view: &View) -> Json {
+    fn post_state(view: &View) -> Json {
         json!({
             "epoch": view.epoch.0,
             "last": view.last.0,
@@ -65,19 +66,20 @@ impl Conforms for Chain {
         Some(Box::new(judge::ChainJudge::default()))
     }
 
-    fn arranged(actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
+    fn postprocess(actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
         with_first_calls(actions)
     }
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Conforms for Craq {
     const SPEC: &'static str = "chain-replication/Craq";
 
-    fn unknown_request(request: &Command) -> Option<&'static str> {
+    fn unsupported_request_reason(request: &Command) -> Option<&'static str> {
         crate::conform::executed::unknown_command(request)
     }
 
-    fn unknown(config: &Config, nodes: u32) -> Option<&'static str> {
+    fn unsupported_reason(config: &Config, nodes: u32) -> Option<&'static str> {
         unknown(config, nodes)
     }
 
@@ -87,12 +89,12 @@ impl Conforms for Craq {
         constants
     }
 
-    fn actions(done: &Done<'_, ChainNode>) -> Vec<(usize, Json)> {
-        actions(done, true)
+    fn actions(step: &NodeStep<'_, ChainNode>) -> Vec<(usize, Json)> {
+        actions(step, true)
     }
 
-    fn post(view: &View) -> Json {
-        Chain::post(view)
+    fn post_state(view: &View) -> Json {
+        Chain::post_state(view)
     }
 
     fn on_disk(disk: &Persistent<Store>) -> Json {
@@ -103,7 +105,7 @@ impl Conforms for Craq {
         Some(Box::new(judge::ChainJudge::default()))
     }
 
-    fn arranged(actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
+    fn postprocess(actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
         with_first_calls(actions)
     }
 }
@@ -125,14 +127,14 @@ const MAX_SERVERS: u32 = 8;
 
 /// Returns the spec actions of a step. `with_objects` adds the key of each call, which only CRAQ's spec
 /// models.
-fn actions(done: &Done<'_, ChainNode>, with_objects: bool) -> Vec<(usize, Json)> {
-    let mut actions: Vec<_> = ack_action(done).map(|action| (0, action)).into_iter().collect();
-    for (at, effect) in done.effects.iter().enumerate() {
+fn actions(step: &NodeStep<'_, ChainNode>, with_objects: bool) -> Vec<(usize, Json)> {
+    let mut actions: Vec<_> = ack_action(step).map(|action| (0, action)).into_iter().collect();
+    for (at, effect) in step.effects.iter().enumerate() {
         let action = match effect {
             Effect::Event(event) => event.action().and_then(|action| {
-                let mut action = action_of(action, event, at, done)?;
+                let mut action = action_of(action, event, at, step)?;
                 if with_objects {
-                    add_object(&mut action, event, done);
+                    add_object(&mut action, event, step);
                 }
                 Some(action)
             }),
@@ -145,8 +147,8 @@ fn actions(done: &Done<'_, ChainNode>, with_objects: bool) -> Vec<(usize, Json)>
 }
 
 /// A server may emit no event when it learns its successor's progress, so the message identifies the action.
-fn ack_action(done: &Done<'_, ChainNode>) -> Option<Json> {
-    let Some(Input::Message(_, ChainMessage { body: Body::Ack { has, .. }, .. })) = done.input else {
+fn ack_action(step: &NodeStep<'_, ChainNode>) -> Option<Json> {
+    let Some(Input::Message(_, ChainMessage { body: Body::Ack { has, .. }, .. })) = step.input else {
         return None;
     };
     let is_ignored = |event: &ChainEvent| {
@@ -157,7 +159,7 @@ fn ack_action(done: &Done<'_, ChainNode>) -> Option<Json> {
                 | ChainEvent::IgnoredNonsense { .. }
         )
     };
-    let ignored = done.effects.iter().any(|effect| matches!(effect, Effect::Event(it) if is_ignored(it)));
+    let ignored = step.effects.iter().any(|effect| matches!(effect, Effect::Event(it) if is_ignored(it)));
     (!ignored).then(|| json!({ "action": "LearnHas", "index": has.0 }))
 }
 
@@ -175,7 +177,7 @@ fn send_action(body: &Body<Store>) -> Option<Json> {
 }
 
 /// Builds the action `name` with the arguments from `event`, which is effect number `at` of the step.
-fn action_of(name: &str, event: &ChainEvent, at: usize, done: &Done<'_, ChainNode>) -> Option<Json> {
+fn action_of(name: &str, event: &ChainEvent, at: usize, step: &NodeStep<'_, ChainNode>) -> Option<Json> {
     let mut action = json!({ "action": name });
     match event {
         // Each boot is in the list of actions already, as `Restart`.
@@ -190,7 +192,7 @@ fn action_of(name: &str, event: &ChainEvent, at: usize, done: &Done<'_, ChainNod
         }
         ChainEvent::Restored { index, .. } => {
             action["index"] = json!(index.0);
-            if let Some(Input::Message(_, ChainMessage { body: Body::State { index, .. }, .. })) = done.input
+            if let Some(Input::Message(_, ChainMessage { body: Body::State { index, .. }, .. })) = step.input
             {
                 action["clean"] = json!(index.0);
             }
@@ -209,11 +211,11 @@ fn action_of(name: &str, event: &ChainEvent, at: usize, done: &Done<'_, ChainNod
         ChainEvent::Admitted { server, .. } | ChainEvent::Confirmed { server, .. } => {
             action["server"] = json!(server.to_string());
         }
-        ChainEvent::TookRead { caller } => action["id"] = json!(read(*caller, done)),
+        ChainEvent::TookRead { caller } => action["id"] = json!(read(*caller, step)),
         ChainEvent::AskedTail { reads, .. } => action["reads"] = json!(reads),
         ChainEvent::AnsweredReads { .. } => {
-            let reads = done.results(at).filter(|(_, result)| matches!(result, Output::Value(_)));
-            let answered: Vec<String> = reads.map(|(caller, _)| read(caller, done)).collect();
+            let reads = step.results(at).filter(|(_, result)| matches!(result, Output::Value(_)));
+            let answered: Vec<String> = reads.map(|(caller, _)| read(caller, step)).collect();
             action["ids"] = json!({ "$set": answered });
         }
         _ => {}
@@ -223,13 +225,13 @@ fn action_of(name: &str, event: &ChainEvent, at: usize, done: &Done<'_, ChainNod
 
 /// Names a read for the specs. The name includes the server, because the same call may also wait at another
 /// server.
-fn read(caller: Caller, done: &Done<'_, ChainNode>) -> String {
-    format!("{} at {}", read_id(caller), done.node)
+fn read(caller: Caller, step: &NodeStep<'_, ChainNode>) -> String {
+    format!("{} at {}", read_id(caller), step.node)
 }
 
 /// Adds the object that the call is about.
-fn add_object(action: &mut Json, event: &ChainEvent, done: &Done<'_, ChainNode>) {
-    let command: &Command = match done.input {
+fn add_object(action: &mut Json, event: &ChainEvent, step: &NodeStep<'_, ChainNode>) {
+    let command: &Command = match step.input {
         Some(Input::Request(_, command)) => command,
         Some(Input::Message(_, ChainMessage { body: Body::Call { command, .. }, .. })) => command,
         _ => return,

@@ -137,22 +137,23 @@ impl<R: Answered> Algorithm for ChainReplication<R> {
     }
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl<R: Answered> Simulated for ChainReplication<R> {
     crate::forward! {
         request: key_value::command,
         load: key_value::read_load,
-        drawn_load: key_value::drawn,
-        typed: key_value::short::typed,
+        random_workload: key_value::drawn,
+        parse_request: key_value::short::parse_request,
         renumber: key_value::renumber,
         promise: key_value::promise(),
         invariants: Watch::<Store>::default(),
         properties: synod_chain_replication::invariants::PROPERTIES,
-        sometimes: coverage::ChainCoverage::new(R::READS),
+        coverage_goals: coverage::ChainCoverage::new(R::READS),
         predicates: coverage::predicates(),
         label: ToString::to_string,
         describe: ChainEvent::describe,
         format_request: ToString::to_string,
-        holds: state_view::store_and_updates,
+        state_renderer: state_view::store_and_updates,
         summary: ChainSummary::default(),
         narrator: ChainNarrator::default(),
         has_rejoined: has_rejoined,
@@ -175,13 +176,13 @@ impl<R: Answered> Simulated for ChainReplication<R> {
         Some(config.least as u32 + u32::from(!config.servers.contains(&config.master)))
     }
 
-    fn is_favourite(node: &ChainNode) -> bool {
+    fn is_fault_target(node: &ChainNode) -> bool {
         is_at_an_end(node.role())
     }
 
     /// With small messages, a lagging server needs many to catch up. With a short detection interval, the
     /// master often suspects servers that are only slow.
-    fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
+    fn random_config(nodes: u32, draws: &mut Draws) -> Config {
         let ms = Duration::from_millis;
         let batch = draws.pick(&[1, 2, 64]).copied().unwrap_or(64);
         let detection = draws.pick(&[60, 200, 200, 600]).copied().unwrap_or(200);

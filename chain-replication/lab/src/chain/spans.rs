@@ -30,10 +30,11 @@ impl ChainNarrator {
     }
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Narrator<ChainNode> for ChainNarrator {
     crate::narrates!(super::Chain);
 
-    fn timer_story(
+    fn timer_trace(
         &mut self,
         node: NodeId,
         timer: Timer,
@@ -65,7 +66,7 @@ impl Narrator<ChainNode> for ChainNarrator {
     }
 
     /// An update belongs to the trace of the call that it came from.
-    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &ChainMessage<Store>) -> Vec<TraceKey> {
+    fn message_traces(&mut self, _: NodeId, _: NodeId, message: &ChainMessage<Store>) -> Vec<TraceKey> {
         match &message.body {
             Body::Update { entries, .. } => {
                 entries.iter().map(|entry| TraceKey::call(entry.caller.client, entry.caller.number)).collect()
@@ -91,7 +92,7 @@ impl Narrator<ChainNode> for ChainNarrator {
     }
 
     /// Names the messages whose response a client may have to wait for.
-    fn question(&self, message: &ChainMessage<Store>) -> Option<&'static str> {
+    fn request_span_name(&self, message: &ChainMessage<Store>) -> Option<&'static str> {
         match &message.body {
             Body::Update { entries, .. } if !entries.is_empty() => Some("update"),
             Body::Call { .. } => Some("call passed on"),

@@ -5,14 +5,14 @@ use synod_protocol::StateMachine;
 
 use super::ChainNode;
 use crate::{
-    film::{Cell, MOST_CELLS, Row, Status},
+    film::{Cell, MAX_CELLS, Row, Status},
     key_value::short,
 };
 
 pub fn store_and_updates(node: &ChainNode) -> Vec<Row> {
     let store = node.state_machine();
     let pair = |key| Some(format!("{}={}", short::name(key), store.get(key)?));
-    let store = Row::list("store", (0..MOST_CELLS as u64).filter_map(pair)).out_of(store.len());
+    let store = Row::list("store", (0..MAX_CELLS as u64).filter_map(pair)).out_of(store.len());
     [store].into_iter().chain(updates(node, short::written)).collect()
 }
 

@@ -86,13 +86,14 @@ fn as_a_chain(nodes: u32) -> u32 {
     nodes - masters(nodes) + 1
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Algorithm for ChainRaft {
     type Node = ChainRaftNode;
 
     const NAME: &'static str = "chain-raft";
     const IS_BUILT_IN: bool = true;
 
-    const LEAST_NODES: u32 = 2;
+    const MIN_NODES: u32 = 2;
 
     fn config(nodes: u32) -> Config {
         let masters = raft::Config::new((1..=masters(nodes)).map(NodeId));
@@ -111,20 +112,21 @@ impl Algorithm for ChainRaft {
     }
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Simulated for ChainRaft {
     crate::forward! {
         request: Chain::request,
         load: key_value::read_load,
-        drawn_load: key_value::drawn,
-        typed: key_value::short::typed,
+        random_workload: key_value::drawn,
+        parse_request: key_value::short::parse_request,
         renumber: key_value::renumber,
         promise: key_value::promise(),
         invariants: Watch::default(),
         properties: Watch::PROPERTIES,
-        sometimes: coverage::ChainRaftCoverage::default(),
+        coverage_goals: coverage::ChainRaftCoverage::default(),
         predicates: coverage::predicates(),
         format_request: ToString::to_string,
-        holds: state_view::of,
+        state_renderer: state_view::of,
         summary: ChainRaftSummary::default(),
         narrator: ChainRaftNarrator::default(),
         has_rejoined: has_rejoined,
@@ -147,16 +149,16 @@ impl Simulated for ChainRaft {
         Some((config.masters.members.len() + config.chain.least) as u32)
     }
 
-    fn is_favourite(node: &ChainRaftNode) -> bool {
+    fn is_fault_target(node: &ChainRaftNode) -> bool {
         let of_chain = |chain: &chain::Chain<_>| {
             matches!(chain.role(), RoleName::Head | RoleName::Tail | RoleName::Joining)
         };
         node.chain().is_some_and(of_chain) || node.master().is_some_and(raft::Raft::is_leader)
     }
 
-    fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
-        let masters = Raft::drawn_config(masters(nodes), draws);
-        Config { masters, chain: chain_config(nodes, Chain::drawn_config(as_a_chain(nodes), draws)) }
+    fn random_config(nodes: u32, draws: &mut Draws) -> Config {
+        let masters = Raft::random_config(masters(nodes), draws);
+        Config { masters, chain: chain_config(nodes, Chain::random_config(as_a_chain(nodes), draws)) }
     }
 
     fn losing_disks(config: Config) -> Config {

@@ -15,12 +15,13 @@ pub struct ChainRaftNarrator {
     chain: ChainNarrator,
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Narrator<ChainRaftNode> for ChainRaftNarrator {
     fn service(&self, node: NodeId) -> String {
         format!("chain-raft-{node}")
     }
 
-    fn timer_story(
+    fn timer_trace(
         &mut self,
         node: NodeId,
         timer: Timer,
@@ -38,10 +39,10 @@ impl Narrator<ChainRaftNode> for ChainRaftNarrator {
         Some(TraceKey::background(node, format!("{} {of} {node}", what.to_lowercase())))
     }
 
-    fn message_stories(&mut self, from: NodeId, to: NodeId, message: &Message) -> Vec<TraceKey> {
+    fn message_traces(&mut self, from: NodeId, to: NodeId, message: &Message) -> Vec<TraceKey> {
         match message {
             Message::Chain(message) => {
-                Narrator::<ChainNode>::message_stories(&mut self.chain, from, to, message)
+                Narrator::<ChainNode>::message_traces(&mut self.chain, from, to, message)
             }
             Message::Raft(_) => Vec::new(),
         }
@@ -54,9 +55,9 @@ impl Narrator<ChainRaftNode> for ChainRaftNarrator {
         }
     }
 
-    fn question(&self, message: &Message) -> Option<&'static str> {
+    fn request_span_name(&self, message: &Message) -> Option<&'static str> {
         match message {
-            Message::Chain(message) => Narrator::<ChainNode>::question(&self.chain, message),
+            Message::Chain(message) => Narrator::<ChainNode>::request_span_name(&self.chain, message),
             Message::Raft(_) => None,
         }
     }

@@ -10,7 +10,7 @@ use clap::Args;
 use serde_json::json;
 use synod_lab_core::{
     Counterexample,
-    counterexample::{MOST_ROWS, replay::Until},
+    counterexample::{MAX_ROWS, replay::Until},
     state,
     styles::BAD,
 };
@@ -111,8 +111,8 @@ pub(crate) fn replay(args: ReplayArgs) -> Result<Exit, Failure> {
     // A timed simulation is long, so its diagram has a selection of rows. That of a list of actions has the
     // last rows.
     let rows = match found.needs_timing() {
-        true => replayed.rows.significant_lines(MOST_ROWS),
-        false => replayed.rows.last_lines(MOST_ROWS),
+        true => replayed.rows.significant_lines(MAX_ROWS),
+        false => replayed.rows.last_lines(MAX_ROWS),
     };
     let mut headline = found.replayed_headline(subject, None);
     if replayed.violation.is_none() && !replayed.stopped && found.is_violated() {

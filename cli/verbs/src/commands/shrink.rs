@@ -14,7 +14,7 @@ use serde_json::json;
 use synod_lab_core::{
     Counterexample, Entry,
     counterexample::{
-        MOST_ROWS, Schedule,
+        MAX_ROWS, Schedule,
         file::ReplayFileError,
         search::{Found, investigate},
     },
@@ -154,7 +154,7 @@ fn print(entry: &Entry, found: Option<&Found>, files: &[PathBuf]) {
         .into_iter()
         .chain(effort.note())
         .chain([String::new()]);
-    let diagram = counterexample.diagram(&entry.subject, MOST_ROWS).0;
+    let diagram = counterexample.diagram(&entry.subject, MAX_ROWS).0;
     lines.chain(diagram).for_each(|line| println!("{line}"));
     println!();
     files.iter().for_each(|file| println!("  wrote    {}", file.display()));

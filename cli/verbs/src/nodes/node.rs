@@ -7,7 +7,7 @@ use synod_lab_core::Entry;
 use synod_protocol::NodeId;
 use synod_runtime::{
     ConfigFile, EmbeddedChannels, NodeOptions, ServeOptions,
-    config::{MOST_NODES, host},
+    config::{MAX_NODES, host},
     metrics::{BOUNDS, Metric, Value},
     signing,
 };
@@ -143,7 +143,7 @@ pub(super) fn serve(args: NodeArgs, embedding: Option<EmbeddedChannels>) -> Resu
     });
     // Any id may become a member later. The runtime decides which nodes may connect.
     let settings = if join::is_possible(entry) {
-        join::with_spares(node_config.clone(), MOST_NODES)
+        join::with_spares(node_config.clone(), MAX_NODES)
     } else {
         node_config.clone()
     };

@@ -1,7 +1,7 @@
 //! Says which actions of `spec/Register.tla` each step of a node is.
 use serde_json::{Value as Json, json};
 use synod::{
-    conform::{Conforms, Done},
+    conform::{Conforms, NodeStep},
     protocol::{Answer, Effect},
 };
 
@@ -13,9 +13,9 @@ impl Conforms for Register {
 
     /// Returns the spec actions of one step, each with the index of the effect that it stands for. A write to
     /// disk is `Put` at the primary and `Store` at a backup, and a successful reply is `Answer`.
-    fn actions(done: &Done<'_, Server>) -> Vec<(usize, Json)> {
+    fn actions(step: &NodeStep<'_, Server>) -> Vec<(usize, Json)> {
         let action = |effect: &Effect<Server>| match effect {
-            Effect::Persist(new) if done.node == PRIMARY => {
+            Effect::Persist(new) if step.node == PRIMARY => {
                 Some(json!({ "action": "Put", "value": new.value.unwrap_or(0) }))
             }
             Effect::Persist(new) => Some(json!({ "action": "Store", "version": new.version })),
@@ -24,12 +24,12 @@ impl Conforms for Register {
             }
             _ => None,
         };
-        done.effects.iter().enumerate().filter_map(|(index, effect)| Some((index, action(effect)?))).collect()
+        step.effects.iter().enumerate().filter_map(|(index, effect)| Some((index, action(effect)?))).collect()
     }
 
     /// Returns the node's state after a step, which the trace spec compares with its own. An empty register
     /// has the value 0.
-    fn post((version, value): &(u64, Option<i64>)) -> Json {
+    fn post_state((version, value): &(u64, Option<i64>)) -> Json {
         json!({ "version": version, "value": value.unwrap_or(0) })
     }
 }

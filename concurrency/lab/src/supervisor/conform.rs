@@ -6,13 +6,14 @@ use serde_json::{Value as Json, json};
 use synod_concurrency::{Config, Phase, Process, ProcessEvent as Event, View};
 
 use super::Supervisor;
-use crate::conform::{Conforms, Done};
+use crate::conform::{Conforms, NodeStep};
 
+#[synod_lab_core::with_deprecated_names]
 impl Conforms for Supervisor {
     const SPEC: &'static str = "concurrency/Supervisor";
 
     /// Returns `None`: the spec models every configuration.
-    fn unknown(_: &Config, _: u32) -> Option<&'static str> {
+    fn unsupported_reason(_: &Config, _: u32) -> Option<&'static str> {
         None
     }
 
@@ -37,7 +38,7 @@ impl Conforms for Supervisor {
     }
 
     /// Returns one action for each event of the step, paired with the index of the event's effect.
-    fn actions(done: &Done<'_, Process>) -> Vec<(usize, Json)> {
+    fn actions(step: &NodeStep<'_, Process>) -> Vec<(usize, Json)> {
         let action = |(at, name, event): (usize, &str, &Event)| {
             let mut action = json!({ "action": name });
             match event {
@@ -58,11 +59,11 @@ impl Conforms for Supervisor {
             }
             (at, action)
         };
-        done.events().map(action).collect()
+        step.events().map(action).collect()
     }
 
     /// Returns the state after a step, which the spec's variables must match.
-    fn post(view: &View) -> Json {
+    fn post_state(view: &View) -> Json {
         json!({ "life": view.life, "alive": view.phase != Phase::Dead, "restarts": view.restarts })
     }
 }

@@ -10,8 +10,8 @@
 //! | `conform.rs` | steps as actions of the spec `tla/concurrency/Supervisor.tla` |
 //!
 //! Each node is one *place* (position) of an Erlang/OTP supervision tree, and runs at most one process at a
-//! time. A sweep simulates many seeds; `drawn_load` and `drawn_config` give each seed its workload and its
-//! random tree.
+//! time. A sweep simulates many seeds; `random_workload` and `random_config` give each seed its workload and
+//! its random tree.
 use synod_concurrency::{Config, Pid, Process, ProcessEvent, Request, Strategy, Watch, at_rest};
 use synod_protocol::{
     Algorithm, ClientId, Effect,
@@ -36,13 +36,14 @@ mod conform;
 #[derive(Debug)]
 pub struct Supervisor;
 
+#[synod_lab_core::with_deprecated_names]
 impl Algorithm for Supervisor {
     type Node = Process;
 
     const NAME: &'static str = "supervisor";
     const IS_BUILT_IN: bool = true;
 
-    const LEAST_NODES: u32 = 2;
+    const MIN_NODES: u32 = 2;
 
     /// Returns a binary tree with OTP's defaults, in which n1, n2 and n3 have one strategy each.
     fn config(nodes: u32) -> Config {
@@ -65,17 +66,18 @@ impl Algorithm for Supervisor {
     }
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Simulated for Supervisor {
     crate::forward! {
         load: workload::load,
         invariants: Watch::default(),
         properties: Watch::PROPERTIES,
-        sometimes: coverage::CoverageGoals,
+        coverage_goals: coverage::CoverageGoals,
         label: display::label,
         describe: display::describe,
         format_request: workload::written,
         roles: display::role,
-        holds: display::rows,
+        state_renderer: display::rows,
         narrator: spans::Restarts::default(),
         format_response: format_response,
     }
@@ -84,11 +86,11 @@ impl Simulated for Supervisor {
         workload::request(workload::PLACES, draws)
     }
 
-    fn drawn_load(nodes: u32, _: &mut Draws) -> WorkloadParams {
+    fn random_workload(nodes: u32, _: &mut Draws) -> WorkloadParams {
         WorkloadParams::from([("places".to_owned(), nodes.to_string())])
     }
 
-    fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
+    fn random_config(nodes: u32, draws: &mut Draws) -> Config {
         workload::tree(nodes, draws)
     }
 
@@ -115,7 +117,7 @@ impl Simulated for Supervisor {
     }
 
     /// Parses a request that a user typed. The error lists examples.
-    fn typed(_: ClientId, text: &str) -> Result<Request, String> {
+    fn parse_request(_: ClientId, text: &str) -> Result<Request, String> {
         workload::read(text).ok_or_else(|| "crash, finish n3, start n1, whereis n2".to_owned())
     }
 
@@ -142,7 +144,7 @@ impl Simulated for Supervisor {
 
     /// The default size of a run. Crashes are rare enough that the default restart limit absorbs most of
     /// them.
-    fn usual() -> RunDefaults {
+    fn run_defaults() -> RunDefaults {
         RunDefaults { nodes: workload::PLACES, clients: 2, operations: 24, ..RunDefaults::default() }
     }
 

@@ -59,6 +59,7 @@ impl Restarts {
     }
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Narrator<Process> for Restarts {
     crate::narrates!(super::Supervisor);
 
@@ -85,7 +86,7 @@ impl Narrator<Process> for Restarts {
         }
     }
 
-    fn message_stories(&mut self, from: NodeId, to: NodeId, _: &Packet) -> Vec<TraceKey> {
+    fn message_traces(&mut self, from: NodeId, to: NodeId, _: &Packet) -> Vec<TraceKey> {
         let trace_key = self.current(from);
         // A child has a higher number than its supervisor.
         self.is_to_child = to > from;
@@ -95,7 +96,7 @@ impl Narrator<Process> for Restarts {
         trace_key.into_iter().collect()
     }
 
-    fn timer_story(
+    fn timer_trace(
         &mut self,
         node: NodeId,
         timer: Timer,
@@ -109,7 +110,7 @@ impl Narrator<Process> for Restarts {
     }
 
     /// Names the request that a packet makes, or returns `None` if it expects no reply.
-    fn question(&self, packet: &Packet) -> Option<&'static str> {
+    fn request_span_name(&self, packet: &Packet) -> Option<&'static str> {
         match packet.signal {
             Signal::Start => Some("start"),
             Signal::Exit(..) => self.is_to_child.then_some("stop"),

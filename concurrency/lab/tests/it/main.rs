@@ -31,7 +31,7 @@ fn the_smallest_scope_of_supervisor_holds() {
 
 #[test]
 fn each_restart_is_a_trace_with_its_stops_and_starts() {
-    let (spans, _) = checks::spans::<Supervisor>(1, &Supervisor::usual(), &[]);
+    let (spans, _) = checks::spans::<Supervisor>(1, &Supervisor::run_defaults(), &[]);
     let stories = spans.traces.iter().filter(|trace| trace.is_summary());
     let rows: Vec<String> = stories
         .map(|trace| trace.spans.iter().map(|row| &*row.name).collect::<Vec<_>>().join(", "))

@@ -18,16 +18,17 @@ use synod_protocol::{Answer, Effect, Input, NodeId};
 
 use super::{Crdt, CrdtNode};
 use crate::conform::{
-    Conforms, Context, Done, Judge, are_all_nodes,
+    Conforms, Context, Judge, NodeStep, are_all_nodes,
     audit::{check_response, format_call, short_json},
     names,
 };
 
+#[synod_lab_core::with_deprecated_names]
 impl Conforms for Crdt {
     const SPEC: &'static str = "crdt/DeltaSet";
 
     /// Returns why runs with these settings cannot be validated, or `None` if they can.
-    fn unknown(config: &Config, nodes: u32) -> Option<&'static str> {
+    fn unsupported_reason(config: &Config, nodes: u32) -> Option<&'static str> {
         match config.replication {
             Replication::Op => Some("its replicas send operations (node.replication=op)"),
             Replication::State | Replication::Delta => {
@@ -41,29 +42,29 @@ impl Conforms for Crdt {
     }
 
     /// Returns a step's spec actions, each with the index of the effect that reports it.
-    fn actions(done: &Done<'_, CrdtNode>) -> Vec<(usize, Json)> {
+    fn actions(step: &NodeStep<'_, CrdtNode>) -> Vec<(usize, Json)> {
         let mut actions = Vec::new();
-        if let Some(Input::Message(from, message)) = done.input
-            && let Some(m) = message_to_spec(*from, done.node, message)
+        if let Some(Input::Message(from, message)) = step.input
+            && let Some(m) = message_to_spec(*from, step.node, message)
         {
             let action = match message {
                 CrdtMessage::Joined { .. } => "HandleJoined",
                 _ => "HandleInterval",
             };
             let mut action = json!({ "action": action, "m": m });
-            for effect in done.effects {
+            for effect in step.effects {
                 if let Effect::Persist(Record::Joined(delta)) = effect {
                     action["delta"] = to_spec(delta);
                 }
             }
             actions.push((0, action));
         }
-        for (at, effect) in done.effects.iter().enumerate() {
+        for (at, effect) in step.effects.iter().enumerate() {
             let action = match effect {
                 // The record of an update comes right after its event.
                 Effect::Event(CrdtEvent::Changed { .. }) => {
-                    let Some(Input::Request(_, Request::Change(change))) = done.input else { continue };
-                    let Some(Effect::Persist(Record::Joined(delta))) = done.effects.get(at + 1) else {
+                    let Some(Input::Request(_, Request::Change(change))) = step.input else { continue };
+                    let Some(Effect::Persist(Record::Joined(delta))) = step.effects.get(at + 1) else {
                         continue;
                     };
                     change_action(change, delta)
@@ -89,7 +90,7 @@ impl Conforms for Crdt {
     }
 
     /// Returns the state that is compared with the spec's after each step.
-    fn post(view: &View) -> Json {
+    fn post_state(view: &View) -> Json {
         json!({ "updates": counters(&view.updates) })
     }
 

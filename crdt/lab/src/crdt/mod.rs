@@ -67,18 +67,19 @@ impl Algorithm for Crdt {
     }
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Simulated for Crdt {
     // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a
     // node's rows in the timeline, `narrator` Jaeger traces, and `typed` the parser of requests.
     crate::forward! {
         load: clients::load,
-        typed: state_view::typed,
+        parse_request: state_view::parse_request,
         // A replica has the causes of its updates, and the board that these updates give.
         invariants: History::<Board>::default(),
         properties: History::<Board>::PROPERTIES,
-        sometimes: coverage::CrdtCoverage::default(),
+        coverage_goals: coverage::CrdtCoverage::default(),
         predicates: coverage::predicates(),
-        holds: state_view::elements,
+        state_renderer: state_view::elements,
         narrator: spans::CrdtNarrator::default(),
     }
 
@@ -92,7 +93,7 @@ impl Simulated for Crdt {
     }
 
     /// In the end, no replica may have updates that others lack.
-    fn unsettled(node: &CrdtNode) -> Option<String> {
+    fn pending_work(node: &CrdtNode) -> Option<String> {
         node.owes().then(|| "has updates that others may lack".to_owned())
     }
 
@@ -112,12 +113,12 @@ impl Simulated for Crdt {
     }
 
     /// Faults prefer servers that have updates which others lack.
-    fn is_favourite(node: &CrdtNode) -> bool {
+    fn is_fault_target(node: &CrdtNode) -> bool {
         node.owes()
     }
 
     /// Draws any of the three replication modes, and small buffers for the updates that others lack.
-    fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
+    fn random_config(nodes: u32, draws: &mut Draws) -> Config {
         let ways = [Replication::State, Replication::Delta, Replication::Op];
         Config {
             replication: draws.pick(&ways).copied().unwrap_or(Replication::Delta),
@@ -166,7 +167,7 @@ impl Simulated for Crdt {
 
     /// The default size of `synod run`. The board grows with each change, and whole states are sent: a minute
     /// of them fills a disk.
-    fn usual() -> RunDefaults {
+    fn run_defaults() -> RunDefaults {
         RunDefaults { operations: 400, sim_time: Duration::from_secs(10), ..RunDefaults::default() }
     }
 

@@ -14,13 +14,14 @@ pub(super) struct CrdtNarrator {
     updates: Updates,
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Narrator<CrdtNode> for CrdtNarrator {
     fn service(&self, node: NodeId) -> String {
         format!("crdt-{node}")
     }
 
     /// Puts a server's periodic anti-entropy into a background trace.
-    fn timer_story(
+    fn timer_trace(
         &mut self,
         node: NodeId,
         Timer::Exchange: Timer,
@@ -31,7 +32,7 @@ impl Narrator<CrdtNode> for CrdtNarrator {
     }
 
     /// Messages between servers get no span in a call's summary trace.
-    fn question(&self, _: &CrdtMessage<Board>) -> Option<&'static str> {
+    fn request_span_name(&self, _: &CrdtMessage<Board>) -> Option<&'static str> {
         None
     }
 

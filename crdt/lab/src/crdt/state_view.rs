@@ -27,7 +27,7 @@ pub(super) fn elements(node: &CrdtNode) -> Vec<Row> {
 
 /// Parses a request that the user has typed. The error lists examples, which the debugger also shows as a
 /// placeholder.
-pub(super) fn typed(text: &str) -> Result<Request<Change>, String> {
+pub(super) fn parse_request(text: &str) -> Result<Request<Change>, String> {
     request(text).ok_or_else(|| "tag 1#2, untag 1#2, vote 1, title 7, type a, read".to_owned())
 }
 

@@ -87,13 +87,13 @@ pub(super) fn promise() -> Promise<ChordNode> {
 }
 
 /// Parses a request from the debugger or a scenario, such as `x=1` or `leave n3`.
-pub(super) fn typed(text: &str) -> Option<Request> {
+pub(super) fn parse_request(text: &str) -> Option<Request> {
     let node = |name: &str| name.strip_prefix('n')?.parse().ok().map(NodeId);
     Some(match text.split_whitespace().collect::<Vec<_>>()[..] {
         ["find", key] => Request::Find { key: short::key(key)? },
         ["leave", name] => Request::Leave { node: node(name)? },
         ["join", name] => Request::Join { node: node(name)? },
-        _ => match short::typed(text).ok()? {
+        _ => match short::parse_request(text).ok()? {
             Command::Get { key } => Request::Get { key },
             Command::Put { key, value: Value::Number(value) } => Request::Put { key, value },
             _ => return None,

@@ -13,13 +13,14 @@ use synod_dht::{ChordEvent, ChordMessage, Config, Disk, Record, Response, Span, 
 use synod_protocol::{Answer, Effect, Event, Input, NodeId};
 
 use super::{Chord, ChordNode};
-use crate::conform::{Conforms, Done, names};
+use crate::conform::{Conforms, NodeStep, names};
 
+#[synod_lab_core::with_deprecated_names]
 impl Conforms for Chord {
     const SPEC: &'static str = "dht/Chord";
 
     /// Returns why runs with these settings cannot be validated, or `None` if they can.
-    fn unknown(_: &Config, _: u32) -> Option<&'static str> {
+    fn unsupported_reason(_: &Config, _: u32) -> Option<&'static str> {
         None
     }
 
@@ -44,15 +45,15 @@ impl Conforms for Chord {
     }
 
     /// Returns a step's spec actions, each with the index of the effect that reports it.
-    fn actions(done: &Done<'_, ChordNode>) -> Vec<(usize, Json)> {
+    fn actions(step: &NodeStep<'_, ChordNode>) -> Vec<(usize, Json)> {
         let mut actions = Vec::new();
-        for (at, effect) in done.effects.iter().enumerate() {
+        for (at, effect) in step.effects.iter().enumerate() {
             let event = match effect {
                 Effect::Event(event) if event.action().is_some() => event,
                 _ => continue,
             };
-            let mut action = match (event, done.effects.get(at + 1), done.input) {
-                (ChordEvent::ToldState, Some(Effect::Send(_, message)), _) => state(done.node, message),
+            let mut action = match (event, step.effects.get(at + 1), step.input) {
+                (ChordEvent::ToldState, Some(Effect::Send(_, message)), _) => state(step.node, message),
                 (
                     ChordEvent::Read { key },
                     Some(Effect::Reply(_, Answer::Done(Response::Value(value)))),
@@ -80,7 +81,7 @@ impl Conforms for Chord {
     }
 
     /// Replaces each `span` by the keys in it, which are known only once the run has ended.
-    fn arranged(mut actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
+    fn postprocess(mut actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
         let keys = keys(&actions);
         for (_, action) in &mut actions {
             let Some(span) = action.as_object_mut().and_then(|fields| fields.remove("span")) else {
@@ -94,7 +95,7 @@ impl Conforms for Chord {
     }
 
     /// Returns the state that is compared with the spec's after each step.
-    fn post(view: &View) -> Json {
+    fn post_state(view: &View) -> Json {
         json!({ "pred": name(view.predecessor), "succ": list(&view.successors), "left": view.has_left, "keys": view.keys })
     }
 

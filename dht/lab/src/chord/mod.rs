@@ -41,12 +41,13 @@ pub type ChordNode = synod_dht::Chord;
 
 const MS: fn(u64) -> Duration = Duration::from_millis;
 
+#[synod_lab_core::with_deprecated_names]
 impl Algorithm for Chord {
     type Node = ChordNode;
 
     const NAME: &'static str = "chord";
     const IS_BUILT_IN: bool = true;
-    const LEAST_NODES: u32 = 3;
+    const MIN_NODES: u32 = 3;
 
     /// Small clusters have shorter lists, so that some of their nodes are outside the base. `synod torture`
     /// uses these settings too, so the timeout is far longer than a simulated round trip.
@@ -63,21 +64,22 @@ impl Algorithm for Chord {
     }
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Simulated for Chord {
     // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a
     // node's rows in the timeline, `narrator` Jaeger traces, and `promise` the check of the clients' history.
     crate::forward! {
-        drawn_load: clients::drawn,
+        random_workload: clients::drawn,
         promise: clients::promise(),
         invariants: Watch::default(),
         properties: &[watch::SILENCE, watch::PRINCIPALS, watch::ORDERED_LISTS, watch::SINGLE_HOLDER],
-        sometimes: coverage::CoverageGoals,
+        coverage_goals: coverage::CoverageGoals,
         label: ToString::to_string,
         describe: ChordEvent::describe,
         format_request: ToString::to_string,
         format_response: ToString::to_string,
         roles: state_view::role,
-        holds: state_view::rows,
+        state_renderer: state_view::rows,
         narrator: state_view::ChordNarrator,
     }
 
@@ -102,7 +104,7 @@ impl Simulated for Chord {
     }
 
     /// Describes work that a node must finish once faults and requests have ended.
-    fn unsettled(node: &ChordNode) -> Option<String> {
+    fn pending_work(node: &ChordNode) -> Option<String> {
         node.disk().outbox.as_ref().map(|(to, _)| format!("has an unconfirmed parcel for {to}"))
     }
 
@@ -123,12 +125,12 @@ impl Simulated for Chord {
     }
 
     /// Faults prefer nodes that are in the middle of a handover.
-    fn is_favourite(node: &ChordNode) -> bool {
+    fn is_fault_target(node: &ChordNode) -> bool {
         node.disk().outbox.is_some()
     }
 
     /// The identifiers are drawn, so that neighbours vary. Short times fit many repairs into a short run.
-    fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
+    fn random_config(nodes: u32, draws: &mut Draws) -> Config {
         let period = if draws.chance(0.3) { MS(60)..MS(200) } else { MS(150)..MS(300) };
         Config {
             ids: (0..nodes).map(|_| draws.bits()).collect(),
@@ -148,8 +150,8 @@ impl Simulated for Chord {
     }
 
     /// Parses a request from the debugger or a scenario. The error lists valid examples.
-    fn typed(_: ClientId, text: &str) -> Result<Request, String> {
-        clients::typed(text).ok_or_else(|| "x=1, get x, find x, leave n3, join n3".to_owned())
+    fn parse_request(_: ClientId, text: &str) -> Result<Request, String> {
+        clients::parse_request(text).ok_or_else(|| "x=1, get x, find x, leave n3, join n3".to_owned())
     }
 
     fn captions() -> Option<Box<dyn Captions<ChordNode>>> {
@@ -170,7 +172,7 @@ impl Simulated for Chord {
     const LECTURE: &'static str = include_str!("lecture.toml");
 
     /// The default size of `synod run`.
-    fn usual() -> RunDefaults {
+    fn run_defaults() -> RunDefaults {
         RunDefaults { nodes: 7, operations: 600, sim_time: Duration::from_secs(15), ..RunDefaults::default() }
     }
 

@@ -6,7 +6,7 @@ use synod_telemetry::{Narrator, TraceKey};
 
 use super::ChordNode;
 use crate::{
-    film::{MOST_CELLS, Rank, Role, Row},
+    film::{MAX_CELLS, Rank, Role, Row},
     key_value::short,
 };
 
@@ -24,7 +24,7 @@ pub(super) fn rows(node: &ChordNode) -> Vec<Row> {
     let mut fingers: Vec<_> = ring.iter().flat_map(|ring| ring.fingers.values()).collect();
     fingers.dedup();
     let values =
-        disk.values.values().take(MOST_CELLS).map(|(key, value)| format!("{}={value}", short::name(*key)));
+        disk.values.values().take(MAX_CELLS).map(|(key, value)| format!("{}={value}", short::name(*key)));
     vec![
         Row::list("successors", ring.iter().flat_map(|ring| &ring.successors)),
         Row::list("fingers", fingers),
@@ -44,10 +44,11 @@ pub(super) fn hops(step: &Step<'_, ChordNode>) -> Option<u32> {
 #[derive(Debug)]
 pub(super) struct ChordNarrator;
 
+#[synod_lab_core::with_deprecated_names]
 impl Narrator<ChordNode> for ChordNarrator {
     crate::narrates!(super::Chord);
 
-    fn timer_story(
+    fn timer_trace(
         &mut self,
         node: NodeId,
         timer: Timer,
@@ -64,7 +65,7 @@ impl Narrator<ChordNode> for ChordNarrator {
     }
 
     /// Names the span of a request between nodes. `None` omits the span.
-    fn question(&self, message: &ChordMessage) -> Option<&'static str> {
+    fn request_span_name(&self, message: &ChordMessage) -> Option<&'static str> {
         match message {
             ChordMessage::Find(_) => Some("hop"),
             ChordMessage::Yours(_) => Some("serve"),

@@ -8,16 +8,17 @@ use synod_protocol::{Answer, Effect, Input};
 
 use super::{Rumour, RumourNode};
 use crate::conform::{
-    Conforms, Context, Done, Judge,
+    Conforms, Context, Judge, NodeStep,
     audit::{check_response, short_json},
     names,
 };
 
+#[synod_lab_core::with_deprecated_names]
 impl Conforms for Rumour {
     const SPEC: &'static str = "gossip/Rumour";
 
     /// The spec covers all variants, because a site may lose interest at any time.
-    fn unknown(config: &Config, nodes: u32) -> Option<&'static str> {
+    fn unsupported_reason(config: &Config, nodes: u32) -> Option<&'static str> {
         (config.sites != nodes).then_some("its sites are not its nodes")
     }
 
@@ -27,9 +28,9 @@ impl Conforms for Rumour {
     }
 
     /// The updates of an action are those of the record or packet that follows its event.
-    fn actions(done: &Done<'_, RumourNode>) -> Vec<(usize, Json)> {
+    fn actions(step: &NodeStep<'_, RumourNode>) -> Vec<(usize, Json)> {
         let action = |(at, name, event): (usize, &str, &RumourEvent)| {
-            let updates = match (event, done.effects.get(at + 1)) {
+            let updates = match (event, step.effects.get(at + 1)) {
                 (RumourEvent::LostInterest { update }, _) | (_, Some(Effect::Persist(update))) => &[*update],
                 (_, Some(Effect::Send(_, message))) => message.updates(),
                 _ => &[],
@@ -37,11 +38,11 @@ impl Conforms for Rumour {
             let updates: Vec<Json> = updates.iter().map(to_spec).collect();
             (at, json!({ "action": name, "updates": { "$set": updates } }))
         };
-        done.events().map(action).collect()
+        step.events().map(action).collect()
     }
 
     /// Returns the state that is compared with the spec's after each step.
-    fn post(view: &View) -> Json {
+    fn post_state(view: &View) -> Json {
         json!({ "items": view.items, "hot": view.hot })
     }
 

@@ -67,16 +67,17 @@ impl Algorithm for Rumour {
     }
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Simulated for Rumour {
     // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a
     // node's rows in the timeline, and `narrator` Jaeger traces.
     crate::forward! {
         properties: invariants::ALL,
-        sometimes: coverage::RumourCoverage,
+        coverage_goals: coverage::RumourCoverage,
         predicates: coverage::predicates(),
         label: ToString::to_string,
         describe: RumourEvent::describe,
-        holds: summary::rows,
+        state_renderer: summary::rows,
         summary: summary::RumourSummary::default(),
         narrator: spans::RumourNarrator::default(),
         format_request: format_request,
@@ -130,7 +131,7 @@ impl Simulated for Rumour {
     }
 
     /// Picks random settings for one seed.
-    fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
+    fn random_config(nodes: u32, draws: &mut Draws) -> Config {
         Config {
             exchange: [Exchange::Push, Exchange::Pull, Exchange::PushPull][draws.below(3) as usize],
             k: 1 + draws.below(3) as u32,
@@ -146,7 +147,7 @@ impl Simulated for Rumour {
     }
 
     /// Parses a request from the debugger or a scenario. The error lists valid examples.
-    fn typed(_: ClientId, text: &str) -> Result<Request, String> {
+    fn parse_request(_: ClientId, text: &str) -> Result<Request, String> {
         let key = |text: &str| text.trim().strip_prefix('k')?.parse().ok();
         let request = match (text.trim().strip_prefix("delete "), text.split_once('=')) {
             (Some(name), _) => key(name).map(|key| Request::Delete { key }),
@@ -181,7 +182,7 @@ impl Simulated for Rumour {
 
     /// The default size of `synod run`. There are few updates, so that most of them reach all sites before
     /// the next one replaces them.
-    fn usual() -> RunDefaults {
+    fn run_defaults() -> RunDefaults {
         RunDefaults {
             clients: 3,
             operations: 100,

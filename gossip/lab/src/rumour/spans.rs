@@ -27,6 +27,7 @@ impl RumourNarrator {
     }
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Narrator<RumourNode> for RumourNarrator {
     crate::narrates!(super::Rumour);
 
@@ -43,7 +44,7 @@ impl Narrator<RumourNode> for RumourNarrator {
         }
     }
 
-    fn timer_story(
+    fn timer_trace(
         &mut self,
         node: NodeId,
         timer: Timer,
@@ -54,7 +55,7 @@ impl Narrator<RumourNode> for RumourNarrator {
         Some(TraceKey::background(node, format!("{what} of {node}")))
     }
 
-    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &RumourMessage) -> Vec<TraceKey> {
+    fn message_traces(&mut self, _: NodeId, _: NodeId, message: &RumourMessage) -> Vec<TraceKey> {
         message.updates().iter().filter_map(|update| self.trace_key(update)).collect()
     }
 
@@ -65,7 +66,7 @@ impl Narrator<RumourNode> for RumourNarrator {
         self.trace_key(update).map(Milestone::of).into_iter().collect()
     }
 
-    fn question(&self, message: &RumourMessage) -> Option<&'static str> {
+    fn request_span_name(&self, message: &RumourMessage) -> Option<&'static str> {
         match message {
             RumourMessage::Rumours(_) => Some("rumour"),
             RumourMessage::Missing { .. } => Some("repair"),

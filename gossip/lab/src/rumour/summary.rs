@@ -5,7 +5,7 @@ use synod_protocol::{NodeId, Time};
 
 use super::RumourNode;
 use crate::{
-    film::{MOST_CELLS, Row},
+    film::{MAX_CELLS, Row},
     summary::{Line, Summary},
 };
 
@@ -60,7 +60,7 @@ impl Summary<RumourNode> for RumourSummary {
 /// Lists a site's items. Those that it still spreads are marked as hot.
 pub(super) fn rows(site: &RumourNode) -> Vec<Row> {
     let database = site.database();
-    let updates = database.items.keys().take(MOST_CELLS).filter_map(|key| database.update(*key));
+    let updates = database.items.keys().take(MAX_CELLS).filter_map(|key| database.update(*key));
     let cells = updates.map(|it| if site.is_hot(it.key) { format!("{it} hot") } else { it.to_string() });
     vec![Row::list("items", cells).out_of(database.items.len())]
 }

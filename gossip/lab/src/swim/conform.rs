@@ -4,13 +4,14 @@ use synod_gossip::swim::{Config, Own, State, Status, SwimEvent, View};
 use synod_protocol::{Answer, Effect, Input, NodeId};
 
 use super::{Swim, SwimNode};
-use crate::conform::{Conforms, Context, Done, Judge, audit::format_call, names};
+use crate::conform::{Conforms, Context, Judge, NodeStep, audit::format_call, names};
 
+#[synod_lab_core::with_deprecated_names]
 impl Conforms for Swim {
     const SPEC: &'static str = "gossip/Swim";
 
     /// The spec has no time, so it covers all periods and timeouts.
-    fn unknown(config: &Config, nodes: u32) -> Option<&'static str> {
+    fn unsupported_reason(config: &Config, nodes: u32) -> Option<&'static str> {
         (config.addresses != nodes).then_some("its addresses are not its nodes")
     }
 
@@ -19,7 +20,7 @@ impl Conforms for Swim {
     }
 
     /// Returns a step's spec actions, each with the index of the effect that reports it.
-    fn actions(done: &Done<'_, SwimNode>) -> Vec<(usize, Json)> {
+    fn actions(step: &NodeStep<'_, SwimNode>) -> Vec<(usize, Json)> {
         let action = |(at, name, event): (usize, &str, &SwimEvent)| {
             let (member, status) = match *event {
                 SwimEvent::Suspected { member, incarnation } => {
@@ -29,16 +30,16 @@ impl Conforms for Swim {
                     (member, Status { incarnation, state: State::Failed })
                 }
                 SwimEvent::Learned { member, status } => (member, status),
-                SwimEvent::Refuted { accusation } => (done.node, accusation),
+                SwimEvent::Refuted { accusation } => (step.node, accusation),
                 _ => return (at, json!({ "action": name })),
             };
             (at, json!({ "action": name, "member": member.to_string(), "status": status }))
         };
-        done.events().map(action).collect()
+        step.events().map(action).collect()
     }
 
     /// Returns the state that is compared with the spec's after each step.
-    fn post(view: &View) -> Json {
+    fn post_state(view: &View) -> Json {
         json!(view)
     }
 

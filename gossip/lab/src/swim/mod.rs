@@ -80,16 +80,17 @@ fn request(leaves: u64, draws: &mut Draws) -> Request {
 
 const DEFAULT_LEAVE_PERCENT: u64 = 3;
 
+#[synod_lab_core::with_deprecated_names]
 impl Simulated for Swim {
     // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a
     // node's rows in the timeline, and `narrator` Jaeger traces.
     crate::forward! {
         invariants: (Watch::default(), detection::Detection::default()),
-        sometimes: coverage::SwimCoverage,
+        coverage_goals: coverage::SwimCoverage,
         predicates: coverage::predicates(),
         label: ToString::to_string,
         describe: SwimEvent::describe,
-        holds: summary::rows,
+        state_renderer: summary::rows,
         summary: summary::SwimSummary::default(),
         narrator: spans::SwimNarrator::default(),
         format_request: format_request,
@@ -105,7 +106,7 @@ impl Simulated for Swim {
         Ok(Load::new(move |_, _, draws| request(leaves.unwrap_or(DEFAULT_LEAVE_PERCENT), draws)))
     }
 
-    fn drawn_load(_: u32, draws: &mut Draws) -> WorkloadParams {
+    fn random_workload(_: u32, draws: &mut Draws) -> WorkloadParams {
         draws
             .pick(&["0", "3", "10"])
             .map(|leaves| ("leaves".to_owned(), (*leaves).to_owned()))
@@ -138,7 +139,7 @@ impl Simulated for Swim {
     /// Picks random settings for one seed. Short suspicions (`alpha`) and few retransmissions (`lambda`) make
     /// lists differ more often. `k` is the number of indirect pings, and the founders are the initial
     /// members.
-    fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
+    fn random_config(nodes: u32, draws: &mut Draws) -> Config {
         Config {
             founders: if draws.chance(0.5) { nodes } else { 1 + draws.below(nodes.into()) as u32 },
             k: draws.below(4) as u32,
@@ -155,7 +156,7 @@ impl Simulated for Swim {
     }
 
     /// Parses a request from the debugger or a scenario. The error lists valid examples.
-    fn typed(_: ClientId, text: &str) -> Result<Request, String> {
+    fn parse_request(_: ClientId, text: &str) -> Result<Request, String> {
         let mut requests = [Request::Members, Request::Leave, Request::Join].into_iter();
         requests
             .find(|it| Self::format_request(it) == text.trim())
@@ -185,7 +186,7 @@ impl Simulated for Swim {
     const LECTURE: &'static str = include_str!("lecture.toml");
 
     /// The default size of `synod run`. The calls only look at the lists, so a few are enough.
-    fn usual() -> RunDefaults {
+    fn run_defaults() -> RunDefaults {
         RunDefaults {
             clients: 2,
             operations: 100,

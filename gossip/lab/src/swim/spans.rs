@@ -26,6 +26,7 @@ impl SwimNarrator {
     }
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Narrator<SwimNode> for SwimNarrator {
     crate::narrates!(super::Swim);
 
@@ -40,11 +41,11 @@ impl Narrator<SwimNode> for SwimNarrator {
         }
     }
 
-    fn timer_story(&mut self, node: NodeId, _: Timer, _: &[Effect<SwimNode>], _: &View) -> Option<TraceKey> {
+    fn timer_trace(&mut self, node: NodeId, _: Timer, _: &[Effect<SwimNode>], _: &View) -> Option<TraceKey> {
         Some(TraceKey::background(node, format!("probes by {node}")))
     }
 
-    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &SwimMessage) -> Vec<TraceKey> {
+    fn message_traces(&mut self, _: NodeId, _: NodeId, message: &SwimMessage) -> Vec<TraceKey> {
         let suspects = message.updates.iter().filter(|update| update.status.state == State::Suspect);
         let mut trace_keys: Vec<_> =
             suspects.filter_map(|it| self.trace_key(it.member, it.status.incarnation)).collect();

@@ -8,7 +8,7 @@ use synod_protocol::{NodeId, Time};
 
 use super::SwimNode;
 use crate::{
-    film::{MOST_CELLS, Row},
+    film::{MAX_CELLS, Row},
     summary::{Line, Summary},
 };
 
@@ -66,9 +66,7 @@ impl Summary<SwimNode> for SwimSummary {
 
 pub(super) fn rows(node: &SwimNode) -> Vec<Row> {
     let addresses = node.config().addresses;
-    let cells = (1..=addresses)
-        .take(MOST_CELLS)
-        .map(NodeId)
-        .map(|member| format!("{member} {}", node.status(member)));
+    let cells =
+        (1..=addresses).take(MAX_CELLS).map(NodeId).map(|member| format!("{member} {}", node.status(member)));
     vec![Row::list("list", cells).out_of(addresses as usize)]
 }

@@ -70,7 +70,7 @@ pub(super) fn mutated<A: Simulated>(
         let Ok(mut mutated) = from_json(&changed(&json, rule, nth, &others)?) else { continue };
         // One rule in four leaves the old signatures, which receivers must then refuse.
         if !rule.seed.is_multiple_of(4) {
-            A::signed_again(&mut mutated, rule.liar, sign);
+            A::re_sign(&mut mutated, rule.liar, sign);
         }
         return Some(Box::new(mutated));
     }

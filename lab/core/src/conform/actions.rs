@@ -20,7 +20,7 @@ use synod_protocol::{
 use synod_simulator::Fault;
 
 use super::{
-    Conforms, Done as NodeStep,
+    Conforms, NodeStep,
     audit::{Audit, Breach},
     synchrony::Synchrony,
 };
@@ -213,7 +213,7 @@ impl<A: Conforms> Actions<A> {
     /// Returns the actions in the order that the spec expects.
     pub fn finish(self) -> Vec<(u64, Json)> {
         // The algorithm may reorder the actions, if its spec expects another order than that of the run.
-        let mut actions = A::arranged(self.list.into_iter().flatten().collect());
+        let mut actions = A::postprocess(self.list.into_iter().flatten().collect());
         // `untolerated` is the earliest fault that the algorithm does not tolerate, with its step.
         let untolerated =
             self.untolerated_wipe.into_iter().chain(self.synchrony.and_then(Synchrony::finish)).min();
@@ -316,7 +316,7 @@ impl<A: Conforms> Actions<A> {
     /// notices the change.
     fn attach_post_state(&mut self, step_number: u64, id: NodeId, view: &<A::Node as Node>::View) {
         // `post` converts the view to the fields that the spec compares, or to null if there are none.
-        let post_state = A::post(view);
+        let post_state = A::post_state(view);
         if post_state.is_null() {
             return;
         }
@@ -325,7 +325,7 @@ impl<A: Conforms> Actions<A> {
         let last = incarnation.actions.last().map(|undoable| undoable.index);
         match last.and_then(|index| self.list[index].as_mut()) {
             Some((step, action)) if *step == step_number => action["post"] = post_state,
-            _ if before.is_some_and(|before| before == *view || A::post(&before) == post_state) => {}
+            _ if before.is_some_and(|before| before == *view || A::post_state(&before) == post_state) => {}
             _ => {
                 self.push(step_number, id, json!({ "action": "Look", "post": post_state }));
             }

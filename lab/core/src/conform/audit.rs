@@ -200,7 +200,7 @@ impl<A: Conforms> Audit<A> {
             Input::Message(from, _) if self.liars.is_liar(*from) => {}
             Input::Message(from, message) if !self.sent_digests.contains(&digest(&(from, id, message))) => {
                 // The notice of a new connection comes from the harness.
-                if A::Node::reconnected(&A::config(A::LEAST_NODES)).as_ref() == Some(message) {
+                if A::Node::reconnected(&A::config(A::MIN_NODES)).as_ref() == Some(message) {
                     return Ok(());
                 }
                 let why = format!(
@@ -274,7 +274,7 @@ impl<A: Conforms> Audit<A> {
             let (disk, records) = (&disk.written, disk.records());
             judge.stepped(&Context { node, input, action, disk, records, view, requests });
         }
-        let view_as_json = || A::post(view);
+        let view_as_json = || A::post_state(view);
         let view_fields_from_records = A::on_disk(&disk.written);
         check_disk_matches_view(&view_fields_from_records, view_as_json)
     }

@@ -68,7 +68,7 @@ pub fn read<A: Conforms>(trace: &mut dyn BufRead, steps: Option<u64>) -> Result<
     let has_mixed_settings = from_json::<Config>(&header.config).is_ok_and(|run| run.is_mixed());
     // This is the name of the spec's constant for the set of Byzantine nodes, if it has one.
     let byzantine_constant = A::LIARS;
-    let why_config_is_not_modelled = A::unknown(&config, nodes);
+    let why_config_is_not_modelled = A::unsupported_reason(&config, nodes);
     if let Some(why) = why_config_is_not_modelled
         .or(has_mixed_settings.then_some("its nodes differ in their settings"))
         .or((byzantine_constant.is_none() && !byzantine_nodes.is_empty()).then_some("some of its nodes lie"))
@@ -93,7 +93,7 @@ pub fn read<A: Conforms>(trace: &mut dyn BufRead, steps: Option<u64>) -> Result<
             break;
         }
         if let StepKind::Called { request, .. } = &step.what
-            && let Some(why_not_modelled) = A::unknown_request(request)
+            && let Some(why_not_modelled) = A::unsupported_request_reason(request)
         {
             return Err(RecordedError::Unknown { why: why_not_modelled, algorithm: A::NAME });
         }

@@ -263,7 +263,7 @@ fn replay_timed<A: Simulated>(
 
 /// Returns a row for each node that is not Byzantine and has unfinished work at the end.
 fn unfinished_work_rows<A: Simulated>(nodes: Nodes<'_, A::Node>) -> Vec<ExtraRow> {
-    let unfinished = nodes.correct().iter().filter_map(|(id, node)| Some((id, A::unsettled(node)?)));
+    let unfinished = nodes.correct().iter().filter_map(|(id, node)| Some((id, A::pending_work(node)?)));
     unfinished
         .map(|(id, pending_work)| ExtraRow { at: Some(id), from: None, text: format!("{id} {pending_work}") })
         .collect()
@@ -284,12 +284,18 @@ fn unanswered_call_rows<A: Simulated>(calls: &[&ClientCall<A::Node>]) -> Vec<Ext
 ///
 /// # Errors
 /// Returns the violation, or the reason why the text is not a valid replay file.
-pub fn holds<A: Simulated>(text: &str) -> Result<(), Box<dyn std::error::Error>> {
-    holds_of(&const { Subject::of::<A>() }, &mut text.as_bytes())
+pub fn check_replay<A: Simulated>(text: &str) -> Result<(), Box<dyn std::error::Error>> {
+    check_replay_of(&const { Subject::of::<A>() }, &mut text.as_bytes())
 }
 
-/// Implements `holds` without the type of the algorithm, so that the code is compiled once.
-fn holds_of(subject: &Subject, text: &mut dyn BufRead) -> Result<(), Box<dyn std::error::Error>> {
+#[doc(hidden)]
+#[deprecated(since = "0.1.2", note = "renamed to `check_replay`")]
+pub fn holds<A: Simulated>(text: &str) -> Result<(), Box<dyn std::error::Error>> {
+    check_replay::<A>(text)
+}
+
+/// Implements `check_replay` without the type of the algorithm, so that the code is compiled once.
+fn check_replay_of(subject: &Subject, text: &mut dyn BufRead) -> Result<(), Box<dyn std::error::Error>> {
     let accepts_edits = false;
     let counterexample = Counterexample::read(subject, text, accepts_edits)?;
     let _printing = step_log::print_if_asked();

@@ -40,7 +40,7 @@ pub(super) fn text(counterexample: &Counterexample, subject: &Subject, found_by:
     let fence = fence.unwrap_or_default();
     text += &format!(
         "\n#[test]\nfn {name}{seed}() {{\n    const FOUND: &str = r{fence}\"{replay_file}\"{fence};\n    \
-         synod::holds::<{path}>(FOUND).expect(\"the replay violates nothing\");\n}}\n"
+         synod::check_replay::<{path}>(FOUND).expect(\"the replay violates nothing\");\n}}\n"
     );
     text
 }

@@ -54,7 +54,7 @@ fn select_default_scope<A: Simulated>(options: &Options) -> Result<ScopeWithFaul
 }
 
 fn default_scope<A: Simulated>() -> Scope<A::Node> {
-    let nodes = A::LEAST_NODES.max(3);
+    let nodes = A::MIN_NODES.max(3);
     let budget = Budget { crashes: 1, timers: 1, requests: 3, ..Budget::default() };
     let about = "three calls of up to three clients, while a node crashes and a timer fires";
     Scope { scripts: scripts::<A>(), ..Scope::new("small", about, nodes, A::config(nodes), budget) }

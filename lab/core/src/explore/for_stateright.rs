@@ -66,7 +66,7 @@ pub(crate) fn model<A: Simulated, M: Watch<A::Node>>(
 fn views<A: Simulated>() -> Views<A::Node> {
     Views {
         rows: |id, node| {
-            let rows = A::holds().map(|renderer| renderer.rows(id, node)).unwrap_or_default();
+            let rows = A::state_renderer().map(|renderer| renderer.rows(id, node)).unwrap_or_default();
             rows.iter().map(ToString::to_string).collect()
         },
         message: A::label,

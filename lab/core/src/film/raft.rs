@@ -1,7 +1,7 @@
 //! The sentences and rows that the full Raft and the Raft of the course have in common.
 use std::fmt::Display;
 
-use synod_film::{Cell, MOST_CELLS, Row, Status};
+use synod_film::{Cell, MAX_CELLS, Row, Status};
 use synod_kv::Store;
 use synod_protocol::{ClientId, NodeId};
 
@@ -36,12 +36,12 @@ pub fn index_rows<I: Display>(followers: &[(NodeId, I, I)]) -> Vec<Row> {
 /// Returns the row of the store to which a server has applied its log.
 pub fn applied_row(store: &Store) -> Row {
     let pair = |key| Some(format!("{}={}", short::name(key), store.get(key)?));
-    Row::list("applied state", (0..MOST_CELLS as u64).filter_map(pair)).out_of(store.len()).without_captions()
+    Row::list("applied state", (0..MAX_CELLS as u64).filter_map(pair)).out_of(store.len()).without_captions()
 }
 
 /// Returns the row with the number of each client's latest applied call.
 pub fn session_row(sessions: impl ExactSizeIterator<Item = (ClientId, u64)>) -> Row {
     let count = sessions.len();
     let cell = |(client, number)| Cell::new(format!("call {number}"), Status::Held).named(client);
-    Row::new("sessions", sessions.take(MOST_CELLS).map(cell).collect()).out_of(count).without_captions()
+    Row::new("sessions", sessions.take(MAX_CELLS).map(cell).collect()).out_of(count).without_captions()
 }

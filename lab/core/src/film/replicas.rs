@@ -191,7 +191,7 @@ pub(super) fn rows_by_resimulation<A: Simulated>(
     moments: &[Moment],
     on_rows: &mut dyn FnMut(usize, Vec<Row>),
 ) {
-    let renderer: Option<Box<dyn StateRenderer<A::Node>>> = A::holds();
+    let renderer: Option<Box<dyn StateRenderer<A::Node>>> = A::state_renderer();
     let Some(renderer) = renderer else { return };
     let observer = RefCell::new(RowCollector { renderer, moments, next_moment: 0, on_rows });
     if let Ok(run) = simulation::<A>(config, node_config, &observer) {

@@ -36,8 +36,14 @@ pub fn written(command: &Command) -> String {
 ///
 /// # Errors
 /// Fails if the text is not a command. The error lists examples.
-pub fn typed(text: &str) -> Result<Command, String> {
+pub fn parse_request(text: &str) -> Result<Command, String> {
     parse(text).ok_or_else(|| EXAMPLES.to_owned())
+}
+
+#[doc(hidden)]
+#[deprecated(since = "0.1.2", note = "renamed to `parse_request`")]
+pub fn typed(text: &str) -> Result<Command, String> {
+    parse_request(text)
 }
 
 fn parse(text: &str) -> Option<Command> {
@@ -67,13 +73,13 @@ mod tests {
     #[test]
     fn what_is_typed_is_written_the_same_way() {
         for text in EXAMPLES.split(", ").chain(["x=-3", "y=\"two words\""]) {
-            assert_eq!(typed(text).as_ref().map(written).as_deref(), Ok(text));
+            assert_eq!(parse_request(text).as_ref().map(written).as_deref(), Ok(text));
         }
         for text in ["x = 1", "put 0 1", "k0=1"] {
-            assert_eq!(typed(text), Ok(Command::Put { key: 0, value: Value::Number(1) }), "{text}");
+            assert_eq!(parse_request(text), Ok(Command::Put { key: 0, value: Value::Number(1) }), "{text}");
         }
         for text in ["", "x=", "=1", "w=1", "x==1", "x=1, y=2", "get", "k99999999999999999999=1"] {
-            assert_eq!(typed(text), Err(EXAMPLES.to_owned()), "{text}");
+            assert_eq!(parse_request(text), Err(EXAMPLES.to_owned()), "{text}");
         }
     }
 }

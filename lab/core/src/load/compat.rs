@@ -2,8 +2,8 @@
 //! parameters.
 //!
 //! They belong in fields of their own, but the released `Config` cannot gain a field, and an algorithm's
-//! `Simulated::drawn_load` can return only this map. The functions here hide the keys and their text from the
-//! rest of the lab.
+//! `Simulated::random_workload` can return only this map. The functions here hide the keys and their text
+//! from the rest of the lab.
 use synod_simulator::Config;
 
 use super::{MIXED_PREFIX, WorkloadParams};

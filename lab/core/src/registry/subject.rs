@@ -73,7 +73,7 @@ impl Subject {
             // The next four fields give the algorithm's kinds of fault, its smallest cluster, its time to
             // recover after the faults end, and the failures that it tolerates.
             faults: A::FAULTS,
-            least_nodes: A::LEAST_NODES,
+            least_nodes: A::MIN_NODES,
             serves_within: A::SERVES_WITHIN,
             tolerance: A::tolerance_under,
             // Despite its released name, this field holds the whole private part of a `Subject`. The last
@@ -88,7 +88,7 @@ impl Subject {
                 let is_drawn = |(name, _): &(&str, usize)| !(A::IS_BUILT_IN && name.starts_with("snapshot_"));
                 let thresholds =
                     Vec::from_iter(<A::Node as Node>::THRESHOLDS.iter().copied().filter(is_drawn));
-                with_thresholds(A::drawn_load(nodes, draws), &thresholds, draws)
+                with_thresholds(A::random_workload(nodes, draws), &thresholds, draws)
             },
             // The default and the randomised node configuration, each adapted to the run's faults.
             node: |config| node_config_to_json::<A>(&adapted_to_faults::<A>(config, A::config(config.nodes))),

@@ -31,7 +31,7 @@ pub fn salvaged(store: &Store, log_position: String, write_records: WriteFirstRe
     // A store that was written by a version without names may exceed the size limit. Named puts would then be
     // refused, so it is restored with plain ones.
     let snapshot = store.snapshot();
-    let keeps_names = store.bytes() <= Store::MOST_BYTES;
+    let keeps_names = store.bytes() <= Store::MAX_BYTES;
     let mut digest = Digest::new(0);
     snapshot.hash(&mut digest);
     SalvagedData {

@@ -29,7 +29,7 @@ pub(crate) fn adapted_to_faults<A: Simulated>(config: &Config, node_config: Conf
     let node_config = if config.uses_fault(Fault::Wipe) { A::losing_disks(node_config) } else { node_config };
     let has_bounded_drift = !config.uses_fault(Fault::ClockJump) && !config.uses_fault(Fault::ClockStrobe);
     let max_drift_ppm = has_bounded_drift.then_some(config.clock.drift_ppm);
-    A::on_clocks(node_config, max_drift_ppm)
+    A::with_clock_drift(node_config, max_drift_ppm)
 }
 
 /// A simulation of the algorithm. Its observers hide behind one type, so that the simulator is compiled once
@@ -52,7 +52,7 @@ pub fn simulation<'a, A: Simulated>(
 /// Returns the configuration's workload.
 pub(crate) fn load<A: Simulated>(config: &Config) -> Load<A::Node> {
     // Some requests quote an earlier response, such as a lock's token.
-    let reuse_response = A::repeats();
+    let reuse_response = A::reuse_response();
     let load =
         A::load(&config.workload()).unwrap_or_else(|_| Load::new(A::request)).repeating(reuse_response);
     load.with_requests(scripted_requests::<A>(config).unwrap_or_default())
@@ -66,7 +66,7 @@ fn scripted_requests<A: Simulated>(config: &Config) -> Result<Vec<(ClientId, Req
             ConfigError::other(format!("the call \"{request}\" is not a request; examples: {examples}"))
         };
         // The algorithm parses the request as a user would type it.
-        let parsed = A::typed(client, &request).map_err(parse_error)?;
+        let parsed = A::parse_request(client, &request).map_err(parse_error)?;
         requests.push((client, parsed));
     }
     Ok(requests)
@@ -109,7 +109,7 @@ pub fn simulate<A: Simulated>(
     node_config: ConfigOf<A>,
     observer: &mut dyn Observer<A::Node>,
 ) -> Result<Outcome<A::Node>, ConfigError> {
-    let goal_counter = Counting::new(A::sometimes());
+    let goal_counter = Counting::new(A::coverage_goals());
     let invariants = safety_checks::<A>();
     let consistency_model = A::promise();
     let history_monitor = LinearizabilityMonitor::of(consistency_model, config);
@@ -125,27 +125,27 @@ pub(crate) fn with_hooks<A: Simulated>(simulation: SimulationOf<'_, A>) -> Simul
         Some(convergence_check) => simulation.disagreement(convergence_check),
         None => simulation,
     };
-    let must_always_recover = A::comes_back;
+    let must_always_recover = A::must_restart;
     let replica_groups = A::groups;
-    let describe_unfinished_work = A::unsettled;
+    let describe_unfinished_work = A::pending_work;
     let counts_as_progress = A::takes_effect;
     let which_calls_must_succeed = A::liveness();
     simulation
         // Synod's own algorithms encode their disk records without field names.
         .built_in(A::IS_BUILT_IN)
         // Fault injection prefers the favourites, which are usually the leaders.
-        .fault_targets(A::is_favourite)
+        .fault_targets(A::is_fault_target)
         .predicates(A::predicates())
         // No disk is wiped while another node is still recovering its data.
         .has_rejoined(A::has_rejoined)
-        .comes_back(must_always_recover)
+        .must_restart(must_always_recover)
         .groups(replica_groups)
         .max_down(A::max_down)
         .has_leader(A::HAS_LEADER)
         .liveness(which_calls_must_succeed)
         // The algorithm's consistency model tells writes from reads.
         .writes(|call| A::promise().is_write(call))
-        .unsettled(describe_unfinished_work)
+        .pending_work(describe_unfinished_work)
         .takes_effect(counts_as_progress)
         // The simulator replaces a client after a response that ends its session.
         .ends_session(A::ends_session)

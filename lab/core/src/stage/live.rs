@@ -239,7 +239,7 @@ impl<A: Simulated> Cluster for TypedCluster<A> {
         A::renumber(&mut request, &mut |value| unwritten.next().unwrap_or(value));
         // Some requests quote an earlier response, such as a fencing token. `repeating` takes that response
         // from the calls so far.
-        if let Some(insert_response) = A::repeats() {
+        if let Some(insert_response) = A::reuse_response() {
             request = repeating(insert_response, request, client, self.cluster.calls(), &mut draws);
         }
         to_json(&request).unwrap_or_default()

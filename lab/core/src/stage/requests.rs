@@ -1,7 +1,7 @@
 //! Parses and formats the requests that a user enters in the debugger, such as `x=1`.
 //!
 //! A request becomes an `ActionLine`: one action of a replay file, as JSON and as text. In `typed_request`
-//! and in the algorithm's parser `A::typed`, "typed" means entered at a keyboard.
+//! and in the algorithm's parser `A::parse_request`, "typed" means entered at a keyboard.
 use synod_protocol::{ClientId, NodeId};
 use synod_simulator::untimed::Action;
 
@@ -31,7 +31,7 @@ pub fn in_words(subject: &Subject, action: &ActionLine) -> String {
 
 /// Implements [`typed_request`] for one algorithm. The request reaches the node `via` at once.
 pub(crate) fn parse<A: Simulated>(client: ClientId, via: NodeId, text: &str) -> Result<ActionLine, String> {
-    let request = A::typed(client, text.trim())?;
+    let request = A::parse_request(client, text.trim())?;
     let action = Action::Request { client, via, request, arrives: true };
     Ok(Scheduled::<A::Node> { action, at_us: None }.line())
 }

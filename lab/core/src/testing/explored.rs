@@ -244,7 +244,7 @@ pub(super) fn test_scope<A: Simulated>(
     budget: Budget,
     scripts: Vec<Vec<<A::Node as Node>::Request>>,
 ) -> Scope<A::Node> {
-    let nodes = A::LEAST_NODES.max(3);
+    let nodes = A::MIN_NODES.max(3);
     Scope { scripts, ..Scope::new(A::NAME, "a test", nodes, A::config(nodes), budget) }
 }
 

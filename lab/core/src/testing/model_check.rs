@@ -86,7 +86,7 @@ impl<A: Simulated> ModelCheck<A> {
     /// Call it before [`config`](Self::config).
     pub fn nodes(mut self, nodes: u32) -> Self {
         // `run` reports an invalid size, for which the algorithm need not have a configuration.
-        if (A::LEAST_NODES.max(1)..=MAX_NODES).contains(&nodes) {
+        if (A::MIN_NODES.max(1)..=MAX_NODES).contains(&nodes) {
             self.scope.config = A::resized(&self.scope.config, nodes);
         }
         self.scope.nodes = nodes;
@@ -146,8 +146,8 @@ impl<A: Simulated> ModelCheck<A> {
     }
 
     /// Checks that the cluster cannot get stuck. From each state in which all nodes are up and nothing is in
-    /// flight, it runs on without faults, and must answer its calls, finish its [work](Simulated::unsettled)
-    /// and [converge](Simulated::disagreement).
+    /// flight, it runs on without faults, and must answer its calls, finish its
+    /// [work](Simulated::pending_work) and [converge](Simulated::disagreement).
     ///
     /// Allow [`Budget::drops`], because only a lost message shows a missing retransmission.
     pub fn can_recover(self) -> Self {
@@ -235,7 +235,7 @@ const MAX_NODES: u32 = 32;
 
 pub(super) fn validate<A: Simulated>(scope: &Scope<A::Node>) -> Result<(), String> {
     let nodes = scope.nodes;
-    let min = A::LEAST_NODES.max(1);
+    let min = A::MIN_NODES.max(1);
     if !(min..=MAX_NODES).contains(&nodes) {
         return Err(format!("a model check of {} takes {min} to {MAX_NODES} nodes, not {nodes}", A::NAME));
     }

@@ -7,7 +7,7 @@ use std::{io, path::Path};
 use super::saved_failures::{relative_path, timeline_path};
 use crate::{
     Subject,
-    counterexample::{Counterexample, MOST_ROWS as MAX_DIAGRAM_ROWS},
+    counterexample::{Counterexample, MAX_ROWS as MAX_DIAGRAM_ROWS},
 };
 
 /// Formats the violation, its diagram, the command that repeats it, and its files. `unshrunk_length` is the

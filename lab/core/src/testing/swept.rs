@@ -68,14 +68,14 @@ const REPLAY_NOTE: &str = "  this is a replay of a kept failure, with its own no
 /// # Mixed settings
 ///
 /// One seed in four adds a *mixed run*, in which some nodes have new values of the settings that
-/// `Simulated::deployment` declares free. The new values pass `validate`, and `on_clocks` and `losing_disks`
-/// apply to them. They have one of four sources:
+/// `Simulated::deployment` declares free. The new values pass `validate`, and `with_clock_drift` and
+/// `losing_disks` apply to them. They have one of four sources:
 ///
-/// - Another result of `drawn_config`, which agrees in all settings that must not differ. Only this source
+/// - Another result of `random_config`, which agrees in all settings that must not differ. Only this source
 ///   varies enums, floats, strings, zeros, negative numbers and options that are off.
 /// - The old durations and whole numbers, all multiplied by 2, 4 or 8. Durations keep their order: if a lease
 ///   of 100 ms would outgrow a fixed timeout of 150 ms, the lease and all shorter durations stay as they are.
-/// - If `drawn_config` draws nothing, one flag is flipped, one option is turned off, or one number that
+/// - If `random_config` draws nothing, one flag is flipped, one option is turned off, or one number that
 ///   cannot be doubled is halved.
 /// - One of the algorithm's own `Deployment::alternatives`, which is not validated.
 ///

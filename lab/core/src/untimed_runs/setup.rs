@@ -124,10 +124,10 @@ impl<A: Simulated> Setup<A> {
         // The Byzantine nodes are those of the timed run, without the parts of their plan that need a clock.
         let liars = timed_config.liars.plan.untimed();
         let has_fixed_size = UntimedLimits::of(timed_config).keeps_size || !liars.is_empty();
-        let nodes = if has_fixed_size { timed_config.nodes } else { nodes.max(A::LEAST_NODES) };
+        let nodes = if has_fixed_size { timed_config.nodes } else { nodes.max(A::MIN_NODES) };
         // The drawn parameters may include settings of the simulator, which `workload` filters out.
         let mut params =
-            Config { load: A::drawn_load(nodes, draws), ..Config::new(timed_config.seed) }.workload();
+            Config { load: A::random_workload(nodes, draws), ..Config::new(timed_config.seed) }.workload();
         // A drawn workload may ask for a cluster size of its own.
         let size_for_workload = take_size(&mut params);
         let nodes = size_for_workload.filter(|_| !has_fixed_size).unwrap_or(nodes);
@@ -138,11 +138,12 @@ impl<A: Simulated> Setup<A> {
             never_crash.extend((1..=nodes_and_twins).map(NodeId));
         }
         let load = A::load(&params).unwrap_or_else(|_| Load::new(A::request));
-        let config = A::drawn_config(nodes, draws);
+        let config = A::random_config(nodes, draws);
         // The algorithm adapts its node settings to the run's faults: disks may be lost, and clocks do not
         // drift.
         let no_drift = Some(0);
-        let config = A::on_clocks(if loses_disks { A::losing_disks(config) } else { config }, no_drift);
+        let config =
+            A::with_clock_drift(if loses_disks { A::losing_disks(config) } else { config }, no_drift);
         let checker = UntimedChecker { nodes, config, has_liveness_phase: false, liars };
         Setup {
             checker,
@@ -171,9 +172,9 @@ impl<A: Simulated> Setup<A> {
         walker: &mut Walker,
         segments: &[WalkSegment],
     ) -> Vec<Action<A::Node>> {
-        // An algorithm may build a client's request from an earlier response. `A::repeats` returns the
+        // An algorithm may build a client's request from an earlier response. `A::reuse_response` returns the
         // function that does so.
-        let reuse_response = A::repeats();
+        let reuse_response = A::reuse_response();
         self.run_scheduler(&mut |options, lost_disks| {
             walker.walk(cluster, segments, options, reuse_response, lost_disks)
         })
@@ -184,7 +185,7 @@ impl<A: Simulated> Setup<A> {
         cluster: &mut ObservedCluster<'_, A::Node>,
         seed: u64,
     ) -> Vec<Action<A::Node>> {
-        let reuse_response = A::repeats();
+        let reuse_response = A::reuse_response();
         self.run_scheduler(&mut |options, lost_disks| {
             with_late_replies(cluster, seed, options, reuse_response, lost_disks)
         })
@@ -195,7 +196,7 @@ impl<A: Simulated> Setup<A> {
         cluster: &mut ObservedCluster<'_, A::Node>,
         seed: u64,
     ) -> Vec<Action<A::Node>> {
-        let reuse_response = A::repeats();
+        let reuse_response = A::reuse_response();
         self.run_scheduler(&mut |options, lost_disks| {
             with_old_disk(cluster, seed, options, reuse_response, lost_disks)
         })
@@ -206,7 +207,7 @@ impl<A: Simulated> Setup<A> {
         cluster: &mut ObservedCluster<'_, A::Node>,
         seed: u64,
     ) -> Vec<Action<A::Node>> {
-        let reuse_response = A::repeats();
+        let reuse_response = A::reuse_response();
         self.run_scheduler(&mut |options, _| with_race(cluster, seed, options, reuse_response))
     }
 
@@ -223,7 +224,7 @@ impl<A: Simulated> Setup<A> {
             spared,
             request: self.load.generator(),
             // Faults aim at the nodes for which this is true, usually the leaders.
-            is_favourite: &A::is_favourite,
+            is_favourite: &A::is_fault_target,
         };
         scheduler(&options, self.loses_disks.then_some(&lost_disks))
     }

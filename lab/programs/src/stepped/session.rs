@@ -15,7 +15,7 @@ use std::{
 use serde_json::Value;
 
 use crate::{
-    Launch, MOST_BYTES, MOST_LINES, Stopped,
+    Launch, MAX_BYTES, MAX_LINES, Stopped,
     real::{Printed, Process},
 };
 
@@ -84,11 +84,11 @@ impl Session {
         let began = Instant::now();
         let mut step = Step::default();
         let mut bytes = 0;
-        // One step may print at most `MOST_LINES` lines and `MOST_BYTES` bytes. More output counts as a
+        // One step may print at most `MAX_LINES` lines and `MAX_BYTES` bytes. More output counts as a
         // flood.
-        for _ in 0..MOST_LINES {
+        for _ in 0..MAX_LINES {
             let line = match self.printed.recv_timeout(self.step_timeout.saturating_sub(began.elapsed())) {
-                Ok(Printed::Line(line)) if bytes + line.len() <= MOST_BYTES => line,
+                Ok(Printed::Line(line)) if bytes + line.len() <= MAX_BYTES => line,
                 Ok(Printed::Line(_) | Printed::Flood) => break,
                 // The program has closed stdout, and `ending` finds out why.
                 Ok(Printed::End) | Err(RecvTimeoutError::Disconnected) => return Err(self.process.ending()),

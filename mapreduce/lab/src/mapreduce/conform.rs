@@ -18,14 +18,15 @@ use synod_protocol::{Answer, ClientId, Effect, Event, Input, NodeId};
 
 use super::{COORDINATOR, MapReduce, MapReduceNode};
 use crate::conform::{
-    Conforms, Context, Done, Judge,
+    Conforms, Context, Judge, NodeStep,
     audit::{format_call, is_among},
 };
 
+#[synod_lab_core::with_deprecated_names]
 impl Conforms for MapReduce {
     const SPEC: &'static str = "mapreduce/MapReduce";
 
-    fn unknown(config: &Config, _: u32) -> Option<&'static str> {
+    fn unsupported_reason(config: &Config, _: u32) -> Option<&'static str> {
         if config.coordinator != COORDINATOR {
             return Some("its coordinator is not the first node");
         }
@@ -37,15 +38,15 @@ impl Conforms for MapReduce {
         vec![("Worker", json!(workers))]
     }
 
-    fn actions(done: &Done<'_, MapReduceNode>) -> Vec<(usize, Json)> {
-        let message = match done.input {
-            Some(Input::Message(from, message)) => message_of(*from, done.node, message),
+    fn actions(step: &NodeStep<'_, MapReduceNode>) -> Vec<(usize, Json)> {
+        let message = match step.input {
+            Some(Input::Message(from, message)) => message_of(*from, step.node, message),
             _ => Json::Null,
         };
-        done.events().filter_map(|(at, _, event)| Some((at, action_of(event, done, &message)?))).collect()
+        step.events().filter_map(|(at, _, event)| Some((at, action_of(event, step, &message)?))).collect()
     }
 
-    fn post(view: &View) -> Json {
+    fn post_state(view: &View) -> Json {
         let attempt = view.attempt.map_or(0, |attempt| attempt.0);
         json!({ "jobs": view.jobs, "inProgress": view.in_progress, "attempt": attempt, "keeps": view.keeps })
     }
@@ -99,7 +100,7 @@ impl Judge<MapReduceNode> for Results {
 }
 
 /// Returns an action with its arguments, so that the spec has no choice.
-fn action_of(event: &MapReduceEvent, done: &Done<'_, MapReduceNode>, message: &Json) -> Option<Json> {
+fn action_of(event: &MapReduceEvent, step: &NodeStep<'_, MapReduceNode>, message: &Json) -> Option<Json> {
     let action = event.action()?;
     Some(match event {
         MapReduceEvent::Accepted { job, maps, reduces, .. } => {
@@ -116,7 +117,7 @@ fn action_of(event: &MapReduceEvent, done: &Done<'_, MapReduceNode>, message: &J
         }
         MapReduceEvent::Booted { life } => json!({ "action": action, "life": life }),
         MapReduceEvent::Forgot { .. } => {
-            let Some(Input::Message(_, Message::Forget { before })) = done.input else { return None };
+            let Some(Input::Message(_, Message::Forget { before })) = step.input else { return None };
             json!({ "action": action, "before": before })
         }
         MapReduceEvent::Committed { .. } | MapReduceEvent::Killed { .. } | MapReduceEvent::Began { .. } => {

@@ -49,13 +49,14 @@ pub type MapReduceNode = synod_mapreduce::MapReduce<TextJob>;
 
 const COORDINATOR: NodeId = NodeId(1);
 
+#[synod_lab_core::with_deprecated_names]
 impl Algorithm for MapReduce {
     type Node = MapReduceNode;
 
     const NAME: &'static str = "mapreduce";
     const IS_BUILT_IN: bool = true;
 
-    const LEAST_NODES: u32 = 2;
+    const MIN_NODES: u32 = 2;
 
     fn config(nodes: u32) -> Config {
         Config::new(COORDINATOR, (2..=nodes).map(NodeId))
@@ -71,6 +72,7 @@ impl Algorithm for MapReduce {
     }
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Simulated for MapReduce {
     // Each entry implements the `Simulated` method of that name. `promise` checks the clients' results, and
     // `sometimes` detects coverage goals. `holds` shows a node's state.
@@ -78,13 +80,13 @@ impl Simulated for MapReduce {
         promise: clients::promise(),
         invariants: Watch::<TextJob>::default(),
         properties: synod_mapreduce::invariants::PROPERTIES,
-        sometimes: coverage::MapReduceCoverage::default(),
+        coverage_goals: coverage::MapReduceCoverage::default(),
         predicates: coverage::predicates(),
         label: ToString::to_string,
         describe: MapReduceEvent::describe,
         format_request: clients::describe,
         format_response: clients::said,
-        holds: state_view::tasks,
+        state_renderer: state_view::tasks,
         summary: MapReduceSummary::default(),
         narrator: MapReduceNarrator::default(),
     }
@@ -122,7 +124,7 @@ impl Simulated for MapReduce {
     }
 
     /// Describes what a node has left to do at the end of a run: an open job, or regions to delete.
-    fn unsettled(node: &MapReduceNode) -> Option<String> {
+    fn pending_work(node: &MapReduceNode) -> Option<String> {
         match node {
             MapReduceNode::Coordinator(coordinator) => {
                 coordinator.ledger().jobs().next().map(|(job, _)| format!("has not finished {job}"))
@@ -140,12 +142,12 @@ impl Simulated for MapReduce {
     }
 
     /// The coordinator may crash, but no other node can replace it.
-    fn comes_back(node: NodeId) -> bool {
+    fn must_restart(node: NodeId) -> bool {
         node == COORDINATOR
     }
 
     /// Faults prefer a coordinator with open jobs, and workers with regions, which a crash loses.
-    fn is_favourite(node: &MapReduceNode) -> bool {
+    fn is_fault_target(node: &MapReduceNode) -> bool {
         match node {
             MapReduceNode::Coordinator(coordinator) => coordinator.ledger().jobs().next().is_some(),
             MapReduceNode::Worker(worker) => worker.keeps().len() > 0,
@@ -155,7 +157,7 @@ impl Simulated for MapReduce {
     /// Jobs whose clients have given up must not starve the others. That shows only if the load goes on after
     /// the faults. Few seeds starve, so all of them draw this. The untimed runs still require an answer to
     /// every call.
-    fn drawn_load(_: u32, _: &mut Draws) -> crate::load::WorkloadParams {
+    fn random_workload(_: u32, _: &mut Draws) -> crate::load::WorkloadParams {
         let mut params = crate::load::WorkloadParams::new();
         crate::load::require_progress_under_load(&mut params);
         params
@@ -164,7 +166,7 @@ impl Simulated for MapReduce {
     /// Some tasks take longer than a lease lasts, so that it has to be renewed. Some leases are so short that
     /// live workers are declared dead. No task takes so long that the only worker left cannot keep up with
     /// the clients.
-    fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
+    fn random_config(nodes: u32, draws: &mut Draws) -> Config {
         let ms = Duration::from_millis;
         let lease = draws.pick(&[40, 200, 200, 600]).copied().unwrap_or(200);
         let work = draws.pick(&[2, 20, 60]).copied().unwrap_or(60);
@@ -179,7 +181,7 @@ impl Simulated for MapReduce {
     }
 
     /// The default run has few jobs at a time, so it is easy to follow.
-    fn usual() -> RunDefaults {
+    fn run_defaults() -> RunDefaults {
         RunDefaults {
             clients: 2,
             operations: 100,

@@ -62,6 +62,7 @@ impl MapReduceNarrator {
     }
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Narrator<MapReduceNode> for MapReduceNarrator {
     fn service(&self, node: NodeId) -> String {
         format!("mapreduce-{node}")
@@ -81,7 +82,7 @@ impl Narrator<MapReduceNode> for MapReduceNarrator {
         }
     }
 
-    fn timer_story(
+    fn timer_trace(
         &mut self,
         node: NodeId,
         timer: Timer,
@@ -95,7 +96,7 @@ impl Narrator<MapReduceNode> for MapReduceNarrator {
         }
     }
 
-    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &Message<TextJob>) -> Vec<TraceKey> {
+    fn message_traces(&mut self, _: NodeId, _: NodeId, message: &Message<TextJob>) -> Vec<TraceKey> {
         let attempt = match message {
             Message::Completed { attempt, .. }
             | Message::Failed { attempt, .. }
@@ -122,7 +123,7 @@ impl Narrator<MapReduceNode> for MapReduceNarrator {
     }
 
     /// A reduce task waits for the workers that hold its regions.
-    fn question(&self, message: &Message<TextJob>) -> Option<&'static str> {
+    fn request_span_name(&self, message: &Message<TextJob>) -> Option<&'static str> {
         matches!(message, Message::Read { .. }).then_some("read")
     }
 

@@ -70,7 +70,7 @@ pub(super) fn load(params: &WorkloadParams) -> Result<Load<MultiPaxosNode>, Knob
 }
 
 /// Half of the workloads have reconfigurations, if there are enough servers to choose from.
-pub(super) fn drawn_load(nodes: u32, draws: &mut Draws) -> WorkloadParams {
+pub(super) fn random_workload(nodes: u32, draws: &mut Draws) -> WorkloadParams {
     let mut params = key_value::drawn(draws);
     if nodes >= MIN_ACCEPTORS && draws.chance(0.5) {
         params.insert(CHURN.to_owned(), nodes.to_string());

@@ -19,22 +19,23 @@ use synod_protocol::{Effect, Event as _, Input, NodeId, StateMachine};
 
 use crate::multi_paxos::{MultiPaxos, MultiPaxosNode};
 use crate::{
-    conform::{Conforms, Done, Judge, add_answered_reads, are_all_nodes, names, read_id},
+    conform::{Conforms, Judge, NodeStep, add_answered_reads, are_all_nodes, names, read_id},
     paxos::conform::number,
 };
 
 mod judge;
 
+#[synod_lab_core::with_deprecated_names]
 impl Conforms for MultiPaxos {
     const SPEC: &'static str = "paxos/MultiPaxos";
 
-    fn unknown_request(request: &Request<Command>) -> Option<&'static str> {
+    fn unsupported_request_reason(request: &Request<Command>) -> Option<&'static str> {
         let Request::Command(command) = request else { return None };
         crate::conform::executed::unknown_command(command)
     }
 
     /// The spec has no clocks, and so no leases.
-    fn unknown(config: &Config, nodes: u32) -> Option<&'static str> {
+    fn unsupported_reason(config: &Config, nodes: u32) -> Option<&'static str> {
         match config {
             Config { lease: Some(_), .. } => Some("its leaders answer reads by lease"),
             _ if !are_all_nodes(&config.servers(), nodes) => {
@@ -54,26 +55,26 @@ impl Conforms for MultiPaxos {
         ]
     }
 
-    fn actions(done: &Done<'_, MultiPaxosNode>) -> Vec<(usize, Json)> {
-        let message = match done.input {
+    fn actions(step: &NodeStep<'_, MultiPaxosNode>) -> Vec<(usize, Json)> {
+        let message = match step.input {
             Some(Input::Message(from, message)) => message_of(*from, message),
             _ => None,
         };
-        let mut actions: Vec<_> = reexecute_action(done)
-            .or_else(|| read_action(done))
-            .or_else(|| accepted_action(done, message.as_ref()))
+        let mut actions: Vec<_> = reexecute_action(step)
+            .or_else(|| read_action(step))
+            .or_else(|| accepted_action(step, message.as_ref()))
             .into_iter()
             .collect();
         let mut sent = Json::Null;
-        for (at, effect) in done.effects.iter().enumerate() {
+        for (at, effect) in step.effects.iter().enumerate() {
             let action = match effect {
                 Effect::Event(event) => event.action().map(|name| {
-                    let mut action = action_of(name, event, &done.effects[at..]);
+                    let mut action = action_of(name, event, &step.effects[at..]);
                     if let Some(message) = message.as_ref().filter(|_| takes_message(name)) {
                         action["m"] = message.clone();
                     }
                     let reads =
-                        done.results(at).filter(|(_, it)| matches!(it, Response::Output(Output::Value(_))));
+                        step.results(at).filter(|(_, it)| matches!(it, Response::Output(Output::Value(_))));
                     // If the action answers reads, list their calls in it.
                     add_answered_reads(&mut action, reads.map(|(caller, _)| json!(read_id(caller))));
                     action
@@ -81,7 +82,7 @@ impl Conforms for MultiPaxos {
                 Effect::Send(_, message) => {
                     // In the spec a message has no recipient, so sending it to several followers is one
                     // action.
-                    let action = send_action(message, &done.effects[..at]);
+                    let action = send_action(message, &step.effects[..at]);
                     action.filter(|action| *action != sent).inspect(|action| sent = action.clone())
                 }
                 _ => None,
@@ -91,7 +92,7 @@ impl Conforms for MultiPaxos {
         actions
     }
 
-    fn post(view: &View) -> Json {
+    fn post_state(view: &View) -> Json {
         let role = match view.role {
             RoleName::Follower => "follower",
             RoleName::Candidate => "candidate",
@@ -120,7 +121,7 @@ impl Conforms for MultiPaxos {
 
     /// Annotates some actions with the first slot whose vote their server still needs, so that the trace spec
     /// can drop earlier votes.
-    fn arranged(mut actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
+    fn postprocess(mut actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
         const EVERY: u64 = 16;
         // For each server, the first slot that it needs later, and the slot of the next annotation.
         let mut later = BTreeMap::<String, (u64, u64)>::new();
@@ -153,27 +154,27 @@ fn first_slot_needed(action: &Json) -> Option<u64> {
 
 /// A server that boots executes its log again and emits no event for it, so the action is recognised by the
 /// boot.
-fn reexecute_action(done: &Done<'_, MultiPaxosNode>) -> Option<(usize, Json)> {
-    done.input.is_none().then(|| (0, with_execution(json!({ "action": "Reexecute" }), done.effects)))
+fn reexecute_action(step: &NodeStep<'_, MultiPaxosNode>) -> Option<(usize, Json)> {
+    step.input.is_none().then(|| (0, with_execution(json!({ "action": "Reexecute" }), step.effects)))
 }
 
 /// A leader that takes a read emits no event, so the action is recognised by the request.
-fn read_action(done: &Done<'_, MultiPaxosNode>) -> Option<(usize, Json)> {
-    let Some(Input::Request(caller, Request::Command(command))) = done.input else { return None };
-    let led = done.before.is_some_and(|view| view.role == RoleName::Leader);
-    let was_seen = done.effects.iter().any(|it| matches!(it, Effect::Event(Event::SawCallAgain { .. })));
+fn read_action(step: &NodeStep<'_, MultiPaxosNode>) -> Option<(usize, Json)> {
+    let Some(Input::Request(caller, Request::Command(command))) = step.input else { return None };
+    let led = step.before.is_some_and(|view| view.role == RoleName::Leader);
+    let was_seen = step.effects.iter().any(|it| matches!(it, Effect::Event(Event::SawCallAgain { .. })));
     let id = read_id(*caller);
     (led && !was_seen && Store::is_read_only(command)).then(|| (0, json!({ "action": "AskRead", "id": id })))
 }
 
 /// A leader that counts a vote emits no event either, so the action is recognised by the message.
-fn accepted_action(done: &Done<'_, MultiPaxosNode>, message: Option<&Json>) -> Option<(usize, Json)> {
-    let Some(Input::Message(_, Message::Accepted(accepted))) = done.input else { return None };
+fn accepted_action(step: &NodeStep<'_, MultiPaxosNode>, message: Option<&Json>) -> Option<(usize, Json)> {
+    let Some(Input::Message(_, Message::Accepted(accepted))) = step.input else { return None };
     let led = |view: &&View| view.role == RoleName::Leader && view.promised == accepted.ballot;
-    done.before.filter(led)?;
+    step.before.filter(led)?;
     let is_nonsense =
         |it: &Effect<MultiPaxosNode>| matches!(it, Effect::Event(Event::IgnoredNonsense { .. }));
-    (!done.effects.iter().any(is_nonsense)).then(|| (0, json!({ "action": "HandleAccepted", "m": message })))
+    (!step.effects.iter().any(is_nonsense)).then(|| (0, json!({ "action": "HandleAccepted", "m": message })))
 }
 
 /// Returns whether this action of the spec has the handled message as an argument.

@@ -99,19 +99,20 @@ impl Algorithm for MultiPaxos {
     }
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Simulated for MultiPaxos {
     crate::forward! {
         load: clients::load,
         promise: clients::promise(),
         invariants: Watch::<Store>::default(),
         properties: multi::invariants::PROPERTIES,
-        sometimes: coverage::MultiPaxosCoverage::default(),
+        coverage_goals: coverage::MultiPaxosCoverage::default(),
         predicates: coverage::predicates(),
         label: ToString::to_string,
         describe: MultiPaxosEvent::describe,
         format_request: ToString::to_string,
         format_response: ToString::to_string,
-        holds: state_view::log,
+        state_renderer: state_view::log,
         summary: MultiPaxosSummary::default(),
         narrator: MultiPaxosNarrator::default(),
     }
@@ -126,8 +127,8 @@ impl Simulated for MultiPaxos {
         }
     }
 
-    fn drawn_load(nodes: u32, draws: &mut Draws) -> load::WorkloadParams {
-        clients::drawn_load(nodes, draws)
+    fn random_workload(nodes: u32, draws: &mut Draws) -> load::WorkloadParams {
+        clients::random_workload(nodes, draws)
     }
 
     fn confirmed_reads() -> Option<ConfirmedReads<MultiPaxosNode>> {
@@ -150,14 +151,14 @@ impl Simulated for MultiPaxos {
 
     const HAS_LEADER: bool = true;
 
-    fn is_favourite(node: &MultiPaxosNode) -> bool {
+    fn is_fault_target(node: &MultiPaxosNode) -> bool {
         node.is_leader()
     }
 
     /// Small messages and windows leave holes in the log. Frequent snapshots truncate it before slow
     /// followers have read it. With an even number of acceptors, half are enough for phase 2, because more
     /// than half take part in phase 1.
-    fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
+    fn random_config(nodes: u32, draws: &mut Draws) -> Config {
         let mut config = Self::config(nodes);
         let ms = Duration::from_millis;
         let timeout = draws.pick(&[150..300, 150..160, 60..90]).cloned().unwrap_or(150..300);
@@ -172,7 +173,7 @@ impl Simulated for MultiPaxos {
             config.quorums.phase_2 = config.members.len() + 1 - config.quorums.phase_1;
         }
         // No lease is shorter than the shortest election timeout: it would end before another leader can be
-        // elected, and could never be wrong. How far clocks drift apart is filled in by `on_clocks`.
+        // elected, and could never be wrong. How far clocks drift apart is filled in by `with_clock_drift`.
         let lengths = [None, None, None, Some(timeout.start), Some(timeout.end), Some(4 * timeout.end)];
         let length = draws.pick(&lengths).copied().flatten();
         config.lease = length.map(|length| LeaseConfig { length: ms(length), drift: Duration::ZERO });
@@ -187,7 +188,7 @@ impl Simulated for MultiPaxos {
 
     /// The leader's clock may be too slow and a follower's too fast, so they drift apart by twice the bound
     /// while a lease lasts. Without a bound, there are no leases.
-    fn on_clocks(mut config: Config, off_by_ppm: Option<u32>) -> Config {
+    fn with_clock_drift(mut config: Config, off_by_ppm: Option<u32>) -> Config {
         config.lease = config.lease.zip(off_by_ppm).and_then(|(lease, off_by_ppm)| {
             let drift = lease.length.saturating_mul(off_by_ppm.saturating_mul(2)) / 1_000_000;
             (drift < lease.length).then_some(LeaseConfig { drift, ..lease })
@@ -209,8 +210,8 @@ impl Simulated for MultiPaxos {
         Some(in_sentences(captions, phrases::phrase))
     }
 
-    fn typed(_: ClientId, text: &str) -> Result<Request, String> {
-        key_value::short::typed(text).map(Into::into)
+    fn parse_request(_: ClientId, text: &str) -> Result<Request, String> {
+        key_value::short::parse_request(text).map(Into::into)
     }
 
     const LECTURE: &'static str = crate::lecture::LEADER;

@@ -16,6 +16,7 @@ pub struct MultiPaxosNarrator {
     ballots: Attempts,
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Narrator<MultiPaxosNode> for MultiPaxosNarrator {
     crate::narrates!(super::MultiPaxos);
 
@@ -25,7 +26,7 @@ impl Narrator<MultiPaxosNode> for MultiPaxosNarrator {
         }
     }
 
-    fn timer_story(
+    fn timer_trace(
         &mut self,
         node: NodeId,
         timer: Timer,
@@ -45,7 +46,7 @@ impl Narrator<MultiPaxosNode> for MultiPaxosNarrator {
     }
 
     /// A value belongs to the trace of the call that it came from.
-    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &MultiPaxosMessage<Store>) -> Vec<TraceKey> {
+    fn message_traces(&mut self, _: NodeId, _: NodeId, message: &MultiPaxosMessage<Store>) -> Vec<TraceKey> {
         let MultiPaxosMessage::Accept(accept) = message else { return Vec::new() };
         let call = |value: &multi::Value<Command>| match value {
             multi::Value::Command { client, number, .. } => Some(TraceKey::call(*client, *number)),
@@ -64,7 +65,7 @@ impl Narrator<MultiPaxosNode> for MultiPaxosNarrator {
         }
     }
 
-    fn question(&self, message: &MultiPaxosMessage<Store>) -> Option<&'static str> {
+    fn request_span_name(&self, message: &MultiPaxosMessage<Store>) -> Option<&'static str> {
         match message {
             MultiPaxosMessage::Prepare { .. } => Some("promise"),
             MultiPaxosMessage::Accept(accept) if !accept.values.is_empty() => Some("accept"),

@@ -18,16 +18,17 @@ use synod_paxos::{
 use synod_protocol::{Answer, ClientId, Effect, Event, Input, NodeId};
 
 use crate::conform::{
-    Conforms, Context, Done, Judge, are_all_nodes,
+    Conforms, Context, Judge, NodeStep, are_all_nodes,
     audit::{check_response, format_call},
     names,
 };
 use crate::paxos::{Paxos, PaxosNode, Proposal, summary::proposed};
 
+#[synod_lab_core::with_deprecated_names]
 impl Conforms for Paxos {
     const SPEC: &'static str = "paxos/Paxos";
 
-    fn unknown(config: &Config, nodes: u32) -> Option<&'static str> {
+    fn unsupported_reason(config: &Config, nodes: u32) -> Option<&'static str> {
         (!are_all_nodes(&config.members, nodes)).then_some("not all of its nodes are acceptors")
     }
 
@@ -40,19 +41,19 @@ impl Conforms for Paxos {
         ]
     }
 
-    fn actions(done: &Done<'_, PaxosNode>) -> Vec<(usize, Json)> {
-        let message = match done.input {
+    fn actions(step: &NodeStep<'_, PaxosNode>) -> Vec<(usize, Json)> {
+        let message = match step.input {
             Some(Input::Message(from, message)) => message_of(*from, message),
             _ => None,
         };
         let mut actions = Vec::new();
-        for (at, effect) in done.effects.iter().enumerate() {
+        for (at, effect) in step.effects.iter().enumerate() {
             let Effect::Event(event) = effect else { continue };
             let (Some(name), Some(ballot)) = (event.action(), ballot_of(event)) else { continue };
             let mut action = json!({ "action": name, "bal": number(ballot) });
             if let PaxosEvent::Proposed { .. } = event {
                 // The value is in the messages that follow, and in the record of the proposer's own vote.
-                let mut proposals = done.effects[at..].iter().filter_map(proposed);
+                let mut proposals = step.effects[at..].iter().filter_map(proposed);
                 let Some((_, value)) = proposals.find(|(of, _)| *of == ballot) else { continue };
                 action["val"] = value_of(&value);
             } else if let Some(message) = message.as_ref().filter(|message| message["bal"] == action["bal"]) {
@@ -63,7 +64,7 @@ impl Conforms for Paxos {
         actions
     }
 
-    fn post(view: &View) -> Json {
+    fn post_state(view: &View) -> Json {
         let mut post = acceptor(view.promised, view.voted);
         post["chosen"] = json!(view.chosen.map_or(-1, number));
         post

@@ -83,16 +83,17 @@ impl Algorithm for Paxos {
     }
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Simulated for Paxos {
     crate::forward! {
         promise: clients::promise(),
         invariants: Watch::<Proposal>::default(),
         properties: single::invariants::PROPERTIES,
-        sometimes: coverage::PaxosCoverage::default(),
+        coverage_goals: coverage::PaxosCoverage::default(),
         predicates: coverage::predicates(),
         label: ToString::to_string,
         describe: PaxosEvent::describe,
-        holds: state_view::register,
+        state_renderer: state_view::register,
         summary: PaxosSummary::default(),
         narrator: PaxosNarrator::default(),
         format_request: format_request,
@@ -108,12 +109,12 @@ impl Simulated for Paxos {
     }
 
     /// Faults prefer proposers that are in the middle of a ballot.
-    fn is_favourite(node: &PaxosNode) -> bool {
+    fn is_fault_target(node: &PaxosNode) -> bool {
         node.phase() != Phase::Idle
     }
 
     /// Proposers that try again soon overrule each other often.
-    fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
+    fn random_config(nodes: u32, draws: &mut Draws) -> Config {
         let ms = Duration::from_millis;
         let retry = draws.pick(&[50..150, 10..300, 20..25]).cloned().unwrap_or(50..150);
         let mut config = Config { retry: ms(retry.start)..ms(retry.end), ..Self::config(nodes) };
@@ -139,7 +140,7 @@ impl Simulated for Paxos {
         Some(in_sentences(captions, phrases::phrase))
     }
 
-    fn typed(client: ClientId, text: &str) -> Result<Proposal, String> {
+    fn parse_request(client: ClientId, text: &str) -> Result<Proposal, String> {
         let nth = text.strip_prefix("x=").unwrap_or(text).trim().parse();
         nth.map(|nth| Proposal { client, nth }).map_err(|_| "7, x=7".to_owned())
     }
@@ -148,7 +149,7 @@ impl Simulated for Paxos {
 
     /// A value is chosen almost at once, and a minute of faults after that would show nothing. So the default
     /// run is short, with two duelling proposers.
-    fn usual() -> RunDefaults {
+    fn run_defaults() -> RunDefaults {
         let defaults = RunDefaults::following::<Paxos>(include_str!("duel.toml"));
         RunDefaults { clients: 10, operations: 120, sim_time: Duration::from_secs(3), ..defaults }
     }

@@ -22,6 +22,7 @@ pub struct PaxosNarrator {
     latest: BTreeMap<NodeId, Ballot>,
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Narrator<PaxosNode> for PaxosNarrator {
     crate::narrates!(super::Paxos);
 
@@ -31,7 +32,7 @@ impl Narrator<PaxosNode> for PaxosNarrator {
         }
     }
 
-    fn timer_story(
+    fn timer_trace(
         &mut self,
         node: NodeId,
         Timer::Retry: Timer,
@@ -70,7 +71,7 @@ impl Narrator<PaxosNode> for PaxosNarrator {
         }
     }
 
-    fn question(&self, message: &PaxosMessage<Proposal>) -> Option<&'static str> {
+    fn request_span_name(&self, message: &PaxosMessage<Proposal>) -> Option<&'static str> {
         match message {
             PaxosMessage::Prepare { .. } => Some("promise"),
             PaxosMessage::Accept { .. } => Some("accept"),

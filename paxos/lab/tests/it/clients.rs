@@ -1,7 +1,7 @@
 //! Tests the workload of Multi-Paxos.
 //!
 //! With the parameter `churn`, clients sometimes request a reconfiguration to some of that many servers.
-//! `wish` generates such a request, `drawn_load` generates random workload parameters, and `load` parses
+//! `wish` generates such a request, `random_workload` generates random workload parameters, and `load` parses
 //! them. `Draws` is a seeded random source.
 use insta::assert_snapshot;
 use synod_lab_core::{Simulated, load::WorkloadParams};
@@ -12,7 +12,7 @@ use synod_simulator::{Draws, Site};
 fn what_is_drawn_is_known() {
     for (seed, nodes) in (0..50).zip([1, 3, 5, 7].into_iter().cycle()) {
         let mut draws = Draws::new(seed, Site::Swarm, 0, 0);
-        assert!(MultiPaxos::load(&MultiPaxos::drawn_load(nodes, &mut draws)).is_ok());
+        assert!(MultiPaxos::load(&MultiPaxos::random_workload(nodes, &mut draws)).is_ok());
     }
     let refused = |name: &str, value: &str| {
         let params = WorkloadParams::from([(name.to_owned(), value.to_owned())]);

@@ -112,8 +112,8 @@ pub(super) fn written(request: &Request<i64>) -> String {
 }
 
 /// Parses a request from the debugger or a scenario. The error lists valid examples.
-pub(super) fn typed(text: &str) -> Result<Request<i64>, String> {
-    match short::typed(text) {
+pub(super) fn parse_request(text: &str) -> Result<Request<i64>, String> {
+    match short::parse_request(text) {
         Ok(Command::Get { key }) => Ok(Request::Read { key }),
         Ok(Command::Put { key, value: Value::Number(value) }) => Ok(Request::Write { key, value }),
         _ => Err("x=1, get x".to_owned()),

@@ -12,13 +12,14 @@ use synod_quorum::{
 };
 
 use super::{Abd, AbdNode};
-use crate::conform::{Conforms, Done, are_all_nodes, names};
+use crate::conform::{Conforms, NodeStep, are_all_nodes, names};
 
+#[synod_lab_core::with_deprecated_names]
 impl Conforms for Abd {
     const SPEC: &'static str = "quorum/Abd";
 
     /// Returns why runs with these settings cannot be validated, or `None` if they can.
-    fn unknown(config: &Config, nodes: u32) -> Option<&'static str> {
+    fn unsupported_reason(config: &Config, nodes: u32) -> Option<&'static str> {
         (!are_all_nodes(&config.members, nodes)).then_some("its members are not the nodes in their order")
     }
 
@@ -34,19 +35,19 @@ impl Conforms for Abd {
     }
 
     /// Returns a step's spec actions, each with the index of the effect that reports it.
-    fn actions(done: &Done<'_, AbdNode>) -> Vec<(usize, Json)> {
+    fn actions(step: &NodeStep<'_, AbdNode>) -> Vec<(usize, Json)> {
         let mut actions = Vec::new();
-        for (at, opened, effects) in parts(done) {
-            let mut action = outputs(done.node, effects);
+        for (at, opened, effects) in parts(step) {
+            let mut action = outputs(step.node, effects);
             let has_outputs =
                 effects.iter().any(|effect| effect.is_output() || matches!(effect, Effect::Persist(_)));
-            action["action"] = json!(match (opened, done.input) {
+            action["action"] = json!(match (opened, step.input) {
                 (Some((name, _)), _) => name,
                 (None, _) if !has_outputs => continue,
                 (None, Some(Input::Timer(_))) => "AskAgain",
                 (None, _) => "Redirect",
             });
-            match (opened.map(|(_, event)| event), done.input) {
+            match (opened.map(|(_, event)| event), step.input) {
                 (
                     Some(
                         AbdEvent::ChoseTag { call, .. }
@@ -57,7 +58,7 @@ impl Conforms for Abd {
                     _,
                 ) => action["id"] = id(*call),
                 (_, Some(Input::Message(from, message))) => {
-                    action["m"] = message_of(*from, done.node, message)
+                    action["m"] = message_of(*from, step.node, message)
                 }
                 (_, Some(Input::Request(caller, request))) => {
                     let (key, value) = match *request {
@@ -74,7 +75,7 @@ impl Conforms for Abd {
     }
 
     /// Returns the state that is compared with the spec's after each step.
-    fn post(view: &View) -> Json {
+    fn post_state(view: &View) -> Json {
         json!({ "registers": view.registers, "running": view.running })
     }
 }
@@ -84,16 +85,16 @@ pub(crate) type Part<'a, N> = (usize, Option<(&'static str, &'a <N as Node>::Eve
 
 /// Splits the effects of a step at the events that start actions. The first part has the effects before any
 /// such event.
-pub(crate) fn parts<'a, N: Node>(done: &Done<'a, N>) -> Vec<Part<'a, N>> {
+pub(crate) fn parts<'a, N: Node>(step: &NodeStep<'a, N>) -> Vec<Part<'a, N>> {
     let mut parts = Vec::new();
     let mut start = 0;
     let mut opened = None;
-    for (at, name, event) in done.events() {
-        parts.push((start, opened, &done.effects[start..at]));
+    for (at, name, event) in step.events() {
+        parts.push((start, opened, &step.effects[start..at]));
         start = at;
         opened = Some((name, event));
     }
-    parts.push((start, opened, &done.effects[start..]));
+    parts.push((start, opened, &step.effects[start..]));
     parts
 }
 

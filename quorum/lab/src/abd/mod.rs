@@ -63,22 +63,23 @@ impl Algorithm for Abd {
     }
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Simulated for Abd {
     // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a
     // node's rows in the timeline, `narrator` Jaeger traces, `promise` the check of the clients' history, and
     // `typed` the parser of requests.
     crate::forward! {
-        drawn_load: clients::drawn,
-        typed: clients::typed,
+        random_workload: clients::drawn,
+        parse_request: clients::parse_request,
         promise: clients::promise(),
         invariants: Watch,
         properties: Watch::PROPERTIES,
-        sometimes: coverage::AbdCoverage::default(),
+        coverage_goals: coverage::AbdCoverage::default(),
         predicates: coverage::predicates(),
         label: ToString::to_string,
         describe: AbdEvent::describe,
         format_request: clients::written,
-        holds: state_view::copies,
+        state_renderer: state_view::copies,
         summary: summary::AbdSummary::default(),
         narrator: spans::AbdNarrator,
         format_response: format_response,
@@ -105,7 +106,7 @@ impl Simulated for Abd {
     }
 
     /// Describes work that a node must finish once faults and requests have ended.
-    fn unsettled(node: &AbdNode) -> Option<String> {
+    fn pending_work(node: &AbdNode) -> Option<String> {
         node.running().next().map(|running| format!("still runs a call of {}", running.caller.client))
     }
 
@@ -125,13 +126,13 @@ impl Simulated for Abd {
     }
 
     /// Faults prefer servers that are in the middle of a write.
-    fn is_favourite(node: &AbdNode) -> bool {
+    fn is_fault_target(node: &AbdNode) -> bool {
         coverage::stores_a_write(node)
     }
 
     /// Picks random settings for one seed, by shrinking one of the two quorums as far as they still
     /// intersect. With an even number of servers, that is half of them.
-    fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
+    fn random_config(nodes: u32, draws: &mut Draws) -> Config {
         let mut config = Self::config(nodes);
         let min = config.members.len() + 1 - config.read_quorum;
         *(if draws.chance(0.5) { &mut config.read_quorum } else { &mut config.write_quorum }) = min;
@@ -152,7 +153,7 @@ impl Simulated for Abd {
 
     /// The default size of `synod run`. Each call takes two rounds of messages to all servers, so a minute of
     /// them makes a large trace.
-    fn usual() -> RunDefaults {
+    fn run_defaults() -> RunDefaults {
         RunDefaults { operations: 600, sim_time: Duration::from_secs(15), ..RunDefaults::default() }
     }
 

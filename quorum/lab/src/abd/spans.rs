@@ -10,11 +10,12 @@ use super::AbdNode;
 #[derive(Debug)]
 pub(super) struct AbdNarrator;
 
+#[synod_lab_core::with_deprecated_names]
 impl Narrator<AbdNode> for AbdNarrator {
     crate::narrates!(super::Abd);
 
     /// A retransmitted request belongs to its call.
-    fn timer_story(
+    fn timer_trace(
         &mut self,
         _: NodeId,
         _: Timer,
@@ -29,7 +30,7 @@ impl Narrator<AbdNode> for AbdNarrator {
         })
     }
 
-    fn question(&self, message: &AbdMessage<i64>) -> Option<&'static str> {
+    fn request_span_name(&self, message: &AbdMessage<i64>) -> Option<&'static str> {
         match message {
             AbdMessage::Query { .. } => Some("query"),
             AbdMessage::Store { .. } => Some("store"),

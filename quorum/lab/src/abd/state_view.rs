@@ -4,13 +4,13 @@ use synod_quorum::abd::{Phase, Running};
 
 use super::AbdNode;
 use crate::{
-    film::{Cell, MOST_CELLS, Row, Status},
+    film::{Cell, MAX_CELLS, Row, Status},
     key_value::short,
 };
 
 pub(super) fn copies(node: &AbdNode) -> Vec<Row> {
     let copies = &node.disk().copies;
-    let last: Vec<_> = copies.iter().rev().take(MOST_CELLS).collect();
+    let last: Vec<_> = copies.iter().rev().take(MAX_CELLS).collect();
     let cells = last.into_iter().rev().map(|(key, copy)| format!("{}={copy}", short::name(*key)));
     vec![
         Row::list("copies", cells).out_of(copies.len()),

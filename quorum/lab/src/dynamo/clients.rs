@@ -151,7 +151,7 @@ fn format_context(word: &str, context: &Context) -> String {
 }
 
 /// Parses a request from the debugger or a scenario. The error lists valid examples.
-pub(super) fn typed(text: &str) -> Result<Request<i64>, String> {
+pub(super) fn parse_request(text: &str) -> Result<Request<i64>, String> {
     request(text).ok_or_else(|| "x=1, get x, x=2 after n1.0.1:1, delete x after n1.0.1:1".to_owned())
 }
 
@@ -169,7 +169,7 @@ fn request(text: &str) -> Option<Request<i64>> {
         ))
     };
     let seen = VersionVector::of(dots.split_whitespace().map(dot).collect::<Option<Vec<_>>>()?).ok()?;
-    let (key, value) = match short::typed(command).ok()? {
+    let (key, value) = match short::parse_request(command).ok()? {
         Command::Get { key } if dots.is_empty() => return Some(Request::Get { key }),
         Command::Put { key, value: Value::Number(value) } => (key, Some(value)),
         Command::Delete { key } => (key, None),

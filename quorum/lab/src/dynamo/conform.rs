@@ -21,14 +21,15 @@ use synod_vector_clock::{Dot, VersionVector};
 use super::{Dynamo, DynamoNode};
 use crate::{
     abd::conform::{id, maybe, parts, set},
-    conform::{Conforms, Done, are_all_nodes, names},
+    conform::{Conforms, NodeStep, are_all_nodes, names},
 };
 
+#[synod_lab_core::with_deprecated_names]
 impl Conforms for Dynamo {
     const SPEC: &'static str = "quorum/Dynamo";
 
     /// Returns why runs with these settings cannot be validated, or `None` if they can.
-    fn unknown(config: &Config, nodes: u32) -> Option<&'static str> {
+    fn unsupported_reason(config: &Config, nodes: u32) -> Option<&'static str> {
         (!are_all_nodes(&config.members, nodes)).then_some("its members are not the nodes in their order")
     }
 
@@ -43,19 +44,19 @@ impl Conforms for Dynamo {
     }
 
     /// Returns a step's spec actions, each with the index of the effect that reports it.
-    fn actions(done: &Done<'_, DynamoNode>) -> Vec<(usize, Json)> {
+    fn actions(step: &NodeStep<'_, DynamoNode>) -> Vec<(usize, Json)> {
         let mut actions = Vec::new();
-        for (start, opened, effects) in parts(done) {
+        for (start, opened, effects) in parts(step) {
             let event = opened.map(|(_, event)| event);
-            let (mut action, sends) = outputs(done.node, event, effects);
+            let (mut action, sends) = outputs(step.node, event, effects);
             match opened {
                 Some((name, event)) => {
                     action["action"] = json!(name);
-                    arguments(&mut action, done, event, effects);
+                    arguments(&mut action, step, event, effects);
                     actions.push((start, action));
                 }
                 // The spec has no such action, so a record or an answer that no event announces is rejected.
-                None if action != outputs(done.node, None, &[]).0 => {
+                None if action != outputs(step.node, None, &[]).0 => {
                     action["action"] = json!("Unannounced");
                     actions.push((start, action));
                 }
@@ -69,7 +70,7 @@ impl Conforms for Dynamo {
     }
 
     /// Returns the state that is compared with the spec's after each step.
-    fn post(view: &View) -> Json {
+    fn post_state(view: &View) -> Json {
         json!({ "keys": view.keys, "hints": view.hints, "calls": view.calls, "era": view.era })
     }
 }
@@ -98,11 +99,11 @@ fn constants(config: &Config, nodes: u32, keys: impl IntoIterator<Item = Key>) -
 /// Adds the action's input: the client's `call`, the handled message `m`, or the `id` of an open call.
 fn arguments(
     action: &mut Json,
-    done: &Done<'_, DynamoNode>,
+    step: &NodeStep<'_, DynamoNode>,
     event: &DynamoEvent,
     effects: &[Effect<DynamoNode>],
 ) {
-    match (event, done.input) {
+    match (event, step.input) {
         (DynamoEvent::Repairs { call, home, .. }, _) => {
             (action["id"], action["home"]) = (id(*call), json!(home.to_string()))
         }
@@ -113,7 +114,7 @@ fn arguments(
             _,
         ) => action["id"] = id(*call),
         (DynamoEvent::EndedCensus { .. }, _) => {}
-        (_, Some(Input::Message(from, message))) => action["m"] = message_of(*from, done.node, message),
+        (_, Some(Input::Message(from, message))) => action["m"] = message_of(*from, step.node, message),
         (_, Some(Input::Request(caller, Request::Get { key }))) => {
             action["call"] = json!({ "id": id((*caller).into()), "key": key });
         }

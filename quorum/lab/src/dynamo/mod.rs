@@ -77,20 +77,21 @@ impl Algorithm for Dynamo {
     }
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Simulated for Dynamo {
     // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a
     // node's rows in the timeline, `narrator` Jaeger traces, `promise` the check of the clients' history, and
     // `typed` the parser of requests.
     crate::forward! {
-        typed: clients::typed,
+        parse_request: clients::parse_request,
         promise: clients::promise(),
         invariants: Watch::default(),
-        sometimes: coverage::DynamoCoverage::default(),
+        coverage_goals: coverage::DynamoCoverage::default(),
         predicates: coverage::predicates(),
         label: ToString::to_string,
         format_request: clients::written,
         format_response: clients::response_text,
-        holds: state_view::versions,
+        state_renderer: state_view::versions,
         summary: summary::DynamoSummary::default(),
         narrator: spans::DynamoNarrator::default(),
     }
@@ -106,7 +107,7 @@ impl Simulated for Dynamo {
     }
 
     /// Copies the context from an earlier response into a request.
-    fn repeats() -> Option<ReuseResponse<DynamoNode>> {
+    fn reuse_response() -> Option<ReuseResponse<DynamoNode>> {
         Some(clients::with_context)
     }
 
@@ -115,7 +116,7 @@ impl Simulated for Dynamo {
         Ok(Load::new(move |client, nth, draws| mix.request(client, nth, draws)))
     }
 
-    fn drawn_load(_: u32, draws: &mut Draws) -> WorkloadParams {
+    fn random_workload(_: u32, draws: &mut Draws) -> WorkloadParams {
         let mut words = crate::abd::clients::drawn(draws);
         words.extend(
             draws.pick(&["10", "30", "70"]).map(|deletes| ("deletes".to_owned(), (*deletes).to_owned())),
@@ -152,14 +153,14 @@ impl Simulated for Dynamo {
     }
 
     /// Faults prefer servers that hold hints for others.
-    fn is_favourite(node: &DynamoNode) -> bool {
+    fn is_fault_target(node: &DynamoNode) -> bool {
         !node.hints().is_empty()
     }
 
     /// Picks random settings for one seed. When faults end, only a majority of the servers is sure to be up.
     /// Strict quorums can rely on that only if all servers are homes, so the other configurations use sloppy
     /// quorums.
-    fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
+    fn random_config(nodes: u32, draws: &mut Draws) -> Config {
         let all = nodes as usize;
         let max = majority(nodes as usize);
         let shapes = [(3, 2, 2), (3, 2, 2), (2, 1, 2), (3, 1, 1), (all, all + 1 - max, max)];
@@ -204,7 +205,7 @@ impl Simulated for Dynamo {
 
     /// The default size of `synod run`. Stand-ins, repairs and siblings occur within seconds, and a longer
     /// summary only repeats them.
-    fn usual() -> RunDefaults {
+    fn run_defaults() -> RunDefaults {
         RunDefaults { operations: 400, sim_time: Duration::from_secs(10), ..RunDefaults::default() }
     }
 

@@ -23,6 +23,7 @@ pub(super) struct DynamoNarrator {
     hints: BTreeMap<(NodeId, Key), CallId>,
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Narrator<DynamoNode> for DynamoNarrator {
     fn service(&self, node: NodeId) -> String {
         format!("dynamo-{node}")
@@ -41,7 +42,7 @@ impl Narrator<DynamoNode> for DynamoNarrator {
         }
     }
 
-    fn timer_story(
+    fn timer_trace(
         &mut self,
         node: NodeId,
         timer: Timer,
@@ -56,7 +57,7 @@ impl Narrator<DynamoNode> for DynamoNarrator {
         })
     }
 
-    fn message_stories(&mut self, from: NodeId, _: NodeId, message: &DynamoMessage<i64>) -> Vec<TraceKey> {
+    fn message_traces(&mut self, from: NodeId, _: NodeId, message: &DynamoMessage<i64>) -> Vec<TraceKey> {
         match message.body {
             Body::Handoff { key, .. } => {
                 let put = self.hints.get(&(from, key)).map(|put| TraceKey::call(put.client, put.number));
@@ -69,7 +70,7 @@ impl Narrator<DynamoNode> for DynamoNarrator {
     }
 
     /// Names the span of a request between nodes. `None` omits the span.
-    fn question(&self, message: &DynamoMessage<i64>) -> Option<&'static str> {
+    fn request_span_name(&self, message: &DynamoMessage<i64>) -> Option<&'static str> {
         match message.body {
             Body::Get { .. } => Some("get"),
             Body::Put { .. } => Some("put"),

@@ -7,7 +7,7 @@ use synod_quorum::Key;
 
 use super::DynamoNode;
 use crate::{
-    film::{MOST_CELLS, Row},
+    film::{MAX_CELLS, Row},
     key_value::short,
 };
 
@@ -29,7 +29,7 @@ fn row<'a>(
     keys: impl DoubleEndedIterator<Item = &'a Key>,
     all: usize,
 ) -> Row {
-    let last: Vec<_> = keys.rev().take(MOST_CELLS).collect();
+    let last: Vec<_> = keys.rev().take(MAX_CELLS).collect();
     let mut cells = Vec::new();
     for key in last.iter().rev() {
         let name = short::name(**key);

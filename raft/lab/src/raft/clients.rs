@@ -88,7 +88,7 @@ fn change(servers: u32, fewest: u32, draws: &mut Draws) -> Request<Command> {
 }
 
 /// Picks random workload parameters for one seed of a sweep.
-pub(super) fn drawn_load(nodes: u32, draws: &mut Draws) -> WorkloadParams {
+pub(super) fn random_workload(nodes: u32, draws: &mut Draws) -> WorkloadParams {
     let mut params = key_value::drawn(draws);
     if draws.chance(0.5) {
         params.insert(CHURN.to_owned(), nodes.to_string());

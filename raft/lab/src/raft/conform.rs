@@ -14,7 +14,9 @@ use synod_raft::{
     AppendEntries, Body, Config, Entry, Payload, Persistent, RaftEvent, RaftMessage, RoleName, View,
 };
 
-use crate::conform::{Conforms, Done, Judge, add_answered_reads, are_all_nodes, read_id, with_first_calls};
+use crate::conform::{
+    Conforms, Judge, NodeStep, add_answered_reads, are_all_nodes, read_id, with_first_calls,
+};
 use crate::raft::{FullRaft, Raft, RaftNode};
 use compat::message_of;
 use judge::RaftJudge;
@@ -25,6 +27,7 @@ mod full;
 
 type Command = <Store as StateMachine>::Command;
 
+#[synod_lab_core::with_deprecated_names]
 impl Conforms for Raft {
     const SPEC: &'static str = "raft/Raft";
 
@@ -33,25 +36,25 @@ impl Conforms for Raft {
     }
 
     /// In the spec, all servers vote.
-    fn unknown(config: &Config, nodes: u32) -> Option<&'static str> {
+    fn unsupported_reason(config: &Config, nodes: u32) -> Option<&'static str> {
         (!are_all_nodes(&config.members, nodes)).then_some("not all of its nodes are members")
     }
 
-    fn actions(done: &Done<'_, RaftNode>) -> Vec<(usize, Json)> {
-        let message = match done.input {
-            Some(Input::Message(from, message)) => Some(message_of(*from, done.node, message, entry_of)),
+    fn actions(step: &NodeStep<'_, RaftNode>) -> Vec<(usize, Json)> {
+        let message = match step.input {
+            Some(Input::Message(from, message)) => Some(message_of(*from, step.node, message, entry_of)),
             _ => None,
         };
-        let mut actions: Vec<_> = read_of(done).map(|action| (0, action)).into_iter().collect();
+        let mut actions: Vec<_> = read_of(step).map(|action| (0, action)).into_iter().collect();
         let mut sent = Json::Null;
-        for (at, effect) in done.effects.iter().enumerate() {
+        for (at, effect) in step.effects.iter().enumerate() {
             match effect {
                 Effect::Event(event) => {
                     if let Some(action) = event.action()
                         && action != "SendHeartbeat"
                     {
                         let mut action = action_of(action, event, message.as_ref());
-                        let reads = done.results(at).filter(|(_, result)| matches!(result, Output::Value(_)));
+                        let reads = step.results(at).filter(|(_, result)| matches!(result, Output::Value(_)));
                         // If the action answers reads, list their calls in it.
                         add_answered_reads(&mut action, reads.map(|(caller, _)| json!(read_id(caller))));
                         actions.push((at, action));
@@ -72,7 +75,7 @@ impl Conforms for Raft {
         actions
     }
 
-    fn post(view: &View) -> Json {
+    fn post_state(view: &View) -> Json {
         let role = match view.role {
             RoleName::Follower => "follower",
             RoleName::PreCandidate => "pre-candidate",
@@ -104,7 +107,7 @@ impl Conforms for Raft {
         Some(Box::new(RaftJudge::default()))
     }
 
-    fn arranged(actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
+    fn postprocess(actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
         with_first_calls(actions)
     }
 }
@@ -114,11 +117,11 @@ fn name(id: Option<NodeId>) -> String {
 }
 
 /// A leader that takes a read notes no event, so the action is recognised by the request.
-fn read_of(done: &Done<'_, RaftNode>) -> Option<Json> {
-    let Some(Input::Request(caller, command)) = done.input else { return None };
-    let was_leader = done.before.is_some_and(|view| view.role == RoleName::Leader);
+fn read_of(step: &NodeStep<'_, RaftNode>) -> Option<Json> {
+    let Some(Input::Request(caller, command)) = step.input else { return None };
+    let was_leader = step.before.is_some_and(|view| view.role == RoleName::Leader);
     let was_seen =
-        done.effects.iter().any(|effect| matches!(effect, Effect::Event(RaftEvent::SawCallAgain { .. })));
+        step.effects.iter().any(|effect| matches!(effect, Effect::Event(RaftEvent::SawCallAgain { .. })));
     (was_leader && !was_seen && Store::is_read_only(command))
         .then(|| json!({ "action": "AskRead", "id": read_id(*caller) }))
 }

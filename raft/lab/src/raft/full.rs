@@ -61,13 +61,14 @@ impl Algorithm for FullRaft {
     }
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Simulated for FullRaft {
     crate::forward! {
         load: clients::load,
         promise: clients::promise(),
         invariants: Watch::<Store>::default(),
         properties: synod_raft::invariants::PROPERTIES,
-        sometimes: coverage::FullCoverage::default(),
+        coverage_goals: coverage::FullCoverage::default(),
         predicates: coverage::full_predicates(),
         label: ToString::to_string,
         describe: RaftEvent::describe,
@@ -88,8 +89,8 @@ impl Simulated for FullRaft {
         }
     }
 
-    fn drawn_load(nodes: u32, draws: &mut Draws) -> WorkloadParams {
-        clients::drawn_load(nodes, draws)
+    fn random_workload(nodes: u32, draws: &mut Draws) -> WorkloadParams {
+        clients::random_workload(nodes, draws)
     }
 
     /// The check assumes one set of voters that respond directly. Only the history checker covers reads by
@@ -127,7 +128,7 @@ impl Simulated for FullRaft {
 
     const HAS_LEADER: bool = true;
 
-    fn is_favourite(node: &FullNode) -> bool {
+    fn is_fault_target(node: &FullNode) -> bool {
         node.is_leader()
     }
 
@@ -139,9 +140,9 @@ impl Simulated for FullRaft {
     }
 
     /// Each limit is small enough in some seeds that a run of a hundred calls reaches it.
-    fn drawn_config(nodes: u32, draws: &mut Draws) -> Settings {
+    fn random_config(nodes: u32, draws: &mut Draws) -> Settings {
         let defaults = Self::config(nodes);
-        let mut settings = Settings::from(Raft::drawn_config(nodes, draws));
+        let mut settings = Settings::from(Raft::random_config(nodes, draws));
         // With probability `chance`, a limit gets one of the `small` values. Otherwise it keeps its default.
         let mut limit = |chance, small: &[usize], defaults| {
             if draws.chance(chance) { draws.pick(small).copied() } else { defaults }
@@ -157,7 +158,7 @@ impl Simulated for FullRaft {
         settings.send_early = draws.chance(0.75);
         settings.follower_reads = draws.chance(0.3);
         settings.session_timeout = draws.chance(0.1).then_some(Duration::from_secs(1));
-        // `on_clocks` fills in the drift.
+        // `with_clock_drift` fills in the drift.
         settings.lease_drift_ppm = draws.chance(0.4).then_some(0);
         let tiny = draws.chance(0.4).then(|| draws.pick(&[1, 1, 300]).copied()).flatten();
         settings.snapshot_piece_bytes = tiny.or(defaults.snapshot_piece_bytes);
@@ -165,7 +166,7 @@ impl Simulated for FullRaft {
     }
 
     /// There are no leases on clocks without a bound, or with one that leaves no time for a lease.
-    fn on_clocks(mut settings: Settings, off_by_ppm: Option<u32>) -> Settings {
+    fn with_clock_drift(mut settings: Settings, off_by_ppm: Option<u32>) -> Settings {
         settings.lease_drift_ppm = settings.lease_drift_ppm.and(off_by_ppm);
         if settings.validate().is_err() {
             settings.lease_drift_ppm = None;
@@ -189,12 +190,12 @@ impl Simulated for FullRaft {
         Some(in_sentences(captions, super::phrases::phrase))
     }
 
-    fn holds() -> Option<Box<dyn StateRenderer<FullNode>>> {
+    fn state_renderer() -> Option<Box<dyn StateRenderer<FullNode>>> {
         Some(Box::new(|node: &FullNode| state_view::with_store(node, short::written)))
     }
 
-    fn typed(_: ClientId, text: &str) -> Result<Request<Command>, String> {
-        short::typed(text).map(Into::into)
+    fn parse_request(_: ClientId, text: &str) -> Result<Request<Command>, String> {
+        short::parse_request(text).map(Into::into)
     }
 
     const LECTURE: &'static str = Raft::LECTURE;

@@ -107,17 +107,18 @@ impl Algorithm for Raft {
     }
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Simulated for Raft {
     crate::forward! {
         request: key_value::command,
         load: key_value::read_load,
-        drawn_load: key_value::drawn,
-        typed: key_value::short::typed,
+        random_workload: key_value::drawn,
+        parse_request: key_value::short::parse_request,
         renumber: key_value::renumber,
         promise: key_value::promise(),
         invariants: Watch::<Store>::default(),
         properties: synod_raft::invariants::PROPERTIES,
-        sometimes: coverage::RaftCoverage::default(),
+        coverage_goals: coverage::RaftCoverage::default(),
         predicates: coverage::predicates(),
         label: ToString::to_string,
         describe: RaftEvent::describe,
@@ -132,14 +133,14 @@ impl Simulated for Raft {
 
     const HAS_LEADER: bool = true;
 
-    fn is_favourite(node: &RaftNode) -> bool {
+    fn is_fault_target(node: &RaftNode) -> bool {
         node.is_leader()
     }
 
     /// Messages of one entry show a mistake that longer ones hide: a leader that commits an entry of an
     /// earlier term before one of its own (§5.4.2). Election timeouts that hardly differ split votes, and
     /// short ones change leaders often.
-    fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
+    fn random_config(nodes: u32, draws: &mut Draws) -> Config {
         let batch = draws.pick(&[1, 1, 2, 256]).copied().unwrap_or(256);
         let in_flight = draws.pick(&[1, 4]).copied().unwrap_or(4);
         let timeout = draws.pick(&[150..300, 150..160, 60..90]).cloned().unwrap_or(150..300);
@@ -175,7 +176,7 @@ impl Simulated for Raft {
         Some(in_sentences(captions, phrases::phrase))
     }
 
-    fn holds() -> Option<Box<dyn StateRenderer<RaftNode>>> {
+    fn state_renderer() -> Option<Box<dyn StateRenderer<RaftNode>>> {
         Some(Box::new(|node: &RaftNode| state_view::with_store(node.server(), key_value::short::written)))
     }
 

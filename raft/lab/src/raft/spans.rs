@@ -47,6 +47,7 @@ fn admission(server: NodeId, disk: u64) -> TraceKey {
     TraceKey::background(server, format!("{server} joins with new disk {disk}"))
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl<N: EitherNode> Narrator<N> for NarratorOf<N> {
     crate::narrates!(super::Raft);
 
@@ -66,7 +67,7 @@ impl<N: EitherNode> Narrator<N> for NarratorOf<N> {
         }
     }
 
-    fn timer_story(
+    fn timer_trace(
         &mut self,
         node: NodeId,
         timer: Timer,
@@ -85,7 +86,7 @@ impl<N: EitherNode> Narrator<N> for NarratorOf<N> {
     }
 
     /// An entry belongs to the trace of the call that it came from.
-    fn message_stories(&mut self, from: NodeId, to: NodeId, message: &RaftMessage<Command>) -> Vec<TraceKey> {
+    fn message_traces(&mut self, from: NodeId, to: NodeId, message: &RaftMessage<Command>) -> Vec<TraceKey> {
         let call = |entry: &Entry<Command>| match &entry.payload {
             Payload::Command { client, number, .. } => Some(TraceKey::call(*client, *number)),
             _ => None,
@@ -117,7 +118,7 @@ impl<N: EitherNode> Narrator<N> for NarratorOf<N> {
         }
     }
 
-    fn question(&self, message: &RaftMessage<Command>) -> Option<&'static str> {
+    fn request_span_name(&self, message: &RaftMessage<Command>) -> Option<&'static str> {
         match &message.body {
             body if compat::is_pre_vote(body) => Some("pre-vote"),
             body if compat::is_vote_request(body) => Some("vote"),

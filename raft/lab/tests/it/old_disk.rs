@@ -108,7 +108,7 @@ impl Simulated for Unfenced {
         })
     }
 
-    fn is_favourite(node: &Self) -> bool {
+    fn is_fault_target(node: &Self) -> bool {
         node.0.is_leader()
     }
 

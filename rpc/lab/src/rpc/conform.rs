@@ -9,8 +9,9 @@ use synod_protocol::{Answer, Effect, NodeId};
 use synod_rpc::{Config, Ledger, Message, Receipt, Rpc, RpcEvent, View};
 
 use super::RemoteCalls;
-use crate::conform::{Conforms, Context, Done, Judge, audit::short_json};
+use crate::conform::{Conforms, Context, Judge, NodeStep, audit::short_json};
 
+#[synod_lab_core::with_deprecated_names]
 impl Conforms for RemoteCalls {
     const SPEC: &'static str = "rpc/Retry";
 
@@ -19,7 +20,7 @@ impl Conforms for RemoteCalls {
     }
 
     /// Returns why runs with these settings cannot be validated, or `None` if they can.
-    fn unknown(config: &Config, _: u32) -> Option<&'static str> {
+    fn unsupported_reason(config: &Config, _: u32) -> Option<&'static str> {
         (config.breaker_probes > i32::MAX as u32).then_some("its number of probes is too large for TLC")
     }
 
@@ -40,7 +41,7 @@ impl Conforms for RemoteCalls {
     }
 
     /// Returns a step's spec actions, each with the index of the effect that reports it.
-    fn actions(done: &Done<'_, Rpc>) -> Vec<(usize, Json)> {
+    fn actions(step: &NodeStep<'_, Rpc>) -> Vec<(usize, Json)> {
         let describe = |(at, action, event): (usize, &str, &RpcEvent)| {
             let mut json = arguments(*event);
             json["action"] = json!(action);
@@ -49,11 +50,11 @@ impl Conforms for RemoteCalls {
             }
             (at, json)
         };
-        done.events().map(describe).collect()
+        step.events().map(describe).collect()
     }
 
     /// Returns the state that is compared with the spec's after each step.
-    fn post(view: &View) -> Json {
+    fn post_state(view: &View) -> Json {
         json!({ "calls": view.calls, "tripped": view.tripped, "running": view.running, "executed": view.executed })
     }
 

@@ -13,7 +13,7 @@ use synod_simulator::{Draws, Sometimes, Tally};
 
 /// Every queue is short enough to drain within a timeout. A sweep checks liveness, and so must not draw a
 /// system that collapses.
-pub(super) fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
+pub(super) fn random_config(nodes: u32, draws: &mut Draws) -> Config {
     let ms = Duration::from_millis;
     let service_time = ms(one_of(draws, &[1, 5, 20]));
     let fan_out = one_of(draws, &[1, 1, 1, 2]);

@@ -26,7 +26,7 @@ use synod_simulator::{Draws, Predicates, Tolerance};
 
 use crate::{
     Node, RunDefaults, Simulated,
-    film::{Captions, Described, MOST_CELLS, Rank, Role, Roles, Row, StateRenderer, in_sentences},
+    film::{Captions, Described, MAX_CELLS, Rank, Role, Roles, Row, StateRenderer, in_sentences},
     meter::Meter,
     series::Series,
 };
@@ -43,12 +43,13 @@ mod conform;
 #[derive(Debug)]
 pub struct RemoteCalls;
 
+#[synod_lab_core::with_deprecated_names]
 impl Algorithm for RemoteCalls {
     type Node = Rpc;
 
     const NAME: &'static str = "rpc";
     const IS_BUILT_IN: bool = true;
-    const LEAST_NODES: u32 = 2;
+    const MIN_NODES: u32 = 2;
 
     fn config(nodes: u32) -> Config {
         Config::new(nodes)
@@ -69,13 +70,14 @@ impl Algorithm for RemoteCalls {
     }
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Simulated for RemoteCalls {
     // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `narrator`
     // Jaeger traces, and `promise` the check of the clients' history.
     crate::forward! {
         promise: clients::promise(),
         invariants: Watch::default(),
-        sometimes: coverage::CoverageGoals::default(),
+        coverage_goals: coverage::CoverageGoals::default(),
         label: ToString::to_string,
         describe: RpcEvent::describe,
         narrator: spans::Attempts::default(),
@@ -96,7 +98,7 @@ impl Simulated for RemoteCalls {
     }
 
     /// Every call ends, and gives its permits back.
-    fn unsettled(node: &Rpc) -> Option<String> {
+    fn pending_work(node: &Rpc) -> Option<String> {
         let calls = node.view().calls;
         let permits = node.permits();
         (calls > 0 || permits > 0).then(|| format!("has {calls} calls open and {permits} permits in use"))
@@ -108,13 +110,13 @@ impl Simulated for RemoteCalls {
     }
 
     /// Faults prefer servers at work, because the semantics differ in what a crash does to that work.
-    fn is_favourite(node: &Rpc) -> bool {
+    fn is_fault_target(node: &Rpc) -> bool {
         node.view().running > 0
     }
 
     /// Picks random settings for one seed.
-    fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
-        coverage::drawn_config(nodes, draws)
+    fn random_config(nodes: u32, draws: &mut Draws) -> Config {
+        coverage::random_config(nodes, draws)
     }
 
     /// The default settings demonstrate a retry storm, so real nodes get deadlines, backoff, a retry budget
@@ -146,13 +148,14 @@ impl Simulated for RemoteCalls {
     }
 
     fn predicates() -> Predicates<Rpc> {
-        let works =
-            |nodes: Nodes<'_, Rpc>| nodes.iter().find(|(_, node)| Self::is_favourite(node)).map(|(id, _)| id);
+        let works = |nodes: Nodes<'_, Rpc>| {
+            nodes.iter().find(|(_, node)| Self::is_fault_target(node)).map(|(id, _)| id)
+        };
         Predicates::default().with("server_works", works)
     }
 
     /// Parses a request from the debugger or a scenario. The error lists valid examples.
-    fn typed(_: ClientId, text: &str) -> Result<Work, String> {
+    fn parse_request(_: ClientId, text: &str) -> Result<Work, String> {
         if text.trim() == "work" { Ok(Work) } else { Err("work".into()) }
     }
 
@@ -175,11 +178,11 @@ impl Simulated for RemoteCalls {
     }
 
     /// Lays out a node's state as rows for the timeline and the debugger.
-    fn holds() -> Option<Box<dyn StateRenderer<Rpc>>> {
+    fn state_renderer() -> Option<Box<dyn StateRenderer<Rpc>>> {
         Some(Box::new(|node: &Rpc| {
             let View { is_server, calls, queued, .. } = node.view();
             vec![match is_server {
-                true => Row::list("queue", node.queued().take(MOST_CELLS)).out_of(queued as usize),
+                true => Row::list("queue", node.queued().take(MAX_CELLS)).out_of(queued as usize),
                 false => Row::list("open calls", [calls]),
             }]
         }))
@@ -189,7 +192,7 @@ impl Simulated for RemoteCalls {
     const LECTURE: &'static str = include_str!("lecture.toml");
 
     /// The default size of `synod run`.
-    fn usual() -> RunDefaults {
+    fn run_defaults() -> RunDefaults {
         RunDefaults {
             nodes: 3,
             operations: 1_000,

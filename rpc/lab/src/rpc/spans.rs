@@ -16,6 +16,7 @@ fn trace_key(call: CallId) -> TraceKey {
     TraceKey::call(call.client, call.number)
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Narrator<Rpc> for Attempts {
     crate::narrates!(super::RemoteCalls);
 
@@ -25,7 +26,7 @@ impl Narrator<Rpc> for Attempts {
         }
     }
 
-    fn timer_story(&mut self, node: NodeId, _: Timer, effects: &[Effect<Rpc>], _: &View) -> Option<TraceKey> {
+    fn timer_trace(&mut self, node: NodeId, _: Timer, effects: &[Effect<Rpc>], _: &View) -> Option<TraceKey> {
         let call = effects.iter().find_map(|effect| match effect {
             Effect::Event(event) => event.call(),
             _ => None,
@@ -34,13 +35,13 @@ impl Narrator<Rpc> for Attempts {
     }
 
     /// A step for one call may send for another one, as when a worker takes the next job.
-    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &Message) -> Vec<TraceKey> {
+    fn message_traces(&mut self, _: NodeId, _: NodeId, message: &Message) -> Vec<TraceKey> {
         let (Message::Try { call, .. } | Message::Answer { call, .. }) = message;
         vec![trace_key(*call)]
     }
 
     /// An attempt already has a span as a task, which also covers its timeout.
-    fn question(&self, _: &Message) -> Option<&'static str> {
+    fn request_span_name(&self, _: &Message) -> Option<&'static str> {
         None
     }
 

@@ -33,7 +33,7 @@ fn the_smallest_scope_of_rpc_holds() {
 
 #[test]
 fn each_attempt_is_a_span_below_its_call() {
-    let size = RunDefaults { operations: 60, ..RemoteCalls::usual() };
+    let size = RunDefaults { operations: 60, ..RemoteCalls::run_defaults() };
     let (spans, _) = checks::spans::<RemoteCalls>(1, &size, &[Fault::Loss, Fault::Partition]);
     let mut has_retry = false;
     for trace in spans.traces.iter().filter(|trace| trace.is_summary()) {

@@ -13,12 +13,13 @@ use synod_protocol::{Answer, Effect, Event as _, Input, NodeId, link};
 use synod_snapshot::{Application, Body, Change, Config, Marks, Part, Record, Request, Response, View};
 
 use super::{Cargo, Example, Kind, Packet, Snapshot, SnapshotNode};
-use crate::conform::{Conforms, Done, are_all_nodes, names};
+use crate::conform::{Conforms, NodeStep, are_all_nodes, names};
 
 /// The action for effects that belong to no spec action: acknowledgements, packets that are sent again, and
 /// answers that change nothing.
 const TELL: &str = "Tell";
 
+#[synod_lab_core::with_deprecated_names]
 impl Conforms for Snapshot {
     const SPEC: &'static str = "snapshot/ChandyLamport";
 
@@ -27,7 +28,7 @@ impl Conforms for Snapshot {
     }
 
     /// Returns why runs with these settings cannot be validated, or `None` if they can.
-    fn unknown(config: &Config<Kind>, nodes: u32) -> Option<&'static str> {
+    fn unsupported_reason(config: &Config<Kind>, nodes: u32) -> Option<&'static str> {
         match config.marks {
             _ if !are_all_nodes(&config.members, nodes) => {
                 Some("its members are not its nodes in their order")
@@ -58,12 +59,12 @@ impl Conforms for Snapshot {
     }
 
     /// Returns a step's spec actions, each with the index of the effect that reports it.
-    fn actions(done: &Done<'_, SnapshotNode>) -> Vec<(usize, Json)> {
-        let mut starts: Vec<usize> = [0].into_iter().chain(done.events().map(|(at, ..)| at)).collect();
-        starts.push(done.effects.len());
+    fn actions(step: &NodeStep<'_, SnapshotNode>) -> Vec<(usize, Json)> {
+        let mut starts: Vec<usize> = [0].into_iter().chain(step.events().map(|(at, ..)| at)).collect();
+        starts.push(step.effects.len());
         let mut actions = Vec::new();
         for (&at, &end) in starts.iter().zip(&starts[1..]) {
-            let effects = &done.effects[at..end];
+            let effects = &step.effects[at..end];
             if !effects.iter().any(|effect| effect.is_output() || matches!(effect, Effect::Persist(_))) {
                 continue;
             }
@@ -75,7 +76,7 @@ impl Conforms for Snapshot {
                 Effect::Persist(record) => Some(record),
                 _ => None,
             });
-            let mut action = to_spec(name, record, effects, done.input);
+            let mut action = to_spec(name, record, effects, step.input);
             let mut position = at;
             if let Some(Record { change: Some(Change::Received { to, .. }), .. }) = record
                 && !to.is_empty()
@@ -98,7 +99,7 @@ impl Conforms for Snapshot {
     }
 
     /// Returns the state that is compared with the spec's after each step.
-    fn post(view: &View<Example>) -> Json {
+    fn post_state(view: &View<Example>) -> Json {
         json!({ "balance": view.application.worth(), "recorded": view.recorded, "open": view.open, "complete": view.complete })
     }
 }

@@ -91,7 +91,7 @@ pub(super) fn format_request(request: &Request<Pay>) -> String {
 }
 
 /// Parses a request from the debugger or a scenario.
-pub(super) fn typed(text: &str) -> Option<Request<Pay>> {
+pub(super) fn parse_request(text: &str) -> Option<Request<Pay>> {
     let (amount, neighbour) = match text.split_whitespace().collect::<Vec<_>>()[..] {
         ["snapshot"] => return Some(Request::Snapshot),
         ["last"] => return Some(Request::Last),

@@ -72,19 +72,20 @@ impl Algorithm for Snapshot {
     }
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Simulated for Snapshot {
     // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a
     // node's rows in the timeline, and `narrator` Jaeger traces.
     crate::forward! {
         properties: Watch::<Example>::PROPERTIES,
-        sometimes: coverage::SnapshotCoverage::default(),
+        coverage_goals: coverage::SnapshotCoverage::default(),
         predicates: coverage::predicates(),
         label: display::label,
         describe: display::describe,
         format_request: display::format_request,
         format_response: display::format_response,
         roles: state_view::role,
-        holds: state_view::rows,
+        state_renderer: state_view::rows,
         summary: summary::SnapshotSummary::default(),
         narrator: spans::SnapshotNarrator,
     }
@@ -121,7 +122,7 @@ impl Simulated for Snapshot {
     }
 
     /// Each snapshot that has begun is completed, and each message is received.
-    fn unsettled(node: &SnapshotNode) -> Option<String> {
+    fn pending_work(node: &SnapshotNode) -> Option<String> {
         let recorder = node.recorder();
         match (recorder.open.keys().next(), recorder.collected.keys().next(), node.link().unacknowledged()) {
             (Some(snapshot), ..) => Some(format!("still records its channels for snapshot {snapshot}")),
@@ -137,13 +138,13 @@ impl Simulated for Snapshot {
     }
 
     /// Selects the nodes that fault injection prefers.
-    fn is_favourite(node: &SnapshotNode) -> bool {
+    fn is_fault_target(node: &SnapshotNode) -> bool {
         !node.recorder().open.is_empty()
     }
 
     /// Picks random settings for one seed. Markers (Chandy and Lamport) need FIFO channels. Coloured messages
     /// (Lai and Yang) do not, and mostly get unordered ones.
-    fn drawn_config(nodes: u32, draws: &mut Draws) -> Config<Kind> {
+    fn random_config(nodes: u32, draws: &mut Draws) -> Config<Kind> {
         let marks = if draws.chance(0.5) { Marks::Markers } else { Marks::Colours };
         Config {
             marks,
@@ -172,15 +173,16 @@ impl Simulated for Snapshot {
     }
 
     /// Parses a request from the debugger or a scenario. The error lists valid examples.
-    fn typed(_: ClientId, text: &str) -> Result<Request<Pay>, String> {
-        display::typed(text).ok_or_else(|| "send 10, send 5 to neighbour 2, snapshot, last".to_owned())
+    fn parse_request(_: ClientId, text: &str) -> Result<Request<Pay>, String> {
+        display::parse_request(text)
+            .ok_or_else(|| "send 10, send 5 to neighbour 2, snapshot, last".to_owned())
     }
 
     /// The demonstration scenario of `--lecture`.
     const LECTURE: &'static str = include_str!("lecture.toml");
 
     /// The default size of `synod run`. The run has few messages, so that one can follow them.
-    fn usual() -> RunDefaults {
+    fn run_defaults() -> RunDefaults {
         RunDefaults {
             nodes: 4,
             clients: 4,

@@ -19,10 +19,11 @@ fn trace_key(snapshot: u64) -> TraceKey {
     TraceKey::attempt(NodeId(1), format!("snapshot {snapshot}"))
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Narrator<SnapshotNode> for SnapshotNarrator {
     crate::narrates!(super::Snapshot);
 
-    fn message_stories(&mut self, _: NodeId, _: NodeId, packet: &Packet) -> Vec<TraceKey> {
+    fn message_traces(&mut self, _: NodeId, _: NodeId, packet: &Packet) -> Vec<TraceKey> {
         match packet {
             Packet::Data { body: Body::Marker { snapshot, .. } | Body::Part { snapshot, .. }, .. } => {
                 vec![trace_key(*snapshot)]
@@ -45,7 +46,7 @@ impl Narrator<SnapshotNode> for SnapshotNarrator {
     }
 
     /// Names the span of a request between nodes. `None` omits the span.
-    fn question(&self, packet: &Packet) -> Option<&'static str> {
+    fn request_span_name(&self, packet: &Packet) -> Option<&'static str> {
         let Packet::Data { body, .. } = packet else { return None };
         Some(match body {
             Body::Application { .. } => "message",

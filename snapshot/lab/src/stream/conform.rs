@@ -14,12 +14,13 @@ use synod_snapshot::stream::{
 };
 
 use super::{Stream, StreamNode};
-use crate::conform::{Conforms, Done, are_all_nodes};
+use crate::conform::{Conforms, NodeStep, are_all_nodes};
 
 /// The action for effects that belong to no spec action: packets that the link sends later or again, and
 /// answers that change nothing.
 const TELL: &str = "Tell";
 
+#[synod_lab_core::with_deprecated_names]
 impl Conforms for Stream {
     const SPEC: &'static str = "snapshot/Stream";
 
@@ -28,7 +29,7 @@ impl Conforms for Stream {
     }
 
     /// Returns why runs with these settings cannot be validated, or `None` if they can.
-    fn unknown(config: &Config, nodes: u32) -> Option<&'static str> {
+    fn unsupported_reason(config: &Config, nodes: u32) -> Option<&'static str> {
         (!are_all_nodes(&config.members, nodes)).then_some("its members are not its nodes in their order")
     }
 
@@ -46,12 +47,12 @@ impl Conforms for Stream {
     }
 
     /// Returns a step's spec actions, each with the index of the effect that reports it.
-    fn actions(done: &Done<'_, StreamNode>) -> Vec<(usize, Json)> {
-        let mut starts: Vec<usize> = [0].into_iter().chain(done.events().map(|(at, ..)| at)).collect();
-        starts.push(done.effects.len());
+    fn actions(step: &NodeStep<'_, StreamNode>) -> Vec<(usize, Json)> {
+        let mut starts: Vec<usize> = [0].into_iter().chain(step.events().map(|(at, ..)| at)).collect();
+        starts.push(step.effects.len());
         let mut actions = Vec::new();
         for (&at, &end) in starts.iter().zip(&starts[1..]).filter(|(at, end)| at < end) {
-            let effects = &done.effects[at..end];
+            let effects = &step.effects[at..end];
             let mut records = vec![];
             let mut packets = vec![];
             let mut replies = vec![];
@@ -71,7 +72,7 @@ impl Conforms for Stream {
                 _ if records.is_empty() && packets.is_empty() && replies.is_empty() => continue,
                 _ => json!({ "action": TELL }),
             };
-            if let Some(Input::Request(_, Request::Append(entry))) = done.input {
+            if let Some(Input::Request(_, Request::Append(entry))) = step.input {
                 action["entry"] = json!({ "side": entry.side, "value": entry.value });
             }
             action["records"] = set(records);
@@ -83,7 +84,7 @@ impl Conforms for Stream {
     }
 
     /// Returns the state that is compared with the spec's after each step.
-    fn post(view: &View) -> Json {
+    fn post_state(view: &View) -> Json {
         let View { attempt, is_running, epoch, items, queued, blocked, .. } = view;
         json!({ "attempt": attempt, "running": is_running, "epoch": epoch, "items": items, "queued": queued, "blocked": blocked })
     }

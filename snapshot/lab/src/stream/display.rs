@@ -105,7 +105,7 @@ pub(super) fn format_request(request: &Request) -> String {
 }
 
 /// Parses a request from the debugger or a scenario.
-pub(super) fn typed(text: &str) -> Option<Request> {
+pub(super) fn parse_request(text: &str) -> Option<Request> {
     let (side, value) = match text.split_whitespace().collect::<Vec<_>>()[..] {
         ["read"] => return Some(Request::Read),
         ["left", value] => (Side::Left, value),

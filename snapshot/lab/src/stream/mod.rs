@@ -44,6 +44,7 @@ pub struct Stream;
 
 pub type StreamNode = synod_snapshot::stream::Stream;
 
+#[synod_lab_core::with_deprecated_names]
 impl Algorithm for Stream {
     type Node = StreamNode;
 
@@ -51,7 +52,7 @@ impl Algorithm for Stream {
     const IS_BUILT_IN: bool = true;
 
     /// With one mapper the join would have one input, and nothing to align.
-    const LEAST_NODES: u32 = 5;
+    const MIN_NODES: u32 = 5;
 
     fn config(nodes: u32) -> Config {
         Config::new((1..=nodes).map(NodeId))
@@ -67,19 +68,20 @@ impl Algorithm for Stream {
     }
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Simulated for Stream {
     // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a
     // node's rows in the timeline, and `narrator` Jaeger traces.
     crate::forward! {
         properties: Watch::PROPERTIES,
-        sometimes: coverage::StreamCoverage,
+        coverage_goals: coverage::StreamCoverage,
         predicates: coverage::predicates(),
         label: display::label,
         describe: display::describe,
         format_request: display::format_request,
         format_response: display::format_response,
         roles: state_view::role,
-        holds: state_view::rows,
+        state_renderer: state_view::rows,
         summary: summary::StreamSummary::default(),
         narrator: spans::StreamNarrator::default(),
     }
@@ -104,7 +106,7 @@ impl Simulated for Stream {
 
     /// In the end, clients can read the counts of the whole log. The invariants say that they are the right
     /// ones.
-    fn unsettled(node: &StreamNode) -> Option<String> {
+    fn pending_work(node: &StreamNode) -> Option<String> {
         let counted = &node.disk().complete;
         let all = node.disk().log.len();
         (!node.is_settled()).then(|| {
@@ -122,12 +124,12 @@ impl Simulated for Stream {
 
     /// Faults prefer operators in the middle of a checkpoint. An operator with more than one copy does not
     /// know yet whether the later checkpoint is complete.
-    fn is_favourite(node: &StreamNode) -> bool {
+    fn is_fault_target(node: &StreamNode) -> bool {
         node.disk().copies.len() > 1
     }
 
     /// Picks random settings for one seed.
-    fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
+    fn random_config(nodes: u32, draws: &mut Draws) -> Config {
         let mut millis = |among: &[u64]| Duration::from_millis(draws.pick(among).copied().unwrap_or(1));
         let interval = millis(&[10, 50, 200]);
         let skew = millis(&[0, 2, 10, 20]);
@@ -162,15 +164,15 @@ impl Simulated for Stream {
     }
 
     /// Parses a request from the debugger or a scenario. The error lists valid examples.
-    fn typed(_: ClientId, text: &str) -> Result<Request, String> {
-        display::typed(text).ok_or_else(|| "left 4, right 7, read".to_owned())
+    fn parse_request(_: ClientId, text: &str) -> Result<Request, String> {
+        display::parse_request(text).ok_or_else(|| "left 4, right 7, read".to_owned())
     }
 
     /// The demonstration scenario of `--lecture`. `opens_lecture` picks the step at which its timeline opens.
     const LECTURE: &'static str = include_str!("lecture.toml");
 
     /// The default size of `synod run`.
-    fn usual() -> RunDefaults {
+    fn run_defaults() -> RunDefaults {
         RunDefaults {
             clients: 4,
             operations: 400,

@@ -27,10 +27,11 @@ fn recovery(attempt: u64) -> TraceKey {
     TraceKey::attempt(NodeId(1), format!("start attempt={attempt}"))
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Narrator<StreamNode> for StreamNarrator {
     crate::narrates!(super::Stream);
 
-    fn timer_story(
+    fn timer_trace(
         &mut self,
         node: NodeId,
         timer: Timer,
@@ -44,7 +45,7 @@ impl Narrator<StreamNode> for StreamNarrator {
         })
     }
 
-    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &StreamMessage) -> Vec<TraceKey> {
+    fn message_traces(&mut self, _: NodeId, _: NodeId, message: &StreamMessage) -> Vec<TraceKey> {
         match message {
             StreamMessage::Link(
                 attempt,
@@ -82,7 +83,7 @@ impl Narrator<StreamNode> for StreamNarrator {
     }
 
     /// Names the span of a request between nodes. `None` omits the span.
-    fn question(&self, message: &StreamMessage) -> Option<&'static str> {
+    fn request_span_name(&self, message: &StreamMessage) -> Option<&'static str> {
         Some(match message {
             StreamMessage::Link(_, Packet::Ack { .. }) | StreamMessage::Lost { .. } => return None,
             StreamMessage::Link(_, Packet::Data { body: Body::Item(_), .. }) => "entry",

@@ -7,7 +7,7 @@ use synod_protocol::NodeId;
 use synod_snapshot::stream::{Role as Operator, View};
 
 use super::{StreamNode, display};
-use crate::film::{MOST_CELLS, Rank, Role, Row};
+use crate::film::{MAX_CELLS, Rank, Role, Row};
 
 /// The band changes its colour at each barrier, and is framed while an input is blocked.
 pub(super) fn role(_: NodeId, view: &View) -> Role {
@@ -30,7 +30,7 @@ pub(super) fn rows(node: &StreamNode) -> Vec<Row> {
     let state = node.state();
     let queues = node.queues().map(|(from, queue, barrier)| {
         let mut cells: Vec<String> =
-            queue.iter().take(MOST_CELLS - 1).map(|item| item.offset.to_string()).collect();
+            queue.iter().take(MAX_CELLS - 1).map(|item| item.offset.to_string()).collect();
         if let Some(index) = barrier.filter(|index| *index <= cells.len()) {
             cells.insert(index, "barrier".to_owned());
         }

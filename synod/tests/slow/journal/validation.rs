@@ -5,7 +5,7 @@ use std::{cell::RefCell, path::Path};
 use insta::assert_snapshot;
 use serde_json::{Value as Json, json};
 use synod::{
-    conform::{Conforms, Done, actions::Actions},
+    conform::{Conforms, NodeStep, actions::Actions},
     simulator::untimed::UntimedCluster,
 };
 use synod_tla::{Followed, SpecDir, follow_with_details};
@@ -16,8 +16,8 @@ impl Conforms for Journal {
     const SPEC: &'static str = "tests/slow/journal/Counter";
     const TELLS_CRASHES: bool = true;
 
-    fn actions(done: &Done<'_, Journal>) -> Vec<(usize, Json)> {
-        let heard = match done.input {
+    fn actions(step: &NodeStep<'_, Journal>) -> Vec<(usize, Json)> {
+        let heard = match step.input {
             Some(Input::Message(_, Told(n))) => Some((0, json!({ "action": "Hear", "n": n }))),
             _ => None,
         };
@@ -26,10 +26,10 @@ impl Conforms for Journal {
             Effect::Send(_, Told(n)) => Some((index, json!({ "action": "Tell", "n": n }))),
             _ => None,
         };
-        heard.into_iter().chain(done.effects.iter().enumerate().filter_map(action)).collect()
+        heard.into_iter().chain(step.effects.iter().enumerate().filter_map(action)).collect()
     }
 
-    fn post(count: &u32) -> Json {
+    fn post_state(count: &u32) -> Json {
         json!(count)
     }
 }

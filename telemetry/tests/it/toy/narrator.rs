@@ -30,7 +30,7 @@ impl Narrator<ToyNode> for ToyNarrator {
     }
 
     /// Returns the trace that a timer's step belongs to.
-    fn timer_story(
+    fn timer_trace(
         &mut self,
         node: NodeId,
         timer: Timer,
@@ -45,7 +45,7 @@ impl Narrator<ToyNode> for ToyNarrator {
 
     /// Returns the traces that a message belongs to. A `Store` replicates log entries, and appears in the
     /// trace of each entry's call.
-    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &Message) -> Vec<TraceKey> {
+    fn message_traces(&mut self, _: NodeId, _: NodeId, message: &Message) -> Vec<TraceKey> {
         match message {
             Message::Store { entries, .. } => {
                 entries.iter().map(|entry| TraceKey::call(entry.caller.client, entry.caller.number)).collect()
@@ -78,7 +78,7 @@ impl Narrator<ToyNode> for ToyNarrator {
 
     /// Names a request's span in the summary trace, the short form of an election or a call. `None` omits the
     /// span.
-    fn question(&self, message: &Message) -> Option<&'static str> {
+    fn request_span_name(&self, message: &Message) -> Option<&'static str> {
         match message {
             Message::RequestVote { .. } => Some("vote"),
             Message::Store { entries, .. } if !entries.is_empty() => Some("store"),

@@ -88,7 +88,7 @@ pub(super) fn load(words: &WorkloadParams) -> Result<Load<Server>, KnobError> {
     let is_valid_and_balanced =
         |plan: &Plan| plan.validate().is_ok() && plan.steps.iter().map(|step| step.gain()).sum::<i64>() == 0;
     let read = |name: &str| {
-        let plan = words.get(name).map(|text| typed(text).filter(is_valid_and_balanced).ok_or(text));
+        let plan = words.get(name).map(|text| parse_request(text).filter(is_valid_and_balanced).ok_or(text));
         plan.transpose().map_err(|text| KnobError::Value {
             name: format!("load.{name}"),
             value: text.clone(),
@@ -110,7 +110,7 @@ pub(super) fn load(words: &WorkloadParams) -> Result<Load<Server>, KnobError> {
 }
 
 /// Reads a plan like [`EXAMPLE`]. The pivot is the step before the semicolon, or else the last one.
-pub(super) fn typed(text: &str) -> Option<Plan> {
+pub(super) fn parse_request(text: &str) -> Option<Plan> {
     let step = |text: &str| {
         Some(match text.split_whitespace().collect::<Vec<_>>()[..] {
             ["read", key] => Step::Read { key: short::key(key)? },

@@ -11,13 +11,14 @@ use synod_transactions::saga::{
 };
 
 use super::Saga;
-use crate::conform::{Conforms, Done};
+use crate::conform::{Conforms, NodeStep};
 
+#[synod_lab_core::with_deprecated_names]
 impl Conforms for Saga {
     const SPEC: &'static str = "saga/Saga";
 
     /// Returns why runs with these settings cannot be validated, or `None` if they can.
-    fn unknown(_: &Config, _: u32) -> Option<&'static str> {
+    fn unsupported_reason(_: &Config, _: u32) -> Option<&'static str> {
         None
     }
 
@@ -32,7 +33,7 @@ impl Conforms for Saga {
     }
 
     /// Returns a step's spec actions, each with the index of the effect that reports it.
-    fn actions(done: &Done<'_, Server>) -> Vec<(usize, Json)> {
+    fn actions(done: &NodeStep<'_, Server>) -> Vec<(usize, Json)> {
         let mut actions = vec![(0, json!({ "action": "Resend" }))];
         actions.extend(done.events().map(|(at, name, event)| (at, action(done, name, event))));
         let ends: Vec<_> = actions.iter().skip(1).map(|(at, _)| *at).chain([done.effects.len()]).collect();
@@ -48,12 +49,12 @@ impl Conforms for Saga {
     }
 
     /// Returns the state that is compared with the spec's after each step.
-    fn post(view: &View) -> Json {
+    fn post_state(view: &View) -> Json {
         json!({ "running": view.running })
     }
 }
 
-fn action(done: &Done<'_, Server>, name: &str, event: &SagaEvent) -> Json {
+fn action(done: &NodeStep<'_, Server>, name: &str, event: &SagaEvent) -> Json {
     let handled = |saga, task| json!({ "action": name, "m": command(done.node, saga, task) });
     match (*event, done.input) {
         (SagaEvent::Began { saga }, Some(Input::Request(_, plan))) => {

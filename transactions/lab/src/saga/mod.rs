@@ -58,6 +58,7 @@ impl Algorithm for Saga {
     }
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Simulated for Saga {
     // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a
     // node's rows in the timeline, `narrator` Jaeger traces, and `promise` the check of the clients' history.
@@ -68,18 +69,18 @@ impl Simulated for Saga {
         promise: clients::promise(),
         invariants: invariants::Watch,
         properties: invariants::PROPERTIES,
-        sometimes: coverage::CoverageGoals,
+        coverage_goals: coverage::CoverageGoals,
         predicates: coverage::predicates(),
         label: ToString::to_string,
         describe: SagaEvent::describe,
         format_request: ToString::to_string,
         format_response: ToString::to_string,
-        holds: pictures::rows,
+        state_renderer: pictures::rows,
         narrator: pictures::Traces,
     }
 
     /// After the heal, each saga must be completed or compensated, and drop its marks.
-    fn unsettled(server: &Server) -> Option<String> {
+    fn pending_work(server: &Server) -> Option<String> {
         if let Some(token) = server.sagas().next() {
             return Some(format!("has begun {}, which is neither completed nor compensated", token.saga));
         }
@@ -105,12 +106,12 @@ impl Simulated for Saga {
     }
 
     /// Selects the nodes that fault injection prefers.
-    fn is_favourite(server: &Server) -> bool {
+    fn is_fault_target(server: &Server) -> bool {
         server.sagas().next().is_some()
     }
 
     /// Short deadlines let compensations race with their steps.
-    fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
+    fn random_config(nodes: u32, draws: &mut Draws) -> Config {
         Config {
             style: [Style::Orchestrated, Style::Orchestrated, Style::Choreographed][draws.below(3) as usize],
             marks: [Marks::None, Marks::None, Marks::Writers, Marks::All][draws.below(4) as usize],
@@ -137,15 +138,15 @@ impl Simulated for Saga {
     }
 
     /// Parses a request from the debugger or a scenario. The error lists valid examples.
-    fn typed(_: ClientId, text: &str) -> Result<Plan, String> {
-        clients::typed(text).ok_or_else(|| clients::EXAMPLE.to_owned())
+    fn parse_request(_: ClientId, text: &str) -> Result<Plan, String> {
+        clients::parse_request(text).ok_or_else(|| clients::EXAMPLE.to_owned())
     }
 
     /// The demonstration scenario of `--lecture`. `opens_lecture` picks the step at which its timeline opens.
     const LECTURE: &'static str = include_str!("lecture.toml");
 
     /// The default size of `synod run`. Sagas overlap only if clients call often.
-    fn usual() -> RunDefaults {
+    fn run_defaults() -> RunDefaults {
         RunDefaults { operations: 1_000, sim_time: Duration::from_secs(10), ..RunDefaults::default() }
     }
 

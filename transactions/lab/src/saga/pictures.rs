@@ -60,10 +60,11 @@ fn saga_of(message: &SagaMessage) -> Option<SagaId> {
     }
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Narrator<Server> for Traces {
     crate::narrates!(super::Saga);
 
-    fn timer_story(&mut self, _: NodeId, _: Timer, effects: &[Effect<Server>], _: &View) -> Option<TraceKey> {
+    fn timer_trace(&mut self, _: NodeId, _: Timer, effects: &[Effect<Server>], _: &View) -> Option<TraceKey> {
         effects.iter().find_map(|effect| match effect {
             Effect::Send(_, message) => saga_of(message).map(trace_key),
             Effect::Event(SagaEvent::Stuck { id, .. }) => Some(trace_key(id.saga)),
@@ -71,7 +72,7 @@ impl Narrator<Server> for Traces {
         })
     }
 
-    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &SagaMessage) -> Vec<TraceKey> {
+    fn message_traces(&mut self, _: NodeId, _: NodeId, message: &SagaMessage) -> Vec<TraceKey> {
         saga_of(message).map(trace_key).into_iter().collect()
     }
 
@@ -84,7 +85,7 @@ impl Narrator<Server> for Traces {
     }
 
     /// Names the span of a request between nodes. `None` omits the span.
-    fn question(&self, message: &SagaMessage) -> Option<&'static str> {
+    fn request_span_name(&self, message: &SagaMessage) -> Option<&'static str> {
         match message.kind() {
             "Do" => Some("step"),
             "Undo" => Some("compensation"),

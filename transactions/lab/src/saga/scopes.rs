@@ -12,7 +12,7 @@ use synod_model_check::{Budget, Moment, Opening, Scope, Seen, Watch};
 use synod_protocol::{NodeId, Violation};
 use synod_transactions::saga::{Config, Marks, SagaEvent, Server, Style, invariants};
 
-use super::{Saga, clients::typed};
+use super::{Saga, clients::parse_request};
 use crate::explore::Explored;
 
 impl Explored for Saga {
@@ -75,7 +75,7 @@ fn scope(
     Scope {
         scripts: sagas
             .iter()
-            .map(|text| vec![typed(text).expect("a scope's saga is well written")])
+            .map(|text| vec![parse_request(text).expect("a scope's saga is well written")])
             .collect(),
         opening: (0..sagas.len() as u8).map(call).collect(),
         ..Scope::new(name, about, config.nodes, config, budget)

@@ -99,7 +99,7 @@ pub(super) fn written(request: &Request<Command>) -> String {
 
 /// Reads a request as [`written`] writes it. The letters before the numbers of groups and shards may be left
 /// out.
-pub(super) fn typed(text: &str) -> Result<Request<Command>, String> {
+pub(super) fn parse_request(text: &str) -> Result<Request<Command>, String> {
     let number = |word: &str, letter| word.strip_prefix(letter).unwrap_or(word).parse().ok();
     let group = |word| number(word, 'g').map(GroupId);
     let change = match text.split_whitespace().collect::<Vec<_>>()[..] {
@@ -112,6 +112,6 @@ pub(super) fn typed(text: &str) -> Result<Request<Command>, String> {
         _ => None,
     };
     let request =
-        change.map_or_else(|| short::typed(text).map(Request::Command), |it| Ok(Request::Change(it)));
+        change.map_or_else(|| short::parse_request(text).map(Request::Command), |it| Ok(Request::Change(it)));
     request.map_err(|examples| format!("{examples}, move s0 g2, leave g1, join g1, query"))
 }

@@ -6,7 +6,7 @@ use std::{ops::Range, time::Duration};
 use serde::{Deserialize, Serialize};
 use synod_protocol::NodeId;
 use synod_raft::Settings;
-use synod_transactions::sharded::{Configuration, GroupId, MOST_SHARDS};
+use synod_transactions::sharded::{Configuration, GroupId, MAX_SHARDS};
 
 /// Raft applies at most this many entries in one step, and keeps as many outcomes.
 pub(super) const OUTCOMES: u64 = 32;
@@ -93,8 +93,8 @@ impl Config {
                 "group_sizes is {group_sizes:?}; list two or more groups, none of them empty, with {nodes} servers in all"
             ));
         }
-        if !(1..=MOST_SHARDS).contains(shards) {
-            return Err(format!("shards is {shards}; write a number from 1 to {MOST_SHARDS}"));
+        if !(1..=MAX_SHARDS).contains(shards) {
+            return Err(format!("shards is {shards}; write a number from 1 to {MAX_SHARDS}"));
         }
         if let Some(joined) = self.joined.filter(|joined| !(1..=self.groups()).contains(joined)) {
             let max = self.groups();

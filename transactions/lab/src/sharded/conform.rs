@@ -11,16 +11,17 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value as Json, json};
 use synod_protocol::{Effect, Event as _};
-use synod_transactions::sharded::{MOST_SHARDS, ShardEvent};
+use synod_transactions::sharded::{MAX_SHARDS, ShardEvent};
 
 use super::{Config, Event, Sharded, ShardedNode, View};
-use crate::conform::{Conforms, Done};
+use crate::conform::{Conforms, NodeStep};
 
+#[synod_lab_core::with_deprecated_names]
 impl Conforms for Sharded {
     const SPEC: &'static str = "sharded/Sharded";
 
     /// Returns why runs with these settings cannot be validated, or `None` if they can.
-    fn unknown(_: &Config, _: u32) -> Option<&'static str> {
+    fn unsupported_reason(_: &Config, _: u32) -> Option<&'static str> {
         None
     }
 
@@ -34,7 +35,7 @@ impl Conforms for Sharded {
     }
 
     /// Returns a step's spec actions, each with the index of the effect that reports it.
-    fn actions(done: &Done<'_, ShardedNode>) -> Vec<(usize, Json)> {
+    fn actions(step: &NodeStep<'_, ShardedNode>) -> Vec<(usize, Json)> {
         let action = |effect: &Effect<ShardedNode>| match effect {
             Effect::Event(Event::Applied { group, index, event, .. }) => {
                 let mut action = action(event);
@@ -49,18 +50,18 @@ impl Conforms for Sharded {
             Effect::Persist(_) => Some(json!({ "action": "Log" })),
             _ => None,
         };
-        done.effects.iter().enumerate().filter_map(|(at, effect)| Some((at, action(effect)?))).collect()
+        step.effects.iter().enumerate().filter_map(|(at, effect)| Some((at, action(effect)?))).collect()
     }
 
     /// Returns the state that is compared with the spec's after each step.
-    fn post(view: &View) -> Json {
-        let set = |bits: u64| json!({ "$set": Vec::from_iter((0..MOST_SHARDS).filter(|shard| bits >> shard & 1 == 1)) });
+    fn post_state(view: &View) -> Json {
+        let set = |bits: u64| json!({ "$set": Vec::from_iter((0..MAX_SHARDS).filter(|shard| bits >> shard & 1 == 1)) });
         json!({ "serving": set(view.serving), "frozen": set(view.frozen) })
     }
 
     /// Keeps the first application of each entry. A later one stays only if it differs, as `Diverge`, which
     /// the spec does not allow.
-    fn arranged(mut actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
+    fn postprocess(mut actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
         let mut applied = BTreeMap::new();
         actions.retain_mut(|(_, action)| {
             let Some(position) = action["group"].as_u64().zip(action["index"].as_u64()) else {

@@ -8,7 +8,10 @@ pub struct Data(pub Store);
 
 impl Data {
     /// A shard of this many [bytes](Store::bytes) takes no further write but a delete.
-    pub const MOST_BYTES: u64 = 4 << 20;
+    pub const MAX_BYTES: u64 = 4 << 20;
+    #[doc(hidden)]
+    #[deprecated(since = "0.1.2", note = "renamed to `MAX_BYTES`")]
+    pub const MOST_BYTES: u64 = Self::MAX_BYTES;
 }
 
 impl StateMachine for Data {
@@ -21,8 +24,8 @@ impl StateMachine for Data {
             Command::Named { op, .. } => **op == Op::Delete,
             _ => matches!(command, Command::Delete { .. }),
         };
-        if self.0.bytes() >= Data::MOST_BYTES && !deletes && !Store::is_read_only(command) {
-            return Output::Refused(Refusal::StoreFull { limit: Data::MOST_BYTES });
+        if self.0.bytes() >= Data::MAX_BYTES && !deletes && !Store::is_read_only(command) {
+            return Output::Refused(Refusal::StoreFull { limit: Data::MAX_BYTES });
         }
         self.0.apply(command)
     }

@@ -53,13 +53,14 @@ pub use watch::Watch;
 #[derive(Debug)]
 pub struct Sharded;
 
+#[synod_lab_core::with_deprecated_names]
 impl Algorithm for Sharded {
     type Node = ShardedNode;
 
     const NAME: &'static str = "sharded";
     const IS_BUILT_IN: bool = true;
 
-    const LEAST_NODES: u32 = 3;
+    const MIN_NODES: u32 = 3;
 
     fn config(nodes: u32) -> Config {
         Config::new(nodes)
@@ -76,6 +77,7 @@ impl Algorithm for Sharded {
     }
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Simulated for Sharded {
     // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a
     // node's rows in the timeline, `narrator` Jaeger traces, `promise` the check of the clients' history, and
@@ -84,16 +86,16 @@ impl Simulated for Sharded {
         request: clients::request,
         renumber: clients::renumber,
         load: clients::load,
-        drawn_load: clients::drawn,
-        typed: clients::typed,
+        random_workload: clients::drawn,
+        parse_request: clients::parse_request,
         promise: clients::promise(),
         invariants: Watch::default(),
         properties: Watch::PROPERTIES,
-        sometimes: coverage::CoverageGoals::default(),
+        coverage_goals: coverage::CoverageGoals::default(),
         predicates: coverage::predicates(),
         describe: Event::describe,
         format_request: clients::written,
-        holds: pictures::rows,
+        state_renderer: pictures::rows,
         narrator: pictures::ShardedNarrator,
         has_rejoined: has_rejoined,
         format_response: format_response,
@@ -108,7 +110,7 @@ impl Simulated for Sharded {
     }
 
     /// Describes work that a node must finish once faults and requests have ended.
-    fn unsettled(node: &ShardedNode) -> Option<String> {
+    fn pending_work(node: &ShardedNode) -> Option<String> {
         let Machine::Configurations(all) = node.machine() else { return None };
         all.next.as_ref().map(|next| format!("has not finished configuration {}", next.number))
     }
@@ -125,12 +127,12 @@ impl Simulated for Sharded {
     }
 
     /// Selects the nodes that fault injection prefers.
-    fn is_favourite(node: &ShardedNode) -> bool {
+    fn is_fault_target(node: &ShardedNode) -> bool {
         node.raft().is_leader()
     }
 
     /// Picks random settings for one seed.
-    fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
+    fn random_config(nodes: u32, draws: &mut Draws) -> Config {
         let mut config = Config::new(nodes);
         draws.shuffle(&mut config.group_sizes);
         config.shards = [1, 3, 12][draws.below(3) as usize];
@@ -179,7 +181,7 @@ impl Simulated for Sharded {
     const LECTURE: &'static str = include_str!("lecture.toml");
 
     /// The default size of `synod run`.
-    fn usual() -> RunDefaults {
+    fn run_defaults() -> RunDefaults {
         RunDefaults { nodes: 9, ..RunDefaults::default() }
     }
 

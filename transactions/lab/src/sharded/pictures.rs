@@ -55,10 +55,11 @@ fn change(controller: NodeId, number: u64) -> TraceKey {
     TraceKey::attempt(controller, format!("reconfiguration {number} {controller}"))
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Narrator<ShardedNode> for ShardedNarrator {
     crate::narrates!(super::Sharded);
 
-    fn timer_story(
+    fn timer_trace(
         &mut self,
         node: NodeId,
         timer: Timer,
@@ -69,7 +70,7 @@ impl Narrator<ShardedNode> for ShardedNarrator {
         Some(TraceKey::background(node, format!("{what} term={} {node}", view.current_term)))
     }
 
-    fn message_stories(&mut self, from: NodeId, _: NodeId, message: &Message) -> Vec<TraceKey> {
+    fn message_traces(&mut self, from: NodeId, _: NodeId, message: &Message) -> Vec<TraceKey> {
         let of_entry = |entry: &Entry<super::Data>| match entry {
             Entry::Call { caller, .. } | Entry::Change { caller, .. } | Entry::Query { caller } => {
                 Some(TraceKey::call(caller.client, caller.number))

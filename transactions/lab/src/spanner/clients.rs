@@ -123,7 +123,7 @@ fn transaction(call: &ClientCall<SpannerNode>) -> Transaction {
 }
 
 /// Parses a request as it is displayed: `x y+=2`, or `x @12.5` for a snapshot at 12.5 ms.
-pub(super) fn typed(text: &str) -> Option<Request> {
+pub(super) fn parse_request(text: &str) -> Option<Request> {
     let mut reads = Vec::new();
     let mut appends = Vec::new();
     let mut at = None;

@@ -11,13 +11,14 @@ use synod_transactions::spanner::{
 };
 
 use super::{Event, Message, Spanner, SpannerNode};
-use crate::conform::{Conforms, Done};
+use crate::conform::{Conforms, NodeStep};
 
+#[synod_lab_core::with_deprecated_names]
 impl Conforms for Spanner {
     const SPEC: &'static str = "spanner/Spanner";
 
     /// Returns why runs with these settings cannot be validated, or `None` if they can.
-    fn unknown(config: &Config, _: u32) -> Option<&'static str> {
+    fn unsupported_reason(config: &Config, _: u32) -> Option<&'static str> {
         (config.replicas > 1).then_some("its groups have more than one server")
     }
 
@@ -27,20 +28,20 @@ impl Conforms for Spanner {
 
     /// Messages before the first event of a step are repetitions, which the action `Resend` compares with
     /// those that were sent.
-    fn actions(done: &Done<'_, SpannerNode>) -> Vec<(usize, Json)> {
+    fn actions(step: &NodeStep<'_, SpannerNode>) -> Vec<(usize, Json)> {
         let mut actions = Vec::new();
-        let mut end = done.effects.len();
-        let opened: Vec<_> = done.events().map(|(at, name, event)| (at, name, Some(event))).collect();
+        let mut end = step.effects.len();
+        let opened: Vec<_> = step.events().map(|(at, name, event)| (at, name, Some(event))).collect();
         for (at, name, event) in opened.into_iter().rev().chain([(0, "Resend", None)]) {
-            let effects = &done.effects[at..std::mem::replace(&mut end, at)];
-            let sent: Vec<_> = effects.iter().flat_map(|effect| facts(done.node, effect)).collect();
+            let effects = &step.effects[at..std::mem::replace(&mut end, at)];
+            let sent: Vec<_> = effects.iter().flat_map(|effect| facts(step.node, effect)).collect();
             let mut action = match event {
                 Some(Event::Spanner(event)) => arguments(event, effects),
                 _ if sent.is_empty() => continue,
                 _ => json!({}),
             };
             action["action"] = json!(name);
-            action["group"] = json!(done.node.0 - 1);
+            action["group"] = json!(step.node.0 - 1);
             action["sent"] = set(sent);
             actions.push((at, action));
         }
@@ -49,7 +50,7 @@ impl Conforms for Spanner {
     }
 
     /// Returns the state that is compared with the spec's after each step.
-    fn post(view: &View) -> Json {
+    fn post_state(view: &View) -> Json {
         json!({ "group": view.group, "floor": view.floor, "prepared": view.prepared, "ended": view.ended })
     }
 }

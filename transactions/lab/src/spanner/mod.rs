@@ -72,18 +72,19 @@ const WITHIN_THE_BOUND: [Fault; Fault::DEFAULT.len() - 2] = {
     faults
 };
 
+#[synod_lab_core::with_deprecated_names]
 impl Simulated for Spanner {
     // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a
     // node's rows in the timeline, `narrator` Jaeger traces, and `promise` the check of the clients' history.
     crate::forward! {
-        drawn_load: clients::drawn,
+        random_workload: clients::drawn,
         promise: clients::promise(),
         invariants: (Watch::default(), Abandoned::default()),
-        sometimes: coverage::CoverageGoals::default(),
+        coverage_goals: coverage::CoverageGoals::default(),
         predicates: coverage::predicates(),
         format_request: ToString::to_string,
         format_response: ToString::to_string,
-        holds: state_view::rows,
+        state_renderer: state_view::rows,
         narrator: spans::Transactions,
     }
 
@@ -101,7 +102,7 @@ impl Simulated for Spanner {
     }
 
     /// A snapshot read names the timestamp of an earlier answer.
-    fn repeats() -> Option<ReuseResponse<SpannerNode>> {
+    fn reuse_response() -> Option<ReuseResponse<SpannerNode>> {
         Some(|request, earlier| match (request, &earlier.returned) {
             (Request::Snapshot { reads, .. }, Some((_, Response::Done { at, .. }))) => {
                 Some(Request::Snapshot { reads: reads.clone(), at: *at })
@@ -122,7 +123,7 @@ impl Simulated for Spanner {
 
     /// After faults end, no leader may keep a prepared transaction. Other servers are exempt, because they
     /// may stay cut off.
-    fn unsettled(node: &SpannerNode) -> Option<String> {
+    fn pending_work(node: &SpannerNode) -> Option<String> {
         let server = node.as_ref();
         let txn = server.group().prepared.keys().next().filter(|_| server.leads())?;
         Some(format!("holds the locks of {txn}"))
@@ -146,12 +147,12 @@ impl Simulated for Spanner {
     }
 
     /// Selects the nodes that fault injection prefers.
-    fn is_favourite(node: &SpannerNode) -> bool {
+    fn is_fault_target(node: &SpannerNode) -> bool {
         node.as_ref().leads()
     }
 
     /// The clocks of a sweep matter only if their error is large compared with the message delay.
-    fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
+    fn random_config(nodes: u32, draws: &mut Draws) -> Config {
         let replicas = [1, 3][draws.below(2) as usize].min(nodes);
         let uncertainty = Duration::from_millis([0, 2, 7, 30, 100][draws.below(5) as usize]);
         Config { replicas, uncertainty, ..Self::config(nodes) }
@@ -207,8 +208,8 @@ impl Simulated for Spanner {
     }
 
     /// Parses a request from the debugger or a scenario. The error lists valid examples.
-    fn typed(_: ClientId, text: &str) -> Result<Request, String> {
-        clients::typed(text).ok_or_else(|| "x+=1, x y, x y+=2, x @12.5".to_owned())
+    fn parse_request(_: ClientId, text: &str) -> Result<Request, String> {
+        clients::parse_request(text).ok_or_else(|| "x+=1, x y, x y+=2, x @12.5".to_owned())
     }
 
     /// The demonstration scenario of `--lecture`. `opens_lecture` picks the step at which its timeline opens.
@@ -216,7 +217,7 @@ impl Simulated for Spanner {
 
     /// The default run is short: most calls need every single-server group, so long faults would leave little
     /// to see.
-    fn usual() -> RunDefaults {
+    fn run_defaults() -> RunDefaults {
         RunDefaults { nodes: 3, operations: 600, sim_time: Duration::from_secs(15), ..RunDefaults::default() }
     }
 

@@ -16,10 +16,11 @@ fn trace_key(txn: TxnId) -> TraceKey {
     TraceKey::call(txn.call.client, txn.call.number)
 }
 
+#[synod_lab_core::with_deprecated_names]
 impl Narrator<SpannerNode> for Transactions {
     crate::narrates!(super::Spanner);
 
-    fn timer_story(
+    fn timer_trace(
         &mut self,
         node: NodeId,
         timer: Timer,
@@ -42,7 +43,7 @@ impl Narrator<SpannerNode> for Transactions {
     }
 
     /// One transaction's step may free the locks of another, or commit its record.
-    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &Message) -> Vec<TraceKey> {
+    fn message_traces(&mut self, _: NodeId, _: NodeId, message: &Message) -> Vec<TraceKey> {
         match message {
             Message::Spanner(message) => vec![trace_key(message.txn())],
             Message::Raft(_) => Vec::new(),
@@ -50,7 +51,7 @@ impl Narrator<SpannerNode> for Transactions {
     }
 
     /// Names the span of a request between nodes. `None` omits the span.
-    fn question(&self, message: &Message) -> Option<&'static str> {
+    fn request_span_name(&self, message: &Message) -> Option<&'static str> {
         match message {
             Message::Spanner(SpannerMessage::Read { .. }) => Some("lock and read"),
             Message::Spanner(SpannerMessage::Commit { .. }) => Some("commit"),

@@ -5,7 +5,7 @@ use synod_transactions::spanner::{Locks, Mode, Timestamp, TxnId};
 
 use super::SpannerNode;
 use crate::{
-    film::{Cell, MOST_CELLS, Row, Status},
+    film::{Cell, MAX_CELLS, Row, Status},
     key_value::short,
 };
 
@@ -18,7 +18,7 @@ pub(super) fn rows(node: &SpannerNode) -> Vec<Row> {
         .rev()
         .flat_map(|(key, versions)| versions.iter().rev().map(move |it| (*key, it)));
     let mut versions: Vec<_> = versions
-        .take(MOST_CELLS)
+        .take(MAX_CELLS)
         .map(|(key, (at, value))| format!("{}+={value} {at}", short::name(key)))
         .collect();
     versions.reverse();

@@ -16,9 +16,10 @@ use synod_protocol::{Effect, Input};
 use super::{actions_of, by_call, judge::CommitJudge, rm_state};
 use crate::{
     atomic_commit::Commit,
-    conform::{Conforms, Done, Judge, names},
+    conform::{Conforms, Judge, NodeStep, names},
 };
 
+#[synod_lab_core::with_deprecated_names]
 impl Conforms for Commit<PaxosCommit> {
     const SPEC: &'static str = "atomic-commit/PaxosCommit";
 
@@ -26,11 +27,11 @@ impl Conforms for Commit<PaxosCommit> {
         vec![("RM", json!(names(nodes))), ("Acceptor", json!(names(nodes)))]
     }
 
-    fn actions(done: &Done<'_, PaxosCommit>) -> Vec<(usize, Json)> {
-        actions_of(done, |event, rest, action| add_arguments(done, event, rest, action), add_state)
+    fn actions(step: &NodeStep<'_, PaxosCommit>) -> Vec<(usize, Json)> {
+        actions_of(step, |event, rest, action| add_arguments(step, event, rest, action), add_state)
     }
 
-    fn post(_: &View) -> Json {
+    fn post_state(_: &View) -> Json {
         Json::Null
     }
 
@@ -42,7 +43,7 @@ impl Conforms for Commit<PaxosCommit> {
         Some(Box::new(CommitJudge::<PaxosCommit>::new(|disk| &disk.branches, branch_record)))
     }
 
-    fn arranged(actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
+    fn postprocess(actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
         by_call(actions, |opening, call| {
             let ballots: BTreeSet<i64> =
                 call.iter().filter_map(|(_, action)| action["bal"].as_i64()).collect();
@@ -54,12 +55,12 @@ impl Conforms for Commit<PaxosCommit> {
 /// Adds the spec's arguments to the action of `event`: `bal` is the ballot, and `m` the handled message.
 /// `done` is the whole step, and `rest` the effects between this event and the next.
 fn add_arguments(
-    done: &Done<'_, PaxosCommit>,
+    step: &NodeStep<'_, PaxosCommit>,
     event: &CommitEvent,
     rest: &[Effect<PaxosCommit>],
     action: &mut Json,
 ) {
-    let handled = match done.input {
+    let handled = match step.input {
         Some(Input::Message(from, message)) => Some((from, message)),
         _ => None,
     };
@@ -91,7 +92,7 @@ fn add_arguments(
             action["bal"] = number(*ballot);
             action["votes"] = proposed.unwrap_or(Json::Null);
             // A leader that is a majority by itself has sent no request.
-            action["from"] = from.unwrap_or_else(|| json!(done.node.to_string()));
+            action["from"] = from.unwrap_or_else(|| json!(step.node.to_string()));
         }
         CommitEvent::Decided { .. } => {
             if let Some((_, PaxosCommitMessage { body: Body::Phase2b { ballot, votes }, .. })) = handled {

@@ -16,9 +16,10 @@ use synod_protocol::{Effect, Input};
 use super::{actions_of, by_call, judge::CommitJudge, rm_state};
 use crate::{
     atomic_commit::Commit,
-    conform::{Conforms, Done, Judge, names},
+    conform::{Conforms, Judge, NodeStep, names},
 };
 
+#[synod_lab_core::with_deprecated_names]
 impl Conforms for Commit<ThreePhase> {
     const SPEC: &'static str = "atomic-commit/ThreePhase";
     const TELLS_CRASHES: bool = true;
@@ -27,11 +28,11 @@ impl Conforms for Commit<ThreePhase> {
         vec![("RM", json!(names(nodes))), ("C", json!("coordinator"))]
     }
 
-    fn actions(done: &Done<'_, ThreePhase>) -> Vec<(usize, Json)> {
-        actions_of(done, |event, rest, action| add_arguments(done, event, rest, action), add_state)
+    fn actions(step: &NodeStep<'_, ThreePhase>) -> Vec<(usize, Json)> {
+        actions_of(step, |event, rest, action| add_arguments(step, event, rest, action), add_state)
     }
 
-    fn post(_: &View) -> Json {
+    fn post_state(_: &View) -> Json {
         Json::Null
     }
 
@@ -49,7 +50,7 @@ impl Conforms for Commit<ThreePhase> {
         Some(config.patience / 2)
     }
 
-    fn arranged(actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
+    fn postprocess(actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
         by_call(actions, |_, _| {})
     }
 }
@@ -57,7 +58,7 @@ impl Conforms for Commit<ThreePhase> {
 /// Adds the spec's arguments to the action of `event`. `done` is the whole step, and `rest` the effects
 /// between this event and the next.
 fn add_arguments(
-    done: &Done<'_, ThreePhase>,
+    step: &NodeStep<'_, ThreePhase>,
     event: &CommitEvent,
     rest: &[Effect<ThreePhase>],
     action: &mut Json,
@@ -72,7 +73,7 @@ fn add_arguments(
             action["state"] = reported.map_or(Json::Null, |(standing, _)| state_of(standing));
         }
         CommitEvent::GotState { from, .. } => {
-            let Some(Input::Message(_, message)) = done.input else { return };
+            let Some(Input::Message(_, message)) = step.input else { return };
             let Some((standing, was_down)) = state_in(message) else { return };
             action["from"] = json!(from.to_string());
             action["state"] = state_of(standing);

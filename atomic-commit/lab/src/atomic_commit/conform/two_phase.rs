@@ -14,9 +14,10 @@ use synod_protocol::{Effect, Input, Message, NodeId};
 use super::{actions_of, by_call, judge::CommitJudge, rm_state};
 use crate::{
     atomic_commit::Commit,
-    conform::{Conforms, Done, Judge, names},
+    conform::{Conforms, Judge, NodeStep, names},
 };
 
+#[synod_lab_core::with_deprecated_names]
 impl Conforms for Commit<TwoPhase> {
     const SPEC: &'static str = "atomic-commit/PresumedAbort";
 
@@ -24,8 +25,8 @@ impl Conforms for Commit<TwoPhase> {
         vec![("RM", json!(names(nodes)))]
     }
 
-    fn actions(done: &Done<'_, TwoPhase>) -> Vec<(usize, Json)> {
-        let message = match done.input {
+    fn actions(step: &NodeStep<'_, TwoPhase>) -> Vec<(usize, Json)> {
+        let message = match step.input {
             Some(Input::Message(from, message)) => Some(message_of(*from, message)),
             _ => None,
         };
@@ -36,10 +37,10 @@ impl Conforms for Commit<TwoPhase> {
                     action["m"] = message.clone();
                 }
             };
-        actions_of(done, add_arguments_and_message, add_state)
+        actions_of(step, add_arguments_and_message, add_state)
     }
 
-    fn post(_: &View) -> Json {
+    fn post_state(_: &View) -> Json {
         Json::Null
     }
 
@@ -52,7 +53,7 @@ impl Conforms for Commit<TwoPhase> {
     }
 
     /// The spec counts the incarnations of the coordinator from the one in which it first ran the call.
-    fn arranged(actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
+    fn postprocess(actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
         by_call(actions, |opening, call| {
             let before = call[0].1["run"].as_u64().unwrap_or(1).saturating_sub(1);
             let mut runs = 1;

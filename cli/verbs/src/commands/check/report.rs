@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use synod_lab_core::{
     Subject,
     commands::{program, shell_quote},
-    counterexample::MOST_ROWS,
+    counterexample::MAX_ROWS,
     explore::{CheckReport, Found, Listed},
     protocol::verdicts::{Verdict, Verdicts},
     styles::{BAD, GOOD, UNSURE, count},
@@ -134,7 +134,7 @@ impl Report {
         if let Some(shown) = &explored.shown {
             lines.extend(shown.headline(None));
             lines.push(String::new());
-            lines.extend(shown.diagram(subject, MOST_ROWS).0);
+            lines.extend(shown.diagram(subject, MAX_ROWS).0);
             self.add_replay_hint(self.files.len().saturating_sub(2), &mut lines);
             lines.push(String::new());
         } else if let Some(event) = &self.show {
@@ -199,7 +199,7 @@ impl Report {
         ));
         lines.push(format!("  {actions}, of {depth} on the checker's path"));
         lines.push(String::new());
-        lines.extend(counterexample.diagram(subject, MOST_ROWS).0);
+        lines.extend(counterexample.diagram(subject, MAX_ROWS).0);
         if !can_be_replayed {
             lines.push(
                 "  a replay does not reproduce it: only the model checker checks this property, or one of the two has a bug"

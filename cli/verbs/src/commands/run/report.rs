@@ -216,9 +216,9 @@ impl Report {
         )?;
         let [ok, failed, unknown] = [ok, failed, unknown].map(grouped);
         writeln!(out, "operations   {ok} ok, {failed} failed, {unknown} unknown")?;
-        if let Some(Waits { half_ns, most_ns, all_ns }) = self.run.waits {
+        if let Some(waits) = self.run.waits {
             let [median, p99, all] =
-                [half_ns, most_ns, all_ns].map(|ns| Duration::from_nanos(ns).as_secs_f64());
+                [waits.p50(), waits.p99(), waits.max()].map(|latency| latency.as_secs_f64());
             writeln!(out, "answers      median {median:.3} s, p99 {p99:.3} s, max {all:.3} s")?;
         }
         let sometimes = &self.run.sometimes;

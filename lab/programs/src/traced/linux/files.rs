@@ -26,7 +26,7 @@ use super::{
     streams::Stream,
     unsupported,
 };
-use crate::MOST_BYTES;
+use crate::MAX_BYTES;
 
 /// The thing behind a file descriptor. The number says little: a script can redirect any of them.
 #[derive(Clone, Copy, PartialEq)]
@@ -120,7 +120,7 @@ impl TracedProgram {
         let mut total = 0;
         for (address, length) in buffers(call)? {
             // One byte beyond the output limit of a step is enough to detect a flood, so no more is copied.
-            let length = (length as usize).min(MOST_BYTES + 1 - total);
+            let length = (length as usize).min(MAX_BYTES + 1 - total);
             self.streams.print(stream, &call.memory.bytes(address, length)?)?;
             total += length;
         }

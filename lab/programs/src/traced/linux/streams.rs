@@ -21,7 +21,7 @@ use nix::{
 };
 
 use super::{TraceError, TraceResult};
-use crate::{MOST_BYTES, MOST_LINES, Stopped};
+use crate::{MAX_BYTES, MAX_LINES, Stopped};
 
 /// A log grows to this size. Of the rest of stderr, only the last [`LOG_TAIL_BYTES`] bytes are kept.
 const MAX_LOG_BYTES: u64 = 32 << 20;
@@ -127,7 +127,7 @@ impl Streams {
         self.printed.extend_from_slice(bytes);
         // Strings find a character faster than a loop over bytes does.
         self.lines += String::from_utf8_lossy(bytes).matches('\n').count();
-        let floods = self.lines > MOST_LINES || self.printed.len() > MOST_BYTES;
+        let floods = self.lines > MAX_LINES || self.printed.len() > MAX_BYTES;
         if floods { Err(TraceError::Stop(Stopped::Floods)) } else { Ok(()) }
     }
 

@@ -26,7 +26,7 @@ use super::{
     judge::RaftJudge,
 };
 use crate::{
-    conform::{Conforms, Done, Judge, add_answered_reads, names, with_first_calls},
+    conform::{Conforms, Judge, NodeStep, add_answered_reads, names, with_first_calls},
     raft::{FullNode, FullRaft, Raft},
 };
 
@@ -49,11 +49,12 @@ const MODULES: &[(&str, &[&str])] = &[
     ("FullRaftTrace", &["StorePromise"]),
 ];
 
+#[synod_lab_core::with_deprecated_names]
 impl Conforms for FullRaft {
     const SPEC: &'static str = "raft/FullRaft";
     const TELLS_SYNCS: bool = true;
 
-    fn unknown_request(request: &Request<Command>) -> Option<&'static str> {
+    fn unsupported_request_reason(request: &Request<Command>) -> Option<&'static str> {
         let Request::Command(command) = request else { return None };
         crate::conform::executed::unknown_command(command)
     }
@@ -62,7 +63,7 @@ impl Conforms for FullRaft {
         MODULES.iter().find(|(_, actions)| actions.contains(&action)).map_or("Raft", |(module, _)| module)
     }
 
-    fn unknown(settings: &Settings, nodes: u32) -> Option<&'static str> {
+    fn unsupported_reason(settings: &Settings, nodes: u32) -> Option<&'static str> {
         let lacks_one =
             settings.members.iter().chain(&settings.spares).any(|id| !(1..=nodes).contains(&id.0));
         lacks_one.then_some("its settings name a server that is not among its nodes")
@@ -82,20 +83,20 @@ impl Conforms for FullRaft {
         ]
     }
 
-    fn actions(done: &Done<'_, FullNode>) -> Vec<(usize, Json)> {
+    fn actions(step: &NodeStep<'_, FullNode>) -> Vec<(usize, Json)> {
         let with_message = |mut action: Json| {
-            if let Some(Input::Message(from, message)) = done.input {
-                action["m"] = message_of(*from, done.node, message, entry_of);
+            if let Some(Input::Message(from, message)) = step.input {
+                action["m"] = message_of(*from, step.node, message, entry_of);
             }
             action
         };
         let mut actions: Vec<_> =
-            action_of_input(done).map(|action| (0, with_message(action))).into_iter().collect();
-        for (at, effect) in done.effects.iter().enumerate() {
+            action_of_input(step).map(|action| (0, with_message(action))).into_iter().collect();
+        for (at, effect) in step.effects.iter().enumerate() {
             let action = match effect {
-                Effect::Event(event) => action_of_event(event, done).map(with_message).map(|mut action| {
+                Effect::Event(event) => action_of_event(event, step).map(with_message).map(|mut action| {
                     let reads =
-                        done.results(at).filter(|(_, it)| matches!(it, Response::Output(Output::Value(_))));
+                        step.results(at).filter(|(_, it)| matches!(it, Response::Output(Output::Value(_))));
                     // If the action answers reads, list their calls in it.
                     add_answered_reads(&mut action, reads.map(|(caller, _)| id_of(caller)));
                     action
@@ -114,8 +115,8 @@ impl Conforms for FullRaft {
         actions
     }
 
-    fn post(status: &Status) -> Json {
-        let mut post = Raft::post(&FullNode::basic_view(status));
+    fn post_state(status: &Status) -> Json {
+        let mut post = Raft::post_state(&FullNode::basic_view(status));
         post["snapshotIndex"] = json!(status.snapshot_index.unwrap_or_default().0);
         if let Some(members) = &status.members {
             post["members"] = members_of(members);
@@ -133,7 +134,7 @@ impl Conforms for FullRaft {
         Some(Box::new(RaftJudge::default()))
     }
 
-    fn arranged(actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
+    fn postprocess(actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
         with_first_calls(with_unnamed_disks(with_admissions(actions)))
     }
 }
@@ -186,7 +187,7 @@ fn with_unnamed_disks(mut actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
 }
 
 /// A server notes no event when it takes a read or its index, so these actions are recognised by the input.
-fn action_of_input(done: &Done<'_, FullNode>) -> Option<Json> {
+fn action_of_input(step: &NodeStep<'_, FullNode>) -> Option<Json> {
     use RaftEvent::{IgnoredNonsense, ReadByLease, SawCallAgain, TermAdvanced};
     let bypasses_read_path = |effect: &Effect<FullNode>| {
         matches!(
@@ -196,9 +197,9 @@ fn action_of_input(done: &Done<'_, FullNode>) -> Option<Json> {
             )
         )
     };
-    let before = done.before.filter(|_| !done.effects.iter().any(bypasses_read_path))?;
+    let before = step.before.filter(|_| !step.effects.iter().any(bypasses_read_path))?;
     let leads = before.role == RoleName::Leader;
-    match done.input? {
+    match step.input? {
         Input::Request(caller, Request::Command(command)) if leads && Store::is_read_only(command) => {
             Some(json!({ "action": "AskRead", "id": id_of(*caller) }))
         }
@@ -215,11 +216,11 @@ fn action_of_input(done: &Done<'_, FullNode>) -> Option<Json> {
     }
 }
 
-fn action_of_event(event: &RaftEvent, done: &Done<'_, FullNode>) -> Option<Json> {
+fn action_of_event(event: &RaftEvent, step: &NodeStep<'_, FullNode>) -> Option<Json> {
     let action = event.action()?;
-    let (sender, body) = match done.input {
+    let (sender, body) = match step.input {
         Some(Input::Message(from, message)) => (*from, Some(&message.body)),
-        _ => (done.node, None),
+        _ => (step.node, None),
     };
     Some(match *event {
         // The messages that follow say what was sent.
@@ -228,7 +229,7 @@ fn action_of_event(event: &RaftEvent, done: &Done<'_, FullNode>) -> Option<Json>
             let action = if matches!(body, Some(Body::TimeoutNow)) { "HandleTimeoutNow" } else { action };
             // A candidate with a replaced disk puts the disk's number in its requests, and the spec needs
             // that number.
-            let named = done.effects.iter().find_map(|effect| match effect {
+            let named = step.effects.iter().find_map(|effect| match effect {
                 Effect::Send(_, message) => candidate_disk(message),
                 _ => None,
             });
@@ -249,7 +250,7 @@ fn action_of_event(event: &RaftEvent, done: &Done<'_, FullNode>) -> Option<Json>
             json!({ "action": action, "members": members_of(members) })
         }
         RaftEvent::BeganAdmission { term, floor, .. } => {
-            let appends_no_op = done.effects.iter().any(|effect| {
+            let appends_no_op = step.effects.iter().any(|effect| {
                 let Effect::Persist(Record::Append { entries, .. }) = effect else { return false };
                 entries.iter().any(|entry| matches!(entry.payload, Payload::NoOp))
             });
@@ -264,7 +265,7 @@ fn action_of_event(event: &RaftEvent, done: &Done<'_, FullNode>) -> Option<Json>
             json!({ "action": action, "id": id_of(Caller { client, number, via: sender }) })
         }
         RaftEvent::AnsweredFollowerRead { index, client, number } => {
-            json!({ "action": action, "id": id_of(Caller { client, number, via: done.node }), "index": index.0 })
+            json!({ "action": action, "id": id_of(Caller { client, number, via: step.node }), "index": index.0 })
         }
         _ => json!({ "action": action }),
     })

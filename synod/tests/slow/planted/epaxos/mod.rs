@@ -73,7 +73,7 @@ impl Simulated for EPaxos {
         &["Agreement", "Visibility"]
     }
 
-    fn unsettled(replica: &Replica) -> Option<String> {
+    fn pending_work(replica: &Replica) -> Option<String> {
         let open = replica.watched.keys().next().map(|id| format!("has not committed {id}"));
         open.or_else(|| {
             let is_due = |id: &&Id| {

@@ -64,7 +64,7 @@ impl Simulated for Vr {
         config.diskless.then(|| (config.nodes - 1) / 2)
     }
 
-    fn is_favourite(replica: &Replica) -> bool {
+    fn is_fault_target(replica: &Replica) -> bool {
         replica.status() == Status::Primary
     }
 

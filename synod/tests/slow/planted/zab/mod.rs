@@ -66,7 +66,7 @@ impl Simulated for Zab {
         })
     }
 
-    fn is_favourite(server: &Server) -> bool {
+    fn is_fault_target(server: &Server) -> bool {
         server.role == Role::Leading
     }
 

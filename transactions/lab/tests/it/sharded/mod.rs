@@ -63,7 +63,7 @@ fn ask<W: Observer<ShardedNode> + Default>(
     number: u64,
     text: &str,
 ) -> Option<Answer<Response<Output>>> {
-    let caller = cluster.call(via, 1, number, Sharded::typed(ClientId(1), text).expect("a request"));
+    let caller = cluster.call(via, 1, number, Sharded::parse_request(ClientId(1), text).expect("a request"));
     cluster.deliver();
     cluster.answers_to(caller).last().copied().cloned()
 }
@@ -122,8 +122,8 @@ fn a_listing_is_denied_and_a_full_shard_takes_only_deletes() {
 
     let put = |key, bytes| Command::Put { key, value: Value::Text("x".repeat(bytes)) };
     let mut data = Data::default();
-    assert_eq!(data.apply(&put(0, Data::MOST_BYTES as usize)), Output::Done);
-    assert_eq!(data.apply(&put(1, 1)), Output::Refused(Refusal::StoreFull { limit: Data::MOST_BYTES }));
+    assert_eq!(data.apply(&put(0, Data::MAX_BYTES as usize)), Output::Done);
+    assert_eq!(data.apply(&put(1, 1)), Output::Refused(Refusal::StoreFull { limit: Data::MAX_BYTES }));
     assert_eq!(
         [data.apply(&Command::Delete { key: 0 }), data.apply(&put(1, 1))],
         [Output::Done, Output::Done]

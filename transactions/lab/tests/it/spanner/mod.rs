@@ -56,7 +56,8 @@ fn commit_wait_is_a_span_in_the_trace_of_its_transaction() {
 
 #[test]
 fn a_typed_request_reads_as_it_is_displayed() {
-    let typed = |text| Spanner::typed(synod_protocol::ClientId(1), text).map(|request| request.to_string());
+    let typed =
+        |text| Spanner::parse_request(synod_protocol::ClientId(1), text).map(|request| request.to_string());
     for text in ["x", "x k7 y+=-2", "x y @12.005"] {
         assert_eq!(typed(text).as_deref(), Ok(text));
     }
@@ -89,5 +90,5 @@ fn abandoned_calls_leave_the_locks_to_clients_that_wait() {
 #[test]
 fn serving_a_waiting_read_is_no_repetition_of_an_abandoned_call() {
     let replay = include_str!("timer_serves_a_read.replay.jsonl");
-    synod_lab_core::holds::<Spanner>(replay).expect("the replay violates nothing");
+    synod_lab_core::check_replay::<Spanner>(replay).expect("the replay violates nothing");
 }

@@ -65,7 +65,7 @@ fn settle(cluster: &mut Cluster) {
 }
 
 fn call(cluster: &mut Cluster, client: u32, text: &str) -> Caller {
-    let request = Spanner::typed(ClientId(client), text).expect("it is a request");
+    let request = Spanner::parse_request(ClientId(client), text).expect("it is a request");
     cluster.call(cluster.ids().count() as u32, client, 1, request)
 }
 
@@ -162,7 +162,7 @@ fn a_follower_serves_no_read_from_a_prefix_of_the_log() {
     // Each read raises the floor, so that n3 needs more than one append of 256 entries to catch up.
     for client in 10..270 {
         cluster.now = cluster.now.after(Duration::from_millis(1));
-        cluster.call(1, client, 1, Spanner::typed(ClientId(client), "x").expect("it is a request"));
+        cluster.call(1, client, 1, Spanner::parse_request(ClientId(client), "x").expect("it is a request"));
         cluster.deliver();
     }
     run(cluster, 1, "x+=1").expect("it is acknowledged");
