@@ -1,11 +1,15 @@
 //! The binary `synod`, with the algorithms of this repository.
 use std::process::ExitCode;
 
+use synod_cli_verbs::Repository;
+use synod_lab::{ALGORITHM_NAMES, ALGORITHMS, LISTINGS};
+
 /// With the system's allocator, a real node spends a quarter of its time allocating for gRPC.
 #[cfg(feature = "nodes")]
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
-    synod_cli::main(synod_lab::ALGORITHMS)
+    let repository = Repository { listings: LISTINGS, names: ALGORITHM_NAMES };
+    synod_cli_verbs::main_with_version(ALGORITHMS, repository, env!("SYNOD_VERSION"))
 }

@@ -9,6 +9,7 @@ use std::{
 };
 
 use insta::assert_snapshot;
+use synod_tests_child::Program;
 
 use crate::{
     SHORT, exits, folder, has, has_all, json_of, prints, program, stderr, stdout, synod, usage_errors,
@@ -343,4 +344,24 @@ fn what_nohup_starts_outlives_its_terminal() {
     };
     assert_eq!(sweep("trap '' HUP;", "0..20"), (Some(0), false.into()));
     assert_eq!(sweep("", "0..100000"), (Some(130), true.into()));
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_version_has_the_commit_of_the_checkout() {
+    let printed = stdout(&synod(&folder("version"), "--version"));
+    let version = concat!("synod ", env!("CARGO_PKG_VERSION"));
+
+    // An archive from Git has its commit in this file, and any other copy has none.
+    let script = include_str!("../../src/build.rs");
+    let archived = script.split("ARCHIVED_COMMIT: &str = \"").nth(1).expect("it has the constant");
+    let expected = if !archived.starts_with('$') {
+        format!("{version} ({})\n", &archived[..10])
+    } else if crate::own("../.git").exists() {
+        let git = Program::new("git").args(["rev-parse", "HEAD"]).current_dir(crate::own("..")).output();
+        format!("{version} ({})\n", &stdout(&git)[..10])
+    } else {
+        format!("{version}\n")
+    };
+    assert_eq!(printed, expected);
 }

@@ -64,6 +64,13 @@ pub fn main_of(listings: &[Listing], repository: Repository) -> ExitCode {
 /// Parses the command line, and runs it with these algorithms. Exits as `synod` does: `synod --help` has the
 /// codes.
 pub fn main(entries: &[Entry], repository: Repository) -> ExitCode {
+    main_with_version(entries, repository, env!("CARGO_PKG_VERSION"))
+}
+
+/// Works like [`main`], with the text of `--version`. The program supplies it, so that a new commit does not
+/// compile this crate again.
+#[doc(hidden)]
+pub fn main_with_version(entries: &[Entry], repository: Repository, version: &'static str) -> ExitCode {
     // `synod maelstrom` starts each traced node through this program.
     #[cfg(feature = "algorithms")]
     synod_lab_maelstrom::programs::traced::launch_if_asked();
@@ -84,14 +91,14 @@ pub fn main(entries: &[Entry], repository: Repository) -> ExitCode {
         Some(why) => drop(writeln!(io::stderr(), "error: the result cannot be printed: {why}")),
         None => default_hook(panic),
     }));
-    panic::catch_unwind(exit_code).unwrap_or_else(|payload| match println_error(&*payload) {
+    panic::catch_unwind(|| exit_code(version)).unwrap_or_else(|payload| match println_error(&*payload) {
         Some(_) => Exit::Environment.into(),
         // This is a bug in Synod. The panic message has been printed.
         None => Exit::Internal.into(),
     })
 }
 
-fn exit_code() -> ExitCode {
+fn exit_code(version: &'static str) -> ExitCode {
     let arguments = match wildcards::expanded_arguments() {
         Ok(arguments) => arguments,
         Err(what) => {
@@ -106,7 +113,7 @@ fn exit_code() -> ExitCode {
         let words = arguments[2..].to_vec();
         return synod_lab_maelstrom::command::main(&format!("{} maelstrom", program()), words).into();
     }
-    execute(arguments).into()
+    execute(arguments, version).into()
 }
 
 /// Returns the cause if the panic came from a failed `println!`, for instance on a full disk. Such a panic is
@@ -115,7 +122,7 @@ fn println_error(payload: &(dyn Any + Send)) -> Option<&str> {
     payload.downcast_ref::<String>()?.strip_prefix("failed printing to ")
 }
 
-fn execute(arguments: Vec<OsString>) -> Exit {
+fn execute(arguments: Vec<OsString>, version: &'static str) -> Exit {
     let words: Vec<String> =
         arguments.iter().skip(1).map(|word| word.to_string_lossy().into_owned()).collect();
     if let Some(what) = suggestions::instead(&words) {
@@ -132,7 +139,7 @@ fn execute(arguments: Vec<OsString>) -> Exit {
     };
     #[cfg(not(feature = "algorithms"))]
     let typed = arguments;
-    let mut command = command();
+    let mut command = command().version(version);
     let parsed = command.try_get_matches_from_mut(typed);
     let cli = match parsed.and_then(|matches| Cli::from_arg_matches(&matches)) {
         Ok(cli) => cli,
