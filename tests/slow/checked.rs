@@ -7,10 +7,9 @@
 //! algorithm, and `holds` replays the text of a counterexample. The closure passed to `explore` is a progress
 //! callback that never stops the search.
 use synod_lab::{
-    Subject,
+    Subject, check_replay,
     counterexample::replay::Until,
     explore::{Explored, Options, explore},
-    holds,
     raft::Raft,
 };
 use synod_model_check::{Engine, Limits};
@@ -30,7 +29,7 @@ fn is_found<A: Explored>(property: &str, engine: Engine) {
     let subject = Subject::of::<A>();
     assert_eq!((&*counterexample.violation.property, found.can_be_replayed), (property, true));
     assert!(counterexample.len() <= 15, "{} actions", counterexample.len());
-    assert!(holds::<A>(&counterexample.text(&subject)).is_err());
+    assert!(check_replay::<A>(&counterexample.text(&subject)).is_err());
     let replayed = (subject.replay)(counterexample, Until::default()).expect("it can be played");
     assert!(is_same(&replayed.violation.expect("it is violated"), &counterexample.violation));
 }

@@ -16,13 +16,12 @@ use std::{
 
 use insta::assert_snapshot;
 use synod_lab::{
-    Counterexample, Fault, Simulated, Subject,
+    Counterexample, Fault, Simulated, Subject, check_replay,
     counterexample::{
         MAX_ROWS,
         replay::{Replayed, Until},
         search::investigate,
     },
-    holds,
     sweep::{Options, Report, plan::Seeds, sweep, tally::Tally},
     walk,
 };
@@ -91,7 +90,7 @@ fn a_violation_is_shown_in_a_few_steps_and_becomes_files() {
 
     // The replay ends as recorded. As a test it fails, except for an algorithm without this property.
     let replay_file = file(report, ".replay.jsonl");
-    let error = holds::<Doomed>(replay_file).expect_err("it is violated").to_string();
+    let error = check_replay::<Doomed>(replay_file).expect_err("it is violated").to_string();
     assert_snapshot!(error, @"Two terms violated: n1 leads a third one");
     assert_eq!(replay::<synod_lab::raft::Raft>(report.counterexample(), None, 1).violation, None);
     let test = file(report, ".rs");
@@ -149,7 +148,7 @@ fn what_needs_timing_says_so_and_is_made_again_from_its_seed() {
         "{text}"
     );
     let replay_file = file(&report, ".replay.jsonl");
-    let violated = holds::<Lazy>(replay_file).expect_err("it is violated").to_string();
+    let violated = check_replay::<Lazy>(replay_file).expect_err("it is violated").to_string();
     assert_snapshot!(violated, @"Liveness violated: n1 n3 were up and connected, but only 0 of 1 operations succeeded in 220s: c1 got no response to get 0");
     let whole = replay::<Lazy>(found, None, 1);
     assert!(has_same_violation(found, &whole));
@@ -186,7 +185,7 @@ fn a_timed_failure_is_described_by_its_deviations() {
         replay_file.starts_with("{\"schema\":\"synod.replay/2\"") && replay_file.contains("\n{\"draw\":{"),
         "{replay_file}"
     );
-    assert_snapshot!(holds::<Punctual>(replay_file).expect_err("it is violated"), @"Right clocks violated: it is 0.225s, and 4.225s for a leader");
+    assert_snapshot!(check_replay::<Punctual>(replay_file).expect_err("it is violated"), @"Right clocks violated: it is 0.225s, and 4.225s for a leader");
     let test = file(&report, ".rs");
     assert!(
         test.contains("//! the clock of n") && test.contains("#[test]\nfn punctual_right_clocks_seed_"),

@@ -26,6 +26,7 @@ mod toy;
 mod correct;
 mod derives;
 mod kept;
+mod old_members;
 mod old_names;
 mod paths;
 mod repeated;

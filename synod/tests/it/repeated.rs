@@ -7,7 +7,7 @@ use std::{path::Path, sync::atomic::AtomicBool};
 
 use insta::assert_snapshot;
 use synod::{
-    Subject, holds,
+    Subject, check_replay,
     sweep::{self, Options, Report, plan::Seeds},
     testing::Sweep,
 };
@@ -31,7 +31,7 @@ fn it_is_a_violation_like_others() {
     assert_eq!(swept.tally.violated[0].property, "Determinism");
     let report = Report::of(&subject, &options, Path::new("o"), 0).expect("it is violated again");
     crate::assert_says(&report.lines[0], &["synod doctor --determinism --algorithm toy-unordered"]);
-    let again =
-        holds::<Toy<UNORDERED>>(&report.counterexample().text(&subject)).expect_err("it differs for ever");
+    let again = check_replay::<Toy<UNORDERED>>(&report.counterexample().text(&subject))
+        .expect_err("it differs for ever");
     assert_snapshot!(again, @"Determinism violated: the same seed gives a different run each time; `synod doctor --determinism --algorithm toy-unordered` shows where. Look for random numbers, clocks and hash maps, also inside the libraries that a node uses");
 }

@@ -9,11 +9,10 @@ use std::{collections::BTreeSet, sync::atomic::AtomicBool, time::Duration};
 use serde::{Deserialize, Serialize};
 use synod::node::Message;
 use synod::{
-    Counterexample, Disagreement, Draws, Simulated, Subject, Tolerance,
+    Counterexample, Disagreement, Draws, Simulated, Subject, Tolerance, check_replay,
     counterexample::search::{Found, investigate},
     differing,
     draw::draw,
-    holds,
     protocol::*,
     simulator::CONVERGENCE,
     sweep::{self, Options, plan::Seeds},
@@ -187,6 +186,6 @@ fn finds_a_lost_message<A: Simulated<Node = Replica>>() {
     assert_eq!(found.counterexample.node["repairs"], false);
     assert!(found.counterexample.len() <= 5, "{:#?}", found.counterexample.headline(found.before));
 
-    let again = holds::<A>(&found.counterexample.text(&subject)).expect_err("it fails for ever");
+    let again = check_replay::<A>(&found.counterexample.text(&subject)).expect_err("it fails for ever");
     assert_eq!(again.to_string(), violation.to_string());
 }

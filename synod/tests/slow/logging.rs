@@ -12,7 +12,7 @@ use std::{
 };
 
 use insta::assert_snapshot;
-use synod::{holds, testing::Sweep};
+use synod::{check_replay, testing::Sweep};
 use tracing::{Event, Level, Subscriber, field::Field};
 use tracing_subscriber::{
     Layer,
@@ -95,7 +95,7 @@ fn shrinking_is_not_logged_and_a_replay_is() {
     let seed = run.strip_suffix(" replay").expect("the run is a replay");
     let kept = format!("{}/kept/replayed/replayed-seed-{seed}.replay.jsonl", env!("CARGO_TARGET_TMPDIR"));
     let kept = std::fs::read_to_string(kept).expect("the failure was kept");
-    let replay = || drop(holds::<Toy<STALE>>(&kept).expect_err("reads are still stale"));
+    let replay = || drop(check_replay::<Toy<STALE>>(&kept).expect_err("reads are still stale"));
     assert_eq!(runs(&events(Level::DEBUG, Duration::ZERO, replay)), replayed);
 }
 

@@ -38,5 +38,5 @@ fn raft_leader_completeness_seed_184() {
 {"deliver":{"from":{"node":3},"to":{"node":2},"kind":"RequestVoteReply"}}
 {"end":{"actions":14,"digest":"d1fadfbd2aa96897"}}
 "#;
-    synod::holds::<synod::raft::Raft>(FOUND).expect("the replay violates nothing");
+    synod::check_replay::<synod::raft::Raft>(FOUND).expect("the replay violates nothing");
 }

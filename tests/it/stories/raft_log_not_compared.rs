@@ -46,5 +46,5 @@ fn raft_leader_completeness_seed_0() {
 {"deliver":{"from":{"node":2},"to":{"node":3},"kind":"RequestVoteReply"}}
 {"end":{"actions":18,"digest":"3c80592963065c9b"}}
 "#;
-    synod::holds::<synod::raft::Raft>(FOUND).expect("the replay violates nothing");
+    synod::check_replay::<synod::raft::Raft>(FOUND).expect("the replay violates nothing");
 }

@@ -14,5 +14,5 @@ fn raft_election_safety_seed_2() {
 {"fire":{"node":2,"timer":"Election"}}
 {"end":{"actions":2,"digest":"4e085e0e1e09324a"}}
 "#;
-    synod::holds::<synod::raft::Raft>(FOUND).expect("the replay violates nothing");
+    synod::check_replay::<synod::raft::Raft>(FOUND).expect("the replay violates nothing");
 }

@@ -68,5 +68,5 @@ fn raft_leader_completeness_seed_16905() {
 {"deliver":{"from":{"node":2},"to":{"node":3},"kind":"RequestVoteReply"}}
 {"end":{"actions":29,"digest":"89247f1dd0311e85"}}
 "#;
-    synod::holds::<synod::raft::Raft>(FOUND).expect("the replay violates nothing");
+    synod::check_replay::<synod::raft::Raft>(FOUND).expect("the replay violates nothing");
 }

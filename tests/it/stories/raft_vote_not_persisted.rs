@@ -34,5 +34,5 @@ fn raft_election_safety_seed_34880() {
 {"deliver":{"from":{"node":2},"to":{"node":1},"kind":"RequestVoteReply"}}
 {"end":{"actions":12,"digest":"4d9e773b414541e6"}}
 "#;
-    synod::holds::<synod::raft::Raft>(FOUND).expect("the replay violates nothing");
+    synod::check_replay::<synod::raft::Raft>(FOUND).expect("the replay violates nothing");
 }

@@ -3,14 +3,13 @@
 //! `run.promise` is the name and the verdict of the guarantee to clients, such as linearizability, which is
 //! checked on their history: `Kept` means that it holds. `run.story` is the list of main events, and
 //! `run.sometimes` counts the coverage goals. A lecture is an algorithm's small demonstration run.
-use std::{fmt::Write as _, path::PathBuf, time::Duration};
+use std::{fmt::Write as _, path::PathBuf};
 
 use bytesize::ByteSize;
 use serde_json::{Map, Value, json};
 use synod_lab_core::{
     Entry, commands,
     promise::Judged,
-    run::Waits,
     styles::{BAD, BOLD, DIM, GOOD, UNSURE, count},
 };
 use synod_simulator::{Config, Counts, Fault, Liveness};
