@@ -60,6 +60,8 @@ mod windows;
 mod nodes;
 #[cfg(all(feature = "algorithms", feature = "spec", feature = "nodes", unix))]
 mod readme;
+#[cfg(all(feature = "algorithms", feature = "spec", unix))]
+mod crate_pages;
 
 use std::{
     fs,
