@@ -25,7 +25,9 @@ const MEMBERS: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
 fn main() -> io::Result<()> {
     let dir = tempfile::tempdir()?;
     let mut cluster = Cluster { dir: dir.path().into(), ..Cluster::default() };
-    MEMBERS.into_iter().try_for_each(|id| cluster.start(id))?;
+    for id in MEMBERS {
+        cluster.start(id)?;
+    }
     cluster.write(1, 'a')?;
     let leader = cluster.write(2, 'b')?;
 
@@ -42,7 +44,9 @@ fn main() -> io::Result<()> {
     println!("all servers crash");
     cluster.hosts.clear();
     cluster.network = Network::default();
-    MEMBERS.into_iter().try_for_each(|id| cluster.start(id))?;
+    for id in MEMBERS {
+        cluster.start(id)?;
+    }
     cluster.assert_all_reach("abcde")
 }
 
@@ -61,6 +65,7 @@ impl Host {
         let mut wal = File::options().create(true).truncate(false).read(true).write(true).open(path)?;
         let mut bytes = Vec::new();
         wal.read_to_end(&mut bytes)?;
+
         // A crash may tear the last record, on which no message depends yet. A production log also needs
         // checksums.
         let whole = bytes.iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end + 1);
@@ -75,6 +80,7 @@ impl Host {
             state.apply(&record?);
         }
         println!("{id} starts in term {} with {} entries", state.current_term.0, state.log.last_index().0);
+
         let mut effects = Effects::default();
         let raft = effects.boot(now, id, &Config::new(MEMBERS), state);
         Ok(Host { raft, effects, wal, deadlines: BTreeMap::new() })
@@ -145,6 +151,7 @@ impl Cluster {
                 host.handle(&Input::Timer(timer), self.now, &mut self.network)?;
             }
         }
+
         while let Some((to, input)) = self.network.inputs.pop_front() {
             if let Some(host) = self.hosts.get_mut(&to) {
                 host.handle(&input, self.now, &mut self.network)?;
@@ -169,7 +176,9 @@ impl Cluster {
     }
 
     fn assert_all_reach(&mut self, acknowledged: &str) -> io::Result<()> {
-        (0..100).try_for_each(|_| self.tick())?;
+        for _ in 0..100 {
+            self.tick()?;
+        }
         for id in MEMBERS {
             let Text(text) = self.hosts[&id].raft.state_machine();
             assert_eq!(text, acknowledged, "{id} must have each acknowledged write, once and in order");

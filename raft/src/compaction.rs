@@ -14,9 +14,12 @@ pub(crate) struct Compaction {
 impl<S: StateMachine> Server<S> {
     pub(crate) fn on_compact_log(&mut self, from: Caller, up_to: Index, out: &mut Effects<Self>) {
         let compaction = Compaction { caller: from, up_to: up_to.min(self.last_applied) };
-        if let Some(earlier) = self.compaction.replace(compaction).filter(|it| it.caller != from) {
+        if let Some(earlier) = self.compaction.replace(compaction)
+            && earlier.caller != from
+        {
             out.redirect(earlier.caller, None);
         }
+
         // A leader may have kept entries before its snapshot for a follower. Only a later snapshot drops
         // them, which needs a later entry.
         if let Role::Leader(leadership) = &self.role
@@ -26,6 +29,7 @@ impl<S: StateMachine> Server<S> {
         {
             self.append_members(Members::clone(&self.members), None, out);
         }
+
         self.answer_compaction(out);
         self.plan_snapshot(out);
     }
@@ -37,8 +41,8 @@ impl<S: StateMachine> Server<S> {
 
     pub(crate) fn answer_compaction(&mut self, out: &mut Effects<Self>) {
         let base = self.log().base();
-        if let Some(done) = self.compaction.take_if(|compaction| compaction.up_to <= base) {
-            out.reply(done.caller, Response::LogCompacted);
+        if let Some(finished) = self.compaction.take_if(|compaction| compaction.up_to <= base) {
+            out.reply(finished.caller, Response::LogCompacted);
         }
     }
 

@@ -61,14 +61,16 @@ impl<S: StateMachine> HostedReplica for Server<S> {
 }
 
 pub(crate) fn deployment<S: StateMachine>() -> Deployment<Server<S>> {
-    let free = "spares election_timeout heartbeat_interval catch_up_timeout send_early follower_reads lease_drift_ppm \
+    let free_settings = "spares election_timeout heartbeat_interval catch_up_timeout send_early follower_reads lease_drift_ppm \
                 session_timeout snapshot_after_bytes snapshot_piece_bytes max_appends_in_flight max_backoffs \
                 max_bytes_in_flight max_bytes_per_message max_entries_per_append max_entries_per_apply max_uncommitted_bytes \
                 max_uncommitted_entries";
-    let mut deployment = Deployment::new().fixed("members cluster").free(free).replicates_members();
+
+    let mut deployment = Deployment::new().fixed("members cluster").free(free_settings).replicates_members();
     deployment.report = Some(|server: &Server<S>, _| server.status_report());
     deployment.leads = Some(Server::is_leader);
     deployment.check_durable = Some(check_snapshots::<S>);
+
     // The log holds the command without its request, whose JSON is ambiguous for some commands.
     deployment.check_request =
         Some(|request| Server::<S>::command_in(request).map_or(Ok(()), synod_protocol_codec::check_json));
@@ -78,13 +80,17 @@ pub(crate) fn deployment<S: StateMachine>() -> Deployment<Server<S>> {
 /// Records hold a snapshot's state and sessions as text, so reading the log does not show whether those fit
 /// the program's types.
 pub(crate) fn check_snapshots<S: StateMachine>(durable: &Persistent<S::Command>) -> Result<(), String> {
+    let in_context = |why: String| format!("Raft's snapshot: {why}");
     let log = &durable.log;
     let whole = log.snapshot().filter(|snapshot| !snapshot.is_in_pieces());
-    let mut all_pieces = log.pieces().into_iter().flat_map(|pieces| pieces.iter()).chain(log.arriving());
-    whole
-        .map_or(Ok(()), |snapshot| snapshot.decode::<S>().map(drop))
-        .and_then(|()| all_pieces.try_for_each(pieces::check_sessions::<S>))
-        .map_err(|why| format!("Raft's snapshot: {why}"))
+    if let Some(snapshot) = whole {
+        snapshot.decode::<S>().map_err(in_context)?;
+    }
+
+    for piece in log.pieces().into_iter().flat_map(|pieces| pieces.iter()).chain(log.arriving()) {
+        pieces::check_sessions::<S>(piece).map_err(in_context)?;
+    }
+    Ok(())
 }
 
 impl<S: StateMachine> Server<S> {
@@ -102,25 +108,35 @@ impl<S: StateMachine> Server<S> {
     pub fn status_report(&self) -> Report {
         let mut report = self.log_report().voters(self.members().voters());
         report.learners = self.members().learners().into();
+
         let pending = self.pending_members();
-        report.pending = pending.map(|it| (it.voters().into(), it.learners().into()));
-        report.addresses =
-            pending.into_iter().chain([self.members()]).flat_map(|it| it.addresses()).cloned().collect();
+        report.pending = pending.map(|members| (members.voters().into(), members.learners().into()));
+        report.addresses = pending
+            .into_iter()
+            .chain([self.members()])
+            .flat_map(|members| members.addresses())
+            .cloned()
+            .collect();
+
         let commit = self.commit_index();
         let since = self.log().last_change().min(commit);
         report.committed_voters = Some((since.0..=commit.0, self.members_at(commit).voters().into()));
+
         report.admitted_disks = self.members_at(self.commit_index()).disks().into();
         report.latest_disks = self.members().disks().into();
         if !report.admitted_disks.is_empty() {
             let disks = report.admitted_disks.clone();
             report = report.list("disks", disks.iter().map(|(node, disk)| format!("{node}:{}", disk.number)));
         }
+
         if self.is_replaced() {
             report
                 .needs
                 .insert(0, Need::Unmet("its log names another disk in its place, so it does not count"));
         }
-        if let Some(length) = self.longer_promise().filter(|_| report.leader.is_none()) {
+        if let Some(length) = self.longer_promise()
+            && report.leader.is_none()
+        {
             let why = "it knows no leader, and does not vote until a lease of its earlier settings has ended";
             report.needs.insert(0, Need::Unmet(why));
             report.details.push(("earlier_lease", format!("{length:?} from its start")));

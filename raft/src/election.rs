@@ -33,10 +33,12 @@ impl<S: StateMachine> Server<S> {
     pub(crate) fn start_election(&mut self, candidacy: Candidacy, out: &mut Effects<Self>) {
         // In the last possible term, the server still follows and votes, but cannot become a candidate.
         let Some(term) = self.current_term().next() else { return out.note(RaftEvent::OutOfTerms) };
+
         out.note(RaftEvent::BecameCandidate { term });
         self.persistent.write(Record::Vote { current_term: term, voted_for: Some(self.id) }, out);
         self.campaigns = 0;
         self.role = Role::Candidate { granted: BTreeSet::from([self.id]) };
+
         out.set_timer(Timer::Election, self.back_off());
         for peer in self.other_voters() {
             self.send(peer, Body::request_vote(self.log().last(), candidacy), out);
@@ -51,6 +53,7 @@ impl<S: StateMachine> Server<S> {
         if term != self.current_term() {
             return;
         }
+
         out.note(RaftEvent::GotVote { term, voter, granted });
         if let Role::PreCandidate { granted: votes } | Role::Candidate { granted: votes } = &mut self.role
             && granted
@@ -97,9 +100,11 @@ impl<S: StateMachine> Server<S> {
             && self.leader().is_none()
             && !is_bound
             && self.is_up_to_date(last_log);
+
         let other = self.voted_for().filter(|_| !free);
         let why = Why((!granted).then(|| self.refusal(term, other, self.leader(), is_bound)));
         out.note(RaftEvent::Voted { term: current_term, candidate: from, granted, why });
+
         if granted {
             let is_repeated = self.voted_for().is_some();
             if self.voted_for().is_none() {
@@ -163,6 +168,7 @@ impl<S: StateMachine> Server<S> {
         if matches!(self.role, Role::Follower { leader: known @ Some(_) } if known == leader) {
             return out.set_timer(Timer::LeaderContact, contact..contact);
         }
+
         let before = mem::replace(&mut self.role, Role::Follower { leader });
         let mut election_is_armed = true;
         match before {
@@ -182,6 +188,7 @@ impl<S: StateMachine> Server<S> {
                 }
             }
         }
+
         if leader.is_some() {
             out.set_timer(Timer::LeaderContact, contact..contact);
         } else if !election_is_armed {

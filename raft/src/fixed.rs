@@ -144,7 +144,7 @@ fn translate<S: StateMachine>(effect: Effect<Server<S>>, out: &mut Effects<Raft<
     }
 }
 
-/// `Deref` alone would not let these be named as functions, as in `favourite(Raft::is_leader)`.
+/// `Deref` alone would not let a caller pass these by path, as `Raft::is_leader`.
 macro_rules! as_of_the_server {
     ($($name:ident: $result:ty),*) => {$(
         #[doc = concat!("As [`Server::", stringify!($name), "`].")]

@@ -79,6 +79,7 @@ impl<S: StateMachine> Server<S> {
         if term != self.current_term() || self.leader() != Some(from) {
             return out.redirect(caller, self.leader());
         }
+
         // A client has only one open call, so its earlier reads need no response.
         self.follower_reads
             .retain(|read| read.caller.client != caller.client || read.caller.number > caller.number);
@@ -87,8 +88,8 @@ impl<S: StateMachine> Server<S> {
             command: command.clone(),
             index: committed.last_log_index,
         });
-        // `committed` is the leader's last committed entry. If this log has it, the read need not wait for
-        // the next heartbeat.
+
+        // If this log has the leader's last committed entry, the read need not wait for the next heartbeat.
         self.commit_if_present(committed, out);
         self.answer_follower_reads(out);
     }

@@ -134,7 +134,8 @@ impl Progress {
 
     /// Returns whether another message with entries may be in flight.
     pub(crate) fn has_room(&self, settings: &Settings) -> bool {
-        self.in_flight.len() < if self.probing { 1 } else { settings.max_appends_in_flight }
+        let max_messages = if self.probing { 1 } else { settings.max_appends_in_flight };
+        self.in_flight.len() < max_messages
             && !reaches(self.in_flight.iter().map(|(_, bytes)| bytes).sum(), settings.max_bytes_in_flight)
     }
 

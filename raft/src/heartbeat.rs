@@ -16,10 +16,12 @@ impl<S: StateMachine> Server<S> {
     pub(crate) fn send_heartbeats(&mut self, out: &mut Effects<Self>) {
         let Role::Leader(leadership) = &self.role else { return };
         let followers = leadership.followers.len();
+
         // The only server may get no message at which it could store a shorter pledge.
         self.store_pledge(out);
         // With leases, the replies to these heartbeats may also renew the leader's lease.
         self.ask_for_lease(out);
+
         out.note(RaftEvent::SentHeartbeat { term: self.current_term() });
         out.set_timer(Timer::Heartbeat, self.settings.heartbeat_interval..self.settings.heartbeat_interval);
         for position in 0..followers {
@@ -27,6 +29,7 @@ impl<S: StateMachine> Server<S> {
             let Some((follower, _)) = leadership.followers.at(position) else { return };
             self.heartbeat_to(follower, out);
         }
+
         // The leader learns of its own fsyncs by a message to itself, which may need a retry too.
         self.ask_own_disk_again(out);
         // The only voter confirms its round by itself.
@@ -44,10 +47,13 @@ impl<S: StateMachine> Server<S> {
         let Some(progress) = leadership.followers.get_mut(follower) else { return };
         let matched = progress.match_index;
         let sent = progress.next_index.previous();
+
+        // The entries that the follower lacks are compacted, so it needs the snapshot.
         if sent < self.persistent.log.base() {
             self.send_heartbeat(follower, matched, out);
             return self.ask_about_snapshot(follower, out);
         }
+
         // The leader is in doubt about the follower's log while it probes, or when the follower is `stalled`:
         // a whole heartbeat interval has passed without an acknowledgement of what was sent.
         let is_in_doubt = progress.probing || progress.stalled;
@@ -56,13 +62,14 @@ impl<S: StateMachine> Server<S> {
         if repeats_probe {
             progress.in_flight.clear();
         }
-        let index = leadership.followers.place_of(follower).filter(|_| repeats_probe);
+        let probe_position = if repeats_probe { leadership.followers.place_of(follower) } else { None };
+
         if self.settings.send_early || !is_in_doubt {
             self.send_heartbeat(follower, matched, out);
         }
-        if let Some(index) = index {
-            // `None` means that there is no batch of entries to reuse, so they are read from the log.
-            self.replicate_to(index, &mut None, out);
+        if let Some(position) = probe_position {
+            // There is no batch of entries to reuse, so they are read from the log.
+            self.replicate_to(position, &mut None, out);
         } else if is_in_doubt {
             self.send_append(follower, sent, Arc::default(), out);
         }
@@ -117,6 +124,7 @@ impl<S: StateMachine> Server<S> {
         if term < self.current_term() {
             return self.send(from, Body::append_reply(round, Outcome::StaleTerm), out);
         }
+
         self.follow(from, out);
         let round = self.round_with_grant(round, out);
         self.send_early(from, Body::heartbeat_reply(round), out);
@@ -131,12 +139,15 @@ impl<S: StateMachine> Server<S> {
         round: u64,
         out: &mut Effects<Self>,
     ) {
-        let is_current = term == self.current_term();
+        if term != self.current_term() {
+            return;
+        }
         let Role::Leader(leadership) = &mut self.role else { return };
-        let Some(progress) = leadership.followers.get_mut(from).filter(|_| is_current) else { return };
+        let Some(progress) = leadership.followers.get_mut(from) else { return };
         if round > leadership.reads.round() {
             return out.note(RaftEvent::IgnoredNonsense { from });
         }
+
         out.note(RaftEvent::HandledHeartbeatReply { term, follower: from });
         progress.confirmed(round);
         self.answer_reads(out);

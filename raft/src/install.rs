@@ -58,15 +58,18 @@ impl<S: StateMachine> Server<S> {
         let (Some(progress), Some(latest)) = (leadership.followers.get_mut(follower), log.snapshot()) else {
             return;
         };
+
         progress.sending.take_if(|sending| sending.snapshot.index() < log.base());
         let sending = progress.sending.get_or_insert_with(|| {
             out.note(RaftEvent::OfferedSnapshot { term, follower, index: latest.index() });
             Sending { snapshot: latest.clone(), sent: 0, is_in_doubt: false }
         });
+
         sending.is_in_doubt = true;
-        let question = match sending.snapshot.is_in_pieces() {
-            true => Body::InstallPiece(SnapshotPiece::question(sending.snapshot.head.clone(), sending.sent)),
-            false => Body::InstallSnapshot(sending.chunk(sending.sent, 0)),
+        let question = if sending.snapshot.is_in_pieces() {
+            Body::InstallPiece(SnapshotPiece::question(sending.snapshot.head.clone(), sending.sent))
+        } else {
+            Body::InstallSnapshot(sending.chunk(sending.sent, 0))
         };
         self.send_chunk(follower, question, out);
     }
@@ -87,10 +90,14 @@ impl<S: StateMachine> Server<S> {
         else {
             return;
         };
+
+        // Only the reply to the last chunk counts. A lost chunk is resent only after a heartbeat.
         let is_latest = is_current && (index, end) == (sending.snapshot.index(), sending.sent);
         if !is_latest || (received < end && !sending.is_in_doubt) {
             return;
         }
+
+        // The transfer continues where the follower's data ends.
         let state = &sending.snapshot.state;
         let (sent, next) = if let Some(piece) = self.large.piece(&self.persistent.log, index, received) {
             (piece.end, Body::InstallPiece(piece.clone()))
@@ -100,7 +107,9 @@ impl<S: StateMachine> Server<S> {
         } else {
             return out.note(RaftEvent::IgnoredNonsense { from });
         };
-        (sending.sent, sending.is_in_doubt) = (sent, false);
+
+        sending.sent = sent;
+        sending.is_in_doubt = false;
         self.send_chunk(from, next, out);
     }
 
@@ -133,12 +142,14 @@ impl<S: StateMachine> Server<S> {
         if !chunk.is_well_formed(term) {
             return out.note(RaftEvent::IgnoredNonsense { from });
         }
+
         let (index, end) = (chunk.head.last.last_log_index, chunk.end());
         out.note(RaftEvent::HandledChunk { term: self.current_term(), leader: from, index });
         if term < self.current_term() {
             return self.send(from, Body::AppendEntriesReply { round: 0, outcome: Outcome::StaleTerm }, out);
         }
         self.follow(from, out);
+
         // Rule 6 of Figure 13: installing a snapshot of a prefix of the log would drop entries that were
         // acknowledged.
         if index <= self.commit_index || self.log().has(chunk.head.last) {
@@ -149,6 +160,7 @@ impl<S: StateMachine> Server<S> {
                 out,
             );
         }
+
         if chunk.offset == self.log().received(&chunk.head) && !chunk.data.is_empty() {
             if end == chunk.head.bytes {
                 return self.install(from, chunk, out);
@@ -156,6 +168,7 @@ impl<S: StateMachine> Server<S> {
             self.persistent.write(Record::Chunk(chunk.clone()), out);
             self.free_abandoned_state(out);
         }
+
         self.send(
             from,
             Body::InstallSnapshotReply { index, end, received: self.log().received(&chunk.head) },
@@ -180,6 +193,7 @@ impl<S: StateMachine> Server<S> {
             self.persistent.write(Record::Chunk(nothing), out);
             return self.free_abandoned_state(out);
         };
+
         out.note(RaftEvent::InstalledSnapshot { term: self.current_term(), leader, index });
         self.persistent.write(Record::Snapshot { snapshot, base: index }, out);
         self.free_abandoned_state(out);
@@ -187,6 +201,7 @@ impl<S: StateMachine> Server<S> {
         // The snapshot may cover an entry that expired sessions a moment ago.
         self.arm_session_timeout(out);
         self.adopt_members();
+
         self.send(leader, Body::AppendEntriesReply { round: 0, outcome: Outcome::Matched { index } }, out);
         self.answer_follower_reads(out);
     }

@@ -91,6 +91,7 @@ pub fn log_matching<S: StateMachine>(a: &Server<S>, b: &Server<S>) -> Checked {
     let last_same =
         (base.next().0..=shared.0).rev().map(Index).find(|&index| a.log().term(index) == b.log().term(index));
     let Some(last_same) = last_same else { return Ok(()) };
+
     let both = a.log().slice(base, last_same).iter().zip(b.log().slice(base, last_same));
     for ((ours, theirs), position) in both.zip(base.next().0..) {
         if ours != theirs {
@@ -116,6 +117,7 @@ pub fn leader_completeness<S: StateMachine>(leader: &Server<S>, other: &Server<S
     if !leader.is_leader() || other.current_term() > leader.current_term() {
         return Ok(());
     }
+
     let base = later_base(leader, other);
     let committed = other.log().slice(base, other.commit_index());
     for (entry, position) in committed.iter().zip(base.next().0..) {
@@ -151,6 +153,7 @@ pub fn state_machine_safety<S: StateMachine>(a: &Server<S>, b: &Server<S>) -> Ch
             return Err(Violation::new(name::STATE_MACHINE_SAFETY, story));
         }
     }
+
     if a.last_applied() == b.last_applied() && (a.replicated(), &a.expiry) != (b.replicated(), &b.expiry) {
         let both = a.last_applied();
         let story =

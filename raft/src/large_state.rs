@@ -47,12 +47,12 @@ impl<S: StateMachine> LargeState<S> {
     }
 
     fn arriving_in(log: &Log<S::Command>) -> Option<Box<WholeState<S>>> {
-        (!log.arriving().is_empty()).then(|| {
-            Box::new(
-                rebuilt(log.arriving())
-                    .expect("State Machine Safety: a server stores only pieces that it can read"),
-            )
-        })
+        if log.arriving().is_empty() {
+            return None;
+        }
+        let state = rebuilt(log.arriving())
+            .expect("State Machine Safety: a server stores only pieces that it can read");
+        Some(Box::new(state))
     }
 
     /// Returns the piece at this offset of the snapshot up to `index`.
@@ -62,8 +62,10 @@ impl<S: StateMachine> LargeState<S> {
         index: Index,
         offset: usize,
     ) -> Option<&'a SnapshotPiece<S::Command>> {
-        let pieces = log.pieces().into_iter().chain(&self.superseded).find(|it| it[0].index() == index)?;
-        pieces.get(pieces.binary_search_by_key(&offset, |piece| piece.offset).ok()?)
+        let mut snapshots = log.pieces().into_iter().chain(&self.superseded);
+        let pieces = snapshots.find(|pieces| pieces[0].index() == index)?;
+        let position = pieces.binary_search_by_key(&offset, |piece| piece.offset).ok()?;
+        pieces.get(position)
     }
 }
 
@@ -103,6 +105,7 @@ impl<S: StateMachine> Server<S> {
     pub(crate) fn cut_pieces(&mut self, out: &mut Effects<Self>) {
         let Some(mut cutter) = self.large.cutter.take() else { return };
         let index = cutter.head.last.last_log_index;
+
         if index <= self.log().snapshot_index() {
             // The leader's snapshot was installed meanwhile, and this one would roll the server back.
         } else if cutter.cut(self.settings.max_appends_in_flight).is_none() {
@@ -121,6 +124,7 @@ impl<S: StateMachine> Server<S> {
             self.large.cutter = Some(cutter);
             return out.set_timer(Timer::Snapshot, PAUSE);
         }
+
         out.discard(Arc::new(cutter));
         self.plan_snapshot(out);
     }
@@ -128,13 +132,13 @@ impl<S: StateMachine> Server<S> {
     /// Keeps the snapshot that is about to be replaced, if it is still being sent. Otherwise no transfer
     /// would finish under load.
     pub(crate) fn keep_what_is_being_sent(&mut self, out: &mut Effects<Self>) {
-        let is_being_sent = |index| match &self.role {
-            Role::Leader(leadership) => leadership
-                .followers
-                .iter()
-                .any(|(_, it)| it.sending.as_ref().is_some_and(|sending| sending.snapshot.index() == index)),
-            _ => false,
+        let is_being_sent = |index| {
+            let Role::Leader(leadership) = &self.role else { return false };
+            let mut transfers =
+                leadership.followers.iter().filter_map(|(_, progress)| progress.sending.as_ref());
+            transfers.any(|sending| sending.snapshot.index() == index)
         };
+
         let superseded = &mut self.large.superseded;
         superseded.extend(self.persistent.log.pieces().cloned());
         for pieces in superseded.extract_if(.., |pieces| !is_being_sent(pieces[0].index())) {
@@ -157,6 +161,7 @@ impl<S: StateMachine> Server<S> {
         if !head.is_well_formed(term) || offset > end || end > head.bytes {
             return out.note(RaftEvent::IgnoredNonsense { from });
         }
+
         let index = piece.index();
         let reply = |outcome| Body::AppendEntriesReply { round: 0, outcome };
         out.note(RaftEvent::HandledChunk { term: self.current_term(), leader: from, index });
@@ -164,10 +169,12 @@ impl<S: StateMachine> Server<S> {
             return self.send(from, reply(Outcome::StaleTerm), out);
         }
         self.follow(from, out);
+
         if index <= self.commit_index || self.log().has(head.last) {
             out.note(RaftEvent::IgnoredSnapshot { from, index, why: SnapshotRefusal::OlderThanTheLog });
             return self.send(from, reply(Outcome::Matched { index }), out);
         }
+
         if offset == self.log().received_in_pieces(head) && !piece.is_question() {
             if self.add_arriving(piece, out).is_none() {
                 return out.note(RaftEvent::IgnoredSnapshot { from, index, why: SnapshotRefusal::Damaged });
@@ -179,6 +186,7 @@ impl<S: StateMachine> Server<S> {
             }
             self.persistent.write(Record::Piece(piece.clone()), out);
         }
+
         let received = self.log().received_in_pieces(head);
         self.send(from, Body::InstallSnapshotReply { index, end, received }, out);
     }
@@ -209,10 +217,12 @@ impl<S: StateMachine> Server<S> {
         let index = last.index();
         let pieces = Arc::from([last.clone()]);
         let state = self.large.arriving.take().expect("State Machine Safety: the last piece was just added");
+
         out.note(RaftEvent::InstalledSnapshot { term: self.current_term(), leader, index });
         self.persistent.write(Record::Pieces { pieces, base: index, piece_bytes: None }, out);
         // After a snapshot of one piece, the log may still hold the beginning of a later one.
         self.large.arriving = LargeState::<S>::arriving_in(self.log());
+
         out.discard(Arc::new((mem::take(&mut self.replicated), mem::take(&mut self.large.superseded))));
         self.restore(*state);
         self.arm_session_timeout(out);
@@ -223,8 +233,12 @@ impl<S: StateMachine> Server<S> {
 impl<S: StateMachine> Renamed for LargeState<S> {
     fn renamed(&self, names: &Names) -> Self {
         let mut renamed = self.clone();
-        renamed.cutter.iter_mut().for_each(|cutter| cutter.head = cutter.head.renamed(names));
-        renamed.superseded.iter_mut().for_each(|pieces| *pieces = all_renamed(pieces, names));
+        if let Some(cutter) = &mut renamed.cutter {
+            cutter.head = cutter.head.renamed(names);
+        }
+        for pieces in &mut renamed.superseded {
+            *pieces = all_renamed(pieces, names);
+        }
         renamed
     }
 }

@@ -75,9 +75,12 @@ impl<S: StateMachine> Server<S> {
         let term = self.current_term();
         let me = self.id;
         let Role::Leader(leadership) = &mut self.role else { return };
+
         let heard = |member| leadership.followers.get(member).is_some_and(|progress| progress.heard);
         if self.members.is_quorum(|member| member == me || heard(member)) {
-            leadership.followers.iter_mut().for_each(|progress| progress.heard = false);
+            for progress in leadership.followers.iter_mut() {
+                progress.heard = false;
+            }
             self.arm_check_quorum(out);
             // Two other periodic checks share this timer: whether new voters keep up with the log, and
             // whether this server's disk hangs.

@@ -98,11 +98,16 @@ impl<S: StateMachine> Server<S> {
     /// the present one.
     #[doc(hidden)]
     pub fn longer_promise(&self) -> Option<Duration> {
-        Some(self.log().pledge().length).filter(|stored| *stored > self.pledge_length())
+        let stored = self.log().pledge().length;
+        (stored > self.pledge_length()).then_some(stored)
     }
 
     fn pledge_length(&self) -> Duration {
-        self.settings.lease_drift_ppm.map_or(Duration::ZERO, |_| self.settings.election_timeout.start)
+        if self.settings.lease_drift_ppm.is_some() {
+            self.settings.election_timeout.start
+        } else {
+            Duration::ZERO
+        }
     }
 
     /// Returns whether the pledge not to vote still holds. It outlasts a change of term, which the leader may
@@ -140,10 +145,12 @@ impl<S: StateMachine> Server<S> {
         let (Some(Terms::Asked { drift_ppm }), Some(own_ppm)) = (lease, self.settings.lease_drift_ppm) else {
             return round;
         };
+
         if !self.pledge.is_durable {
             out.send(self.id, RaftMessage::pledge_stored(self.pledge_id()));
             return round;
         }
+
         let length = less_drift(self.pledge_length(), drift_ppm.max(own_ppm));
         Round { number, lease: Some(Terms::Granted(length)) }
     }
@@ -168,7 +175,8 @@ impl<S: StateMachine> Server<S> {
     pub(crate) fn holds_lease(&self, out: &mut Effects<Self>) -> bool {
         let Role::Leader(leadership) = &self.role else { return false };
         let Some(now) = self.lease_clock(out) else { return false };
-        let is_bound = |voter| leadership.followers.get(voter).is_some_and(|it| now < it.granted_until);
+        let is_bound =
+            |voter| leadership.followers.get(voter).is_some_and(|progress| now < progress.granted_until);
         !leadership.lease.is_renounced
             && now < leadership.lease.until
             && self.members.is_quorum(|voter| voter == self.id || is_bound(voter))

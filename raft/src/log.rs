@@ -63,7 +63,8 @@ impl<C: Clone + PartialEq> Log<C> {
 
     /// Returns an entry, or `None` if the index is 0, compacted or past the end.
     pub fn get(&self, index: Index) -> Option<&Entry<C>> {
-        self.entries.get(usize::try_from(index.0.checked_sub(self.base().next().0)?).ok()?)
+        let position = index.0.checked_sub(self.base().next().0)?;
+        self.entries.get(usize::try_from(position).ok()?)
     }
 
     /// Returns the term of the entry at `index`: 0 at the beginning, `None` past the end and before the base.
@@ -125,8 +126,9 @@ impl<C: Clone + PartialEq> Log<C> {
         // Dropped entries are committed, so the leader has the same ones.
         let dropped = self.base().0.saturating_sub(after.0).min(entries.len() as u64) as usize;
         let ours = self.slice(after, after.plus(entries.len()));
-        dropped
-            + ours.iter().zip(&entries[dropped..]).take_while(|(our, their)| our.term == their.term).count()
+        let same_term =
+            ours.iter().zip(&entries[dropped..]).take_while(|(our, their)| our.term == their.term);
+        dropped + same_term.count()
     }
 
     /// Truncates the log after `after`, and appends `entries`.

@@ -35,7 +35,9 @@ pub(crate) struct Disks(pub(crate) Vec<(NodeId, DiskId)>);
 /// As for addresses, an empty list adds nothing to an entry's weight.
 impl Hash for Disks {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        self.0.iter().for_each(|disk| disk.hash(state));
+        for disk in &self.0 {
+            disk.hash(state);
+        }
     }
 }
 
@@ -56,7 +58,9 @@ impl Addresses {
 /// replay exactly.
 impl Hash for Addresses {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        self.0.iter().for_each(|address| address.hash(state));
+        for address in &self.0 {
+            address.hash(state);
+        }
     }
 }
 
@@ -125,7 +129,11 @@ impl Members {
     pub(crate) fn is_admission(&self, previous: Option<&Members>) -> bool {
         match previous {
             None => !self.disks().is_empty() && self.calls.is_empty(),
-            Some(it) => self.disks != it.disks && self.calls == it.calls && self.outgoing == it.outgoing,
+            Some(previous) => {
+                self.disks != previous.disks
+                    && self.calls == previous.calls
+                    && self.outgoing == previous.outgoing
+            }
         }
     }
 
@@ -170,10 +178,12 @@ impl Members {
     /// and change in one step.
     pub(crate) fn towards(&self, wanted: &Members, by: Caller) -> Members {
         let outgoing = if self.voters == wanted.voters { Vec::new() } else { self.voters.clone() };
+
         let mut calls = self.calls.clone();
         calls.retain(|(client, _)| *client != by.client);
         calls.push((by.client, by.number));
         calls.drain(..calls.len().saturating_sub(OPERATORS));
+
         let next = Members { outgoing, calls, disks: self.disks.clone(), ..wanted.clone() };
         Members { addresses: Addresses::of(&next, &[wanted.addresses(), self.addresses()]), ..next }
     }
@@ -211,9 +221,13 @@ impl Renamed for Members {
     fn renamed(&self, names: &Names) -> Self {
         let [voters, outgoing, learners] =
             [&self.voters, &self.outgoing, &self.learners].map(|list| sorted(list.renamed(names)));
+
         let mut addresses = self.addresses.clone();
-        addresses.0.iter_mut().for_each(|(node, _)| *node = names.of(*node));
+        for (node, _) in &mut addresses.0 {
+            *node = names.of(*node);
+        }
         addresses.0.sort_unstable();
+
         let mut disks = Disks(self.disks().iter().map(|(node, disk)| (names.of(*node), *disk)).collect());
         disks.0.sort_unstable();
         Members { voters, outgoing, learners, calls: self.calls.clone(), addresses, disks }
@@ -227,6 +241,7 @@ impl fmt::Display for Members {
         let list = |nodes: &[NodeId]| {
             nodes.iter().map(|node| alloc::format!("{node}")).collect::<Vec<_>>().join(" ")
         };
+
         if self.is_joint() {
             write!(f, "{} → ", list(&self.outgoing))?;
         }

@@ -49,7 +49,8 @@ impl<S: StateMachine> Server<S> {
         if self.members.disks().is_empty() {
             return (self.members != self.first_members).then(|| self.members.clone());
         }
-        Some(Arc::new(self.members.without_disks())).filter(|members| *members != self.first_members)
+        let members = Arc::new(self.members.without_disks());
+        (members != self.first_members).then_some(members)
     }
 
     /// Returns whether this server may campaign. Voters may, and so may a removed server until its removal is
@@ -70,7 +71,7 @@ impl<S: StateMachine> Server<S> {
         {
             return Some(wanted);
         }
-        self.unfinished_change().map(|_| &*self.members)
+        self.unfinished_change().is_some().then_some(&*self.members)
     }
 
     /// Returns the change that a new leader finds in its log, and has to finish.
@@ -86,6 +87,7 @@ impl<S: StateMachine> Server<S> {
         if let Some(denial) = self.flaw_of(edit) {
             return self.deny(from, denial, out);
         }
+
         let knows_all = self.has_committed_in_its_term();
         let Role::Leader(leadership) = &mut self.role else { return out.redirect(from, self.leader()) };
         // Until it has committed in its term, a leader cannot tell whether an earlier leader's change is
@@ -93,6 +95,7 @@ impl<S: StateMachine> Server<S> {
         if !knows_all {
             return out.redirect(from, None);
         }
+
         match &mut leadership.change {
             // The first three arms handle a retried call: its change is being committed, is complete, or
             // still waits for new voters.
@@ -123,16 +126,19 @@ impl<S: StateMachine> Server<S> {
         let (term, last_index) = (self.current_term(), self.log().last_index());
         let Role::Leader(leadership) = &mut self.role else { return };
         out.note(RaftEvent::BeganChange { term, wanted: wanted.clone() });
+
         let may_have_replied = |voter: &NodeId| {
             !self.members.votes(*voter)
                 && (leadership.has_dropped_followers || leadership.followers.get(*voter).is_some())
         };
         let needs_new_entry = wanted.voters().iter().any(may_have_replied);
+
         let newcomers = leadership.followers.add(wanted.all(), self.id, last_index);
         self.arm_catch_up_timeout(out);
         for newcomer in newcomers {
             self.heartbeat_to(newcomer, out);
         }
+
         // A server that this leader has replicated to may have the whole log and be down, and its replies may
         // still be in flight. So it has to store a new entry, which repeats the present members. No earlier
         // reply acknowledges that.
@@ -142,6 +148,7 @@ impl<S: StateMachine> Server<S> {
         } else {
             self.commit_index
         };
+
         let Role::Leader(leadership) = &mut self.role else { return };
         leadership.change = Some(Change::CatchingUp { caller: from, wanted, target });
         self.continue_change(out);
@@ -207,8 +214,12 @@ impl<S: StateMachine> Server<S> {
     fn laggard(&self) -> Option<NodeId> {
         let Role::Leader(leadership) = &self.role else { return None };
         let Some(Change::CatchingUp { wanted, target, .. }) = &leadership.change else { return None };
-        let is_ready =
-            |voter| leadership.followers.get(voter).is_some_and(|it| it.heard && it.match_index >= *target);
+        let is_ready = |voter| {
+            leadership
+                .followers
+                .get(voter)
+                .is_some_and(|progress| progress.heard && progress.match_index >= *target)
+        };
         wanted.voters().iter().copied().find(|&voter| !self.members.votes(voter) && !is_ready(voter))
     }
 
@@ -221,6 +232,7 @@ impl<S: StateMachine> Server<S> {
     ) {
         let Role::Leader(leadership) = &mut self.role else { return };
         leadership.change = Some(Change::InLog { caller });
+
         let (term, index, members) = (self.current_term(), self.log().last_index().next(), Arc::new(members));
         out.note(RaftEvent::AppendedMembers { term, index, members: members.clone() });
         let batch = self.append(Payload::Members(members), out);
@@ -242,9 +254,11 @@ impl<S: StateMachine> Server<S> {
         if let Some(caller) = caller {
             out.reply(caller, Response::MembersChanged);
         }
+
         // Removed servers get no further message. This one tells them that they need not stand for election.
         self.announce_commit(out);
         self.end_change();
+
         if !self.members.votes(self.id) {
             // Tell a remaining voter to campaign at once, so that the cluster need not wait for an election
             // timeout.

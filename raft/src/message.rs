@@ -222,13 +222,17 @@ impl<C> AppendEntries<C> {
     /// and never exceed the leader's. Term 0 has no leader.
     pub(crate) fn is_well_formed(&self, term: Term) -> bool {
         let terms = self.entries.iter().map(|entry| entry.term);
+        let last_term = self.entries.last().map_or(self.prev_log_term, |entry| entry.term);
+        let has_bad_members = |entry: &Entry<C>| match &entry.payload {
+            Payload::Members(members) => !members.is_well_formed(),
+            _ => false,
+        };
+
         term > Term(0)
             && self.entries.first().is_none_or(|entry| entry.term > Term(0))
             && core::iter::once(self.prev_log_term).chain(terms).is_sorted()
-            && self.entries.last().map_or(self.prev_log_term, |entry| entry.term) <= term
-            && self.entries.iter().all(
-                |entry| !matches!(&entry.payload, Payload::Members(members) if !members.is_well_formed()),
-            )
+            && last_term <= term
+            && !self.entries.iter().any(has_bad_members)
     }
 }
 

@@ -143,11 +143,12 @@ impl<S: StateMachine> Node for Server<S> {
         settings.validate().unwrap_or_else(|error| panic!("invalid settings: {error}"));
         assert!(settings.knows(id), "{id} must be a member of its own cluster, or a spare");
         out.set_timer(Timer::Election, settings.election_timeout.clone());
+
         let members = Arc::new(Members::new(&settings.members, &[]));
         let large = LargeState::at_boot(&durable.log);
         let mut settings = settings.clone();
         settings.snapshot_after_bytes =
-            settings.snapshot_after_bytes.map(|it| out.threshold("snapshot_bytes", it));
+            settings.snapshot_after_bytes.map(|bytes| out.threshold("snapshot_bytes", bytes));
         let mut server = Server {
             id,
             settings: Shared::new(settings),
@@ -169,6 +170,7 @@ impl<S: StateMachine> Node for Server<S> {
             compaction: None,
             cancelled: None,
         };
+
         if server.log().snapshot().is_some() {
             let state = server.log().read_snapshot();
             server.restore(state.expect("State Machine Safety: a server can read its own snapshot"));
@@ -202,10 +204,12 @@ impl<S: StateMachine> Node for Server<S> {
         if self.is_blank() {
             return self.on_message_while_blank(from, term, &rpc, out);
         }
+
         self.store_pledge(out);
         if term > self.current_term() {
             self.update_term(term, out);
         }
+
         match rpc {
             Rpc::RequestVote { last_log, candidacy } => {
                 self.on_request_vote(from, term, last_log, candidacy, out);
@@ -245,6 +249,7 @@ impl<S: StateMachine> Node for Server<S> {
             // This server is not blank, so it was admitted before.
             Rpc::Admit { .. } => {}
         }
+
         self.ask_to_be_named(from, &rpc, out);
     }
 

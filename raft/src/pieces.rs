@@ -112,7 +112,8 @@ impl<S: StateMachine> Cutter<S> {
     }
 
     fn cut_commands(&mut self, after: Option<&S::Command>) -> NextPiece<S::Command> {
-        let rest = self.state.0.state_machine().commands_after(after);
+        let (replicated, _) = &self.state;
+        let rest = replicated.state_machine().commands_after(after);
         let (commands, bytes) = fill_piece(rest, self.piece_bytes);
         let Some(last) = commands.last().cloned() else {
             return NextPiece::Sessions { after: None, calls: 0 };
@@ -121,34 +122,42 @@ impl<S: StateMachine> Cutter<S> {
         NextPiece::Commands { after: Some(last) }
     }
 
-    fn cut_sessions(&mut self, after: Option<ClientId>, done: usize) -> Option<NextPiece<S::Command>> {
+    fn cut_sessions(&mut self, after: Option<ClientId>, calls_cut: usize) -> Option<NextPiece<S::Command>> {
         let (replicated, expiry) = &self.state;
-        let rest = replicated.sessions_after(after).map(|(client, number, it)| (client, number, it.clone()));
+        let rest =
+            replicated.sessions_after(after).map(|(client, number, output)| (client, number, output.clone()));
         let (sessions, _) = fill_piece(rest, self.piece_bytes);
-        let (calls, _) = fill_piece(expiry.calls[done..].iter().copied(), self.piece_bytes);
+        let (calls, _) = fill_piece(expiry.calls[calls_cut..].iter().copied(), self.piece_bytes);
         let after = sessions.last().map(|(client, ..)| *client).or(after);
-        let done = done + calls.len();
+        let calls_cut = calls_cut + calls.len();
+
         let some = SomeSessions { sessions, expiry: Expiry { calls, ..*expiry } };
         let json = codec::to_text(&some).ok()?;
         self.cut.push((json.len(), PieceContent::Sessions(Shared::new(json))));
-        let is_last = done == expiry.calls.len() && replicated.sessions_after(after).next().is_none();
-        Some(if is_last { NextPiece::None } else { NextPiece::Sessions { after, calls: done } })
+
+        let is_last = calls_cut == expiry.calls.len() && replicated.sessions_after(after).next().is_none();
+        Some(if is_last { NextPiece::None } else { NextPiece::Sessions { after, calls: calls_cut } })
     }
 
     /// Returns the pieces. Servers that cut the same state in the same places have equal heads, so one can
     /// continue another's transfer.
     pub(crate) fn pieces(&self) -> Arc<[SnapshotPiece<S::Command>]> {
         let mut digest = Digest::new(0);
-        self.cut.iter().for_each(|(bytes, _)| digest.write_usize(*bytes));
+        for (bytes, _) in &self.cut {
+            digest.write_usize(*bytes);
+        }
         let bytes = self.cut.iter().map(|(bytes, _)| bytes).sum();
         let checksum = digest.finish();
         let head = Arc::new(SnapshotHead { bytes, checksum, ..self.head.clone() });
-        let mut end = 0;
-        let piece = |(bytes, content): &(usize, PieceContent<S::Command>)| {
-            end += bytes;
-            SnapshotPiece { head: head.clone(), offset: end - bytes, end, content: content.clone() }
-        };
-        self.cut.iter().map(piece).collect()
+
+        let mut pieces = Vec::with_capacity(self.cut.len());
+        let mut offset = 0;
+        for (bytes, content) in &self.cut {
+            let end = offset + bytes;
+            pieces.push(SnapshotPiece { head: head.clone(), offset, end, content: content.clone() });
+            offset = end;
+        }
+        pieces.into()
     }
 }
 
@@ -160,7 +169,11 @@ pub(crate) fn add_piece<S: StateMachine>(
 ) -> Option<()> {
     let (replicated, expiry) = state;
     match &piece.content {
-        PieceContent::Commands(commands) => commands.iter().for_each(|command| replicated.rebuild(command)),
+        PieceContent::Commands(commands) => {
+            for command in commands.iter() {
+                replicated.rebuild(command);
+            }
+        }
         PieceContent::Sessions(json) => {
             let some: SomeSessions<S::Output> = codec::from_text_strictly(json).ok()?;
             for (client, number, output) in some.sessions {
@@ -181,7 +194,9 @@ pub(crate) fn check_sessions<S: StateMachine>(piece: &SnapshotPiece<S::Command>)
 
 pub(crate) fn rebuilt<S: StateMachine>(pieces: &[SnapshotPiece<S::Command>]) -> Option<WholeState<S>> {
     let mut state = WholeState::<S>::default();
-    pieces.iter().try_for_each(|piece| add_piece(&mut state, piece))?;
+    for piece in pieces {
+        add_piece(&mut state, piece)?;
+    }
     Some(state)
 }
 
@@ -212,6 +227,7 @@ pub(crate) fn expanded<S: StateMachine>(
     if !log.has(head.last) || head.last.last_log_index < log.snapshot_index() {
         return None;
     }
+
     let (mut replicated, mut expiry) = log.read_snapshot::<S>()?;
     for entry in log.slice(log.snapshot_index(), head.last.last_log_index) {
         match &entry.payload {
@@ -224,6 +240,7 @@ pub(crate) fn expanded<S: StateMachine>(
             Payload::NoOp | Payload::Members(_) => {}
         }
     }
+
     let mut cutter = Cutter::new(SnapshotHead::clone(head), (replicated, expiry), *piece_bytes);
     cutter.cut(usize::MAX)?;
     Some(Record::Pieces { pieces: cutter.pieces(), base: *base, piece_bytes: Some(*piece_bytes) })

@@ -33,9 +33,12 @@ impl<S: StateMachine> Server<S> {
             if previous < log.base() {
                 return self.ask_about_snapshot(peer, out);
             }
+
+            // The batch of the previous follower is reused if this one lacks the same entries.
             batch.take_if(|batch| batch.after != previous);
             let batch = batch.get_or_insert_with(|| Batch::cut(log, previous, &self.settings));
             let up_to = previous.plus(batch.entries.len());
+
             progress.in_flight.push_back((up_to, batch.bytes));
             if !progress.probing {
                 progress.next_index = up_to.next();
@@ -54,7 +57,8 @@ impl<C: Data> Batch<C> {
             if count > 0 && settings.max_bytes_per_message.is_some_and(|max| bytes + weight > max) {
                 break;
             }
-            (count, bytes) = (count + 1, bytes + weight);
+            count += 1;
+            bytes += weight;
         }
         Batch { after, bytes, entries: entries[..count].into() }
     }

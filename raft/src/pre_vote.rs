@@ -54,11 +54,13 @@ impl<S: StateMachine> Server<S> {
         if !self.may_campaign() || self.is_bound_by_lease(out) {
             return out.set_timer(Timer::Election, self.settings.election_timeout.clone());
         }
+
         out.note(RaftEvent::BecamePreCandidate { term: self.current_term() });
         self.role = Role::PreCandidate { granted: BTreeSet::from([self.id]) };
         self.campaigns = self.campaigns.saturating_add(1);
         // "If election timeout elapses: start new election". This also applies if the pre-vote gets no reply.
         out.set_timer(Timer::Election, self.settings.election_timeout.clone());
+
         for peer in self.other_voters() {
             self.send(peer, Body::pre_vote(self.campaigns, self.log().last()), out);
         }
@@ -86,6 +88,7 @@ impl<S: StateMachine> Server<S> {
         let is_bound = self.is_bound_by_lease(out);
         let granted =
             term == self.current_term() && !hears_another_leader && !is_bound && self.is_up_to_date(last_log);
+
         let leader = self.leader().filter(|_| hears_another_leader);
         let why = Why((!granted).then(|| self.refusal(term, None, leader, is_bound)));
         out.note(RaftEvent::PreVoted { term: self.current_term(), candidate: from, granted, why });

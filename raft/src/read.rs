@@ -91,6 +91,7 @@ impl<S: StateMachine> Server<S> {
             });
             return self.answer_read(from, command, out);
         }
+
         let Role::Leader(leadership) = &mut self.role else { return self.forward_read(from, command, out) };
         if leadership.reads.waiting(from).is_none() {
             leadership.reads.asked.push((from, command.clone()));
@@ -105,7 +106,8 @@ impl<S: StateMachine> Server<S> {
             if leadership.has_open_round() {
                 let round = leadership.reads.round;
                 let confirms = |voter| {
-                    voter == self.id || leadership.followers.get(voter).is_some_and(|it| it.round >= round)
+                    voter == self.id
+                        || leadership.followers.get(voter).is_some_and(|progress| progress.round >= round)
                 };
                 if !self.members.is_quorum(confirms) || self.last_applied < self.commit_index {
                     return;

@@ -142,6 +142,7 @@ impl<S: StateMachine> Server<S> {
         if self.members.disk(from).supersedes(disk) || would_fence && !self.can_commit_without(from) {
             return;
         }
+
         let term = self.current_term();
         let last_index = self.log().last_index();
         let Role::Leader(leadership) = &mut self.role else { return };
@@ -158,10 +159,12 @@ impl<S: StateMachine> Server<S> {
                 out.note(RaftEvent::BeganAdmission { term, server: from, floor });
                 progress.match_index = Index::ZERO;
                 progress.probe_from(floor);
+
                 // The server has forgotten its pledge. A grant of the lost disk may still be in flight, so
                 // only later rounds count.
                 progress.granted_until = Time::ZERO;
                 leadership.lease.grants_from = None;
+
                 leadership.admissions.insert(from, Admission { disk, floor });
                 self.append_admission(from, disk, out);
             }
@@ -173,7 +176,7 @@ impl Progress {
     /// Resets a matchIndex that a conflict at `prev_log_index` disproves. Below the floor, a late
     /// acknowledgement of the follower's lost disk may have raised it.
     pub(crate) fn forget_lost_entries(&mut self, admission: Option<&Admission>, prev_log_index: Index) {
-        if admission.is_some_and(|it| (prev_log_index..it.floor).contains(&self.match_index)) {
+        if admission.is_some_and(|admission| (prev_log_index..admission.floor).contains(&self.match_index)) {
             self.match_index = Index::ZERO;
         }
     }

@@ -87,10 +87,8 @@ impl<S: StateMachine> Server<S> {
         let unapplied = self.log().slice(self.last_applied, self.log().last_index());
         let is_pending = || unapplied.iter().any(|entry| matches!(entry.payload, Payload::ExpireSessions));
         if self.is_leader() && !is_pending() && self.replicated.sessions().len() > 0 {
-            out.note(RaftEvent::AppendedExpiry {
-                term: self.current_term(),
-                index: self.log().last_index().next(),
-            });
+            let (term, index) = (self.current_term(), self.log().last_index().next());
+            out.note(RaftEvent::AppendedExpiry { term, index });
             let batch = self.append(Payload::ExpireSessions, out);
             self.replicate(batch, out);
         }

@@ -116,10 +116,12 @@ impl Settings {
         if self.heartbeat_interval.is_zero() {
             return Err(SettingsError::HeartbeatWithoutPause);
         }
+
         let mut known: BTreeSet<_> = self.members.iter().collect();
         if let Some(spare) = self.spares.iter().find(|spare| !known.insert(spare)) {
             return Err(SettingsError::SpareTwice(*spare));
         }
+
         let limits = [
             ("max_entries_per_apply", self.max_entries_per_apply),
             ("max_bytes_per_message", self.max_bytes_per_message),
@@ -134,6 +136,7 @@ impl Settings {
         if self.session_timeout == Some(Duration::ZERO) {
             return Err(SettingsError::LimitOfZero("session_timeout"));
         }
+
         match self.lease() {
             Some(lease) if lease <= self.heartbeat_interval => Err(SettingsError::LeaseTooShort(lease)),
             _ => Ok(()),

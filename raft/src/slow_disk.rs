@@ -111,12 +111,14 @@ impl<S: StateMachine> Server<S> {
         if !is_of_this_log || index <= disk.stored {
             return;
         }
+
         out.note(RaftEvent::Stored { term, index });
         disk.stored = index;
         disk.stalled = false;
         disk.late_checks = 0;
         disk.checks_behind = 0;
         while disk.in_flight.pop_front_if(|asked| *asked <= index).is_some() {}
+
         self.ask_own_disk(out);
         self.advance_commit_index(out);
         self.answer_reads(out);
@@ -140,15 +142,20 @@ impl<S: StateMachine> Server<S> {
         let can_be_spared = self.members.is_quorum(|voter| voter != self.id);
         let is_late = can_be_spared && own < self.commit_index && self.has_committed_in_its_term();
         // One check follows another after the longest election timeout without back-off.
-        let most_checks =
+        let max_checks =
             2_u32.saturating_pow(self.settings.max_backoffs.into()).saturating_mul(HUNG_AFTER_TIMEOUTS);
+
         let Role::Leader(leadership) = &mut self.role else { return };
         let is_behind = can_be_spared
-            && leadership.followers.iter().any(|(id, it)| self.members.votes(*id) && it.match_index > own);
+            && leadership
+                .followers
+                .iter()
+                .any(|(id, progress)| self.members.votes(*id) && progress.match_index > own);
         let disk = &mut leadership.own_disk;
         disk.late_checks = if is_late { disk.late_checks + 1 } else { 0 };
         disk.checks_behind = if is_behind { disk.checks_behind + 1 } else { 0 };
-        if disk.late_checks >= HUNG_AFTER || disk.checks_behind >= most_checks {
+
+        if disk.late_checks >= HUNG_AFTER || disk.checks_behind >= max_checks {
             self.name_successor(out);
             out.note(RaftEvent::DiskHangs { term: self.current_term() });
             self.become_follower(None, out);

@@ -127,14 +127,17 @@ impl<S: StateMachine> Server<S> {
         if self.log().base() < self.requested_base() {
             return self.log().snapshot_index() < self.last_applied && !self.is_cutting();
         }
+
         let Some(min_bytes) = self.settings.snapshot_after_bytes else { return false };
-        let last = self.log().snapshot().map_or(0, |snapshot| snapshot.head.bytes) / self.snapshot_rate();
+        let last_snapshot_bytes =
+            self.log().snapshot().map_or(0, |snapshot| snapshot.head.bytes) / self.snapshot_rate();
         // Compaction moves the entries that stay. While a long log is applied, it waits until it drops at
         // least as many.
-        let (dropped, staying) =
-            (self.last_applied.0 - self.log().base().0, self.commit_index.0 - self.last_applied.0);
+        let dropped = self.last_applied.0 - self.log().base().0;
+        let staying = self.commit_index.0 - self.last_applied.0;
+
         self.applied_bytes >= min_bytes
-            && self.applied_bytes > last
+            && self.applied_bytes > last_snapshot_bytes
             && dropped >= staying
             && !self.is_cutting()
     }
@@ -145,14 +148,17 @@ impl<S: StateMachine> Server<S> {
         if !self.is_snapshot_due() {
             return self.cut_pieces(out);
         }
+
         self.applied_bytes = 0;
         if let Some(piece_bytes) = self.piece_bytes() {
             return self.begin_pieces(piece_bytes, out);
         }
+
         let index = self.last_applied;
         let Some(snapshot) = self.make_snapshot().or_else(|| self.make_binary_snapshot()) else {
             return self.fail_snapshot(index, out);
         };
+
         let base = self.first_needed();
         out.note(RaftEvent::TookSnapshot { index, base, bytes: snapshot.head.bytes });
         self.keep_what_is_being_sent(out);
@@ -165,6 +171,7 @@ impl<S: StateMachine> Server<S> {
     fn make_snapshot(&self) -> Option<Snapshot> {
         let state = State { replicated: self.replicated.image(), expiry: self.expiry.clone() };
         let state = serde_json::to_string(&state).ok()?;
+
         let head = SnapshotHead {
             cluster: self.settings.cluster,
             last: self.log().up_to(self.last_applied),
@@ -172,6 +179,7 @@ impl<S: StateMachine> Server<S> {
             bytes: state.len(),
             checksum: checksum(&state),
         };
+
         let snapshot = Snapshot { head: Arc::new(head), state: Shared::new(state) };
         snapshot.read().is_some_and(|(read, _)| read == self.replicated).then_some(snapshot)
     }
@@ -189,27 +197,33 @@ impl<S: StateMachine> Server<S> {
     /// twice as long, and two more snapshots for the first and the last message. A slower follower could
     /// never catch up, and must not make the leader's log grow.
     pub(crate) fn first_needed(&mut self) -> Index {
-        let (base, last_snapshot, applied) =
-            (self.log().base(), self.log().snapshot_index(), self.last_applied);
+        let base = self.log().base();
+        let last_snapshot = self.log().snapshot_index();
+        let applied = self.last_applied;
         let patience =
             self.settings.max_appends_in_flight.saturating_add(1).saturating_mul(2 * self.snapshot_rate());
         let Role::Leader(leadership) = &mut self.role else { return applied };
+
         let mut needed = applied;
         for Progress { sending, match_index, lag, .. } in leadership.followers.iter_mut() {
             let will_have = sending.as_ref().map_or(*match_index, |sending| sending.snapshot.index());
             // Backlogs compare as pairs, so needing a snapshot is worse than lacking any number of entries.
             let backlog = (sending.is_some(), applied.0.saturating_sub(will_have.0));
-            let transfer = sending.as_ref().filter(|it| it.sent > 0).map(|it| it.snapshot.index());
+            let transfer =
+                sending.as_ref().filter(|sending| sending.sent > 0).map(|sending| sending.snapshot.index());
             let is_close = will_have >= last_snapshot;
+
             // The follower lacks nothing, or has begun to receive a newer snapshot, so its record starts
             // afresh.
             if backlog == (false, 0) || transfer > lag.transfer {
                 *lag = Lag { best: backlog, snapshots_without_gain: 0, transfer };
             } else if backlog <= lag.best || (is_close && sending.is_none()) {
-                (lag.best, lag.snapshots_without_gain) = (backlog, 0);
+                lag.best = backlog;
+                lag.snapshots_without_gain = 0;
             } else {
                 lag.snapshots_without_gain += 1;
             }
+
             let may_catch_up = lag.snapshots_without_gain < lag.transfer.map_or(1, |_| patience);
             if is_close || (may_catch_up && will_have >= base) {
                 needed = needed.min(will_have);

@@ -28,7 +28,9 @@ impl<S: StateMachine> Renamed for Server<S> {
             expiry: self.expiry.clone(),
             follower_reads: self.follower_reads.renamed(names),
             large: self.large.renamed(names),
-            compaction: self.compaction.map(|it| Compaction { caller: it.caller.renamed(names), ..it }),
+            compaction: self
+                .compaction
+                .map(|compaction| Compaction { caller: compaction.caller.renamed(names), ..compaction }),
             ..*self
         }
     }
@@ -38,7 +40,9 @@ impl Renamed for Settings {
     fn renamed(&self, names: &Names) -> Self {
         let mut settings = self.clone();
         for list in [&mut settings.members, &mut settings.spares] {
-            list.iter_mut().for_each(|server| *server = names.of(*server));
+            for server in list.iter_mut() {
+                *server = names.of(*server);
+            }
             list.sort_unstable();
         }
         settings
@@ -48,7 +52,9 @@ impl Renamed for Settings {
 impl Renamed for Config {
     fn renamed(&self, names: &Names) -> Self {
         let mut config = self.clone();
-        config.members.iter_mut().for_each(|member| *member = names.of(*member));
+        for member in &mut config.members {
+            *member = names.of(*member);
+        }
         config.members.sort_unstable();
         config
     }
@@ -73,10 +79,15 @@ impl<C: Clone> Renamed for Leadership<C> {
             reads: self.reads.renamed(names),
             own_disk: self.own_disk.clone(),
             change: self.change.renamed(names),
-            transfer: self
-                .transfer
-                .map(|it| Transfer { to: names.of(it.to), caller: it.caller.renamed(names) }),
-            admissions: self.admissions.iter().map(|(server, it)| (names.of(*server), *it)).collect(),
+            transfer: self.transfer.map(|transfer| Transfer {
+                to: names.of(transfer.to),
+                caller: transfer.caller.renamed(names),
+            }),
+            admissions: self
+                .admissions
+                .iter()
+                .map(|(server, admission)| (names.of(*server), *admission))
+                .collect(),
             ..*self
         }
     }
@@ -110,7 +121,7 @@ impl<C: Clone> Renamed for Entry<C> {
 }
 
 pub(crate) fn all_renamed<T: Renamed>(list: &[T], names: &Names) -> Arc<[T]> {
-    list.iter().map(|it| it.renamed(names)).collect()
+    list.iter().map(|item| item.renamed(names)).collect()
 }
 
 impl Renamed for SnapshotHead {

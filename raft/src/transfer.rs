@@ -19,6 +19,7 @@ impl<S: StateMachine> Server<S> {
         let term = self.current_term();
         let transfer = Transfer { to, caller: from };
         let Role::Leader(leadership) = &mut self.role else { return out.redirect(from, self.leader()) };
+
         if to == self.id {
             out.reply(from, Response::LeadershipTransferred);
         } else if !self.members.votes(to) {

@@ -76,6 +76,7 @@ impl<S: StateMachine, N: AsServer<S>> Observer<N> for Watch<S> {
             StepKind::Handled { effects, .. } => self.handled(id, node, effects)?,
             _ => return Ok(()),
         }
+
         self.steps += 1;
         if self.steps >= self.next_moment {
             self.next_moment = self.steps + MOMENT_EVERY.max(node.log().last_index().0 - node.log().base().0);
@@ -96,10 +97,12 @@ impl<S: StateMachine> Watch<S> {
         let term = node.current_term();
         let last_index = node.log().last_index();
         self.seen.insert(place, Seen { leads: None, last_index, commit_index: node.commit_index() });
+
         // An old disk says nothing about what its replacement has lost.
         if place != node.id() {
             return Ok(());
         }
+
         // These are the terms that this server won as the only voter, and that are no longer on its disk.
         let lost: Vec<Term> = self
             .unopposed
@@ -110,15 +113,17 @@ impl<S: StateMachine> Watch<S> {
         // others, so they still count.
         if !lost.is_empty() && node.has_joined() {
             self.leaders.retain(|led, _| !lost.contains(led));
-            self.created
-                .iter_mut()
-                .for_each(|entries| entries.retain(|(entry, _)| !lost.contains(&entry.term)));
+            for entries in &mut self.created {
+                entries.retain(|(entry, _)| !lost.contains(&entry.term));
+            }
         }
+
         let last = node.log().last();
         // Entries beyond the end of the recovered log were lost, and no longer count towards a quorum.
         for (&term, servers) in self.stored.range_mut(last.last_log_term..) {
             servers.retain(|id, (index, _)| *id != node.id() || entry_at(term, *index) <= last);
         }
+
         if node.is_only_server() {
             self.committed.truncate(last_index.0 as usize);
             self.matching(node, node.log().base())?;
@@ -130,12 +135,15 @@ impl<S: StateMachine> Watch<S> {
         let leads = node.is_leader().then_some(node.current_term());
         let now = Seen { leads, last_index: node.log().last_index(), commit_index: node.commit_index() };
         let before = core::mem::replace(self.seen.entry(place).or_default(), now);
+
         let mut last_index = before.last_index;
         for effect in effects {
             match effect {
                 Effect::Persist(Record::Snapshot { snapshot, .. }) => self.compacted(node, &snapshot.head)?,
                 Effect::Persist(Record::Pieces { pieces, .. }) => {
-                    pieces.first().map_or(Ok(()), |piece| self.compacted(node, &piece.head))?;
+                    if let Some(piece) = pieces.first() {
+                        self.compacted(node, &piece.head)?;
+                    }
                     can_be_rebuilt(node)?;
                 }
                 Effect::Event(RaftEvent::SnapshotFailed { index }) => {
@@ -148,18 +156,18 @@ impl<S: StateMachine> Watch<S> {
                 }
                 _ => {}
             }
+
             let Effect::Persist(Record::Append { after, entries }) = effect else { continue };
             if before.leads.is_some() && before.leads == leads && *after != last_index {
-                return Err(Violation::new(
-                    name::LEADER_APPEND_ONLY,
-                    format!(
-                        "{} overwrote entry {} while it led term {}",
-                        node.id(),
-                        after.next(),
-                        node.current_term()
-                    ),
-                ));
+                let message = format!(
+                    "{} overwrote entry {} while it led term {}",
+                    node.id(),
+                    after.next(),
+                    node.current_term()
+                );
+                return Err(Violation::new(name::LEADER_APPEND_ONLY, message));
             }
+
             last_index = after.plus(entries.len());
             self.matching(node, *after)?;
             // An old disk may be fenced, so its copy need not count towards a quorum.
@@ -167,6 +175,7 @@ impl<S: StateMachine> Watch<S> {
                 self.stores(node)?;
             }
         }
+
         if let Some(term) = leads
             && before.leads != leads
         {
@@ -201,18 +210,23 @@ impl<S: StateMachine> Watch<S> {
         let id = leader.id();
         let last = leader.log().up_to(last_index);
         if let Some((first, _)) = self.leaders.insert(term, (id, last)) {
-            let message = match first == id {
-                true => format!("{id} was elected twice in term {term}"),
-                false => format!("{first} and {id} were both elected in term {term}"),
+            let message = if first == id {
+                format!("{id} was elected twice in term {term}")
+            } else {
+                format!("{first} and {id} were both elected in term {term}")
             };
             return Err(Violation::new(name::ELECTION_SAFETY, message));
         }
+
         if leader.is_only_voter() {
             self.unopposed.insert(term, id);
         }
+
         self.has_what_is_known(leader, term)?;
-        let mut earlier = self.stored.range(last.last_log_term.min(term)..term);
-        earlier.try_for_each(|(&of, _)| self.has_what_is_stored(term, (id, last), of))
+        for (&of, _) in self.stored.range(last.last_log_term.min(term)..term) {
+            self.has_what_is_stored(term, (id, last), of)?;
+        }
+        Ok(())
     }
 
     /// Checks Leader Completeness for the entries that some server has known to be committed.
@@ -223,6 +237,7 @@ impl<S: StateMachine> Watch<S> {
         if last.is_none_or(|last| has(Index(last as u64 + 1), &self.committed[last].0)) {
             return Ok(());
         }
+
         for ((entry, committed_in), position) in self.committed.iter().zip(1..) {
             if *committed_in < term && !has(Index(position), entry) {
                 let message = format!(
@@ -242,9 +257,12 @@ impl<S: StateMachine> Watch<S> {
         if of != node.current_term() {
             return Ok(());
         }
+
         self.stored.entry(of).or_default().insert(node.id(), (last_log_index, node.members.clone()));
-        let mut later = self.leaders.range(of..).filter(|(term, _)| **term > of);
-        later.try_for_each(|(&term, &leader)| self.has_what_is_stored(term, leader, of))
+        for (&term, &leader) in self.leaders.range(of..).filter(|(term, _)| **term > of) {
+            self.has_what_is_stored(term, leader, of)?;
+        }
+        Ok(())
     }
 
     /// Checks Leader Completeness for the entries of the term `of` that a quorum stores. A log that ends
@@ -269,6 +287,7 @@ impl<S: StateMachine> Watch<S> {
         let new = node.log().slice(after, node.log().last_index());
         for (entry, position) in new.iter().zip(after.0 as usize..) {
             let Some(term_before) = node.log().term(Index(position as u64)) else { continue };
+
             if self.created.len() <= position {
                 self.created.resize_with(position + 1, Vec::new);
             }
@@ -298,8 +317,9 @@ impl<S: StateMachine> Watch<S> {
         let before =
             if before == Index::ZERO { Index(known.saturating_sub(APPLIED_AGAIN) as u64) } else { before };
         let before = before.max(node.log().base());
-        for (entry, position) in node.log().slice(before, node.commit_index()).iter().zip(before.0 as usize..)
-        {
+
+        let newly_applied = node.log().slice(before, node.commit_index());
+        for (entry, position) in newly_applied.iter().zip(before.0 as usize..) {
             match self.committed.get(position) {
                 None => self.committed.push((entry.clone(), node.current_term())),
                 Some((known, _)) if known == entry => {}
@@ -332,6 +352,7 @@ fn can_be_rebuilt<S: StateMachine>(node: &Server<S>) -> Checked {
         rebuilt.rebuild(&command);
         previous = Some(command);
     }
+
     if rebuilt == *node.state_machine() {
         return Ok(());
     }

@@ -2,9 +2,9 @@
 //! write.
 //!
 //! A format such as postcard stores neither the names of fields nor their number. So in binary formats, a
-//! last call that no client can make announces the fifth field. In every format, the disks are first calls
-//! that no client can make, which a server of an earlier release reads and passes on. So a disk can be
-//! admitted during a rolling upgrade.
+//! sentinel entry at the end of `calls` marks that `addresses` follows. In every format, the disks are
+//! encoded as entries of a reserved client at the start of `calls`, which a server of an earlier release
+//! reads and passes on. So a disk can be admitted during a rolling upgrade.
 use alloc::vec::Vec;
 use core::fmt;
 
@@ -18,7 +18,7 @@ use synod_protocol::{ClientId, DiskId, NodeId};
 use super::disk::{pack, unpack};
 use crate::members::{Addresses, Disks, Members};
 
-/// Calls are numbered from 1.
+/// No real call equals this sentinel, because calls are numbered from 1.
 const ADDRESSES_FOLLOW: (ClientId, u64) = (ClientId(0xadd7_e55e), 0);
 /// Each disk takes three calls of this client. Their numbers are the server, the disk, and 0.
 const DISK: ClientId = ClientId(0xd15c_d15c);
@@ -32,6 +32,7 @@ impl Serialize for Members {
         if has_addresses && !serializer.is_human_readable() {
             calls.push(ADDRESSES_FOLLOW);
         }
+
         let mut fields = serializer.serialize_struct("Members", 4 + usize::from(has_addresses))?;
         fields.serialize_field("voters", &self.voters)?;
         fields.serialize_field("outgoing", &self.outgoing)?;
@@ -54,7 +55,11 @@ fn disks_as_calls(disks: &Disks) -> Vec<(ClientId, u64)> {
 fn take_disks(calls: &mut Vec<(ClientId, u64)>) -> Vec<(NodeId, DiskId)> {
     let end = calls.iter().rposition(|call| *call == DISK_PRECEDES).map_or(0, |last| last + 1);
     let taken: Vec<_> = calls.drain(..end).collect();
-    taken.rchunks_exact(3).rev().map(|it| (NodeId(it[0].1 as u32), unpack(it[1].1))).collect()
+    let decode = |triple: &[(ClientId, u64)]| {
+        let ((_, node), (_, disk)) = (triple[0], triple[1]);
+        (NodeId(node as u32), unpack(disk))
+    };
+    taken.rchunks_exact(3).rev().map(decode).collect()
 }
 
 impl<'de> Deserialize<'de> for Members {

@@ -71,16 +71,19 @@ fn a_round_keeps_the_terms_of_its_lease() {
             Body::Heartbeat { committed, round: bits },
             Rpc::Heartbeat { committed, round },
         );
+
         check(
             Body::heartbeat_reply(round),
             Body::HeartbeatReply { round: bits },
             Rpc::HeartbeatReply { round },
         );
+
         check(
             Body::append_reply(round, outcome),
             Body::AppendEntriesReply { round: bits, outcome },
             Rpc::AppendEntriesReply { round, outcome },
         );
+
         let append = &AppendEntries {
             prev_log_index: Index(7),
             prev_log_term: Term(2),

@@ -57,6 +57,7 @@ impl<C: Data> Log<C> {
     pub(crate) fn compact(&mut self, snapshot: &Snapshot, base: Index) -> Garbage {
         let index = snapshot.index();
         let is_prefix = self.has(snapshot.head.last);
+
         let mut dropped = Vec::new();
         if !is_prefix {
             dropped = mem::take(&mut self.entries);
@@ -69,10 +70,13 @@ impl<C: Data> Log<C> {
             dropped = mem::replace(&mut self.entries, staying);
             self.base = base;
         }
+
+        // The snapshot supersedes the chunks, the changes of members and the pieces up to its index.
         let Compacted { chunks, changes, .. } = &mut self.compacted;
         chunks.retain(|chunk| chunk.head.last.last_log_index > index);
         changes.retain(|(at, _)| is_prefix && *at > index);
         changes.insert(0, (index, snapshot.head.members.clone()));
+
         let mut replaced = mem::take(&mut self.pieces);
         if replaced.arriving.first().is_some_and(|piece| piece.index() > index) {
             self.pieces.arriving = mem::take(&mut replaced.arriving);
@@ -82,9 +86,12 @@ impl<C: Data> Log<C> {
 
     /// Stores a piece. One at offset 0 replaces all that arrived before.
     pub(crate) fn receive_piece(&mut self, piece: &SnapshotPiece<C>) -> Option<Garbage> {
-        let replaced = (piece.offset == 0).then(|| {
-            Arc::new((mem::take(&mut self.compacted.chunks), mem::take(&mut self.pieces.arriving))) as Garbage
-        });
+        let mut replaced: Option<Garbage> = None;
+        if piece.offset == 0 {
+            replaced =
+                Some(Arc::new((mem::take(&mut self.compacted.chunks), mem::take(&mut self.pieces.arriving))));
+        }
+
         if piece.offset == self.received_in_pieces(&piece.head) {
             self.pieces.arriving.push(piece.clone());
         }
@@ -107,6 +114,7 @@ impl<C: Data> Log<C> {
     /// Splits the log into an empty one and the records that fill it. A log without pieces stays whole.
     pub(crate) fn split(&self) -> Option<(Log<C>, Vec<Record<C>>)> {
         let (last, others) = self.pieces.whole.as_ref()?.split_last()?;
+
         let mut records = Vec::new();
         let mut bytes = 0;
         let mut after = self.base();
@@ -118,6 +126,8 @@ impl<C: Data> Log<C> {
                 after = index;
             }
         }
+
+        // The snapshot follows the entries, and a transfer in progress follows the snapshot.
         records.extend(others.iter().cloned().map(Record::Piece));
         records.push(Record::Pieces {
             pieces: Arc::from([last.clone()]),
@@ -126,6 +136,7 @@ impl<C: Data> Log<C> {
         });
         records.extend(self.compacted.chunks.iter().cloned().map(Record::Chunk));
         records.extend(self.pieces.arriving.iter().cloned().map(Record::Piece));
+
         let compacted = Compacted { floor: self.floor(), pledge: self.pledge(), ..Compacted::default() };
         Some((Log { base: self.base, compacted, ..Log::default() }, records))
     }

@@ -56,16 +56,19 @@ impl MembersEdit {
         if let Some(absent) = self.remove.iter().find(|node| !present.all().contains(node)) {
             return Err(Denial::NotAMember(*absent));
         }
+
         let stays = |member: &&NodeId| !self.remove_others && self.named().all(|named| named != **member);
         let voters: Vec<_> = present.voters.iter().filter(stays).chain(&self.voters).copied().collect();
         let learners: Vec<_> = present.learners.iter().filter(stays).chain(&self.learners).copied().collect();
         let mut wanted = Members::new(&voters, &learners);
+
         if voters.is_empty() {
             return Err(Denial::NoVoters);
         }
         if self.live.as_ref().is_some_and(|live| !wanted.is_quorum(|voter| live.contains(&voter))) {
             return Err(Denial::NoLiveMajority);
         }
+
         wanted.addresses =
             Addresses::of(&wanted, &[&self.addresses, present.addresses(), &self.default_addresses]);
         Ok(wanted)

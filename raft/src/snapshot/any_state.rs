@@ -47,5 +47,6 @@ pub(super) fn encode<S: StateMachine>(replicated: &Replicated<S>, expiry: &Expir
     let state = State { replicated: replicated.image(), expiry: expiry.clone() };
     let text = codec::to_text_if(&state, &|read| Replicated::restore(&read.replicated) == *replicated)?;
     // Compaction is irreversible, so the text must pass the very reader of a boot.
-    codec::from_text_strictly::<State<S>>(&text).map(|_| text)
+    codec::from_text_strictly::<State<S>>(&text)?;
+    Ok(text)
 }
