@@ -1,12 +1,6 @@
 //! Translates each step into actions of `tla/raft/Raft.tla`, for trace validation.
 //!
 //! An action's `m` is the message that it handles.
-//!
-//! * `Done` is one step of a node. `actions` pairs each spec action with the index of the effect that reports
-//!   it.
-//! * `post` gives the part of a node's state that the spec compares after a step.
-//! * `on_disk` derives such fields from the durable state, as a cross-check.
-//! * `unknown` returns the reason why runs with a configuration cannot be validated, if there is one.
 use serde_json::{Value as Json, json};
 use synod::{
     conform::{Conforms, NodeStep},
@@ -29,31 +23,15 @@ impl Conforms for BasicRaft {
     }
 
     fn actions(step: &NodeStep<'_, KvServer>) -> Vec<(usize, Json)> {
-        let action = |effect: &Effect<KvServer>| match effect {
-            Effect::Event(event) => {
-                // `basic` makes the trace spec take the action from Raft.tla, without pre-votes or sessions.
-                let mut action = json!({ "action": event.action(), "basic": true });
-                match event {
-                    Action::ClientRequest { caller } => action["call"] = call(caller),
-                    Action::Commit { index, .. } => action["index"] = json!(index),
-                    _ => {}
-                }
-                if let Some(Input::Message(from, rpc)) = step.input {
-                    action["m"] = message(*from, step.node, rpc);
-                }
-                Some(action)
+        let mut actions = Vec::new();
+        for (at, effect) in step.effects.iter().enumerate() {
+            if let Some(action) = action_of(effect, step) {
+                actions.push((at, action));
             }
-            Effect::Send(_, Rpc::AppendEntries(rpc)) => {
-                let name = if rpc.entries.is_empty() { "SendHeartbeat" } else { "SendAppendEntries" };
-                let prev = rpc.prev_log_index;
-                Some(json!({ "action": name, "prev": prev, "upTo": prev + rpc.entries.len() }))
-            }
-            _ => None,
-        };
-        let mut actions =
-            Vec::from_iter(step.effects.iter().enumerate().filter_map(|(at, it)| Some((at, action(it)?))));
+        }
+
         // A request of the spec has no addressee, so equal requests to several followers are one message.
-        actions.dedup_by(|one, other| one.1 == other.1);
+        actions.dedup_by(|(_, one), (_, other)| one == other);
         actions
     }
 
@@ -72,6 +50,31 @@ impl Conforms for BasicRaft {
     fn on_disk(disk: &Persistent<Command>) -> Json {
         let (term, index) = disk.last();
         json!({ "currentTerm": disk.current_term, "votedFor": name(disk.voted_for), "lastIndex": index, "lastTerm": term })
+    }
+}
+
+/// Returns the action of the spec that this effect reports, if any.
+fn action_of(effect: &Effect<KvServer>, step: &NodeStep<'_, KvServer>) -> Option<Json> {
+    match effect {
+        Effect::Event(event) => {
+            // `basic` makes the trace spec take the action from Raft.tla, without pre-votes or sessions.
+            let mut action = json!({ "action": event.action(), "basic": true });
+            match event {
+                Action::ClientRequest { caller } => action["call"] = call(caller),
+                Action::Commit { index, .. } => action["index"] = json!(index),
+                _ => {}
+            }
+            if let Some(Input::Message(from, rpc)) = step.input {
+                action["m"] = message(*from, step.node, rpc);
+            }
+            Some(action)
+        }
+        Effect::Send(_, Rpc::AppendEntries(rpc)) => {
+            let name = if rpc.entries.is_empty() { "SendHeartbeat" } else { "SendAppendEntries" };
+            let prev = rpc.prev_log_index;
+            Some(json!({ "action": name, "prev": prev, "upTo": prev + rpc.entries.len() }))
+        }
+        _ => None,
     }
 }
 
@@ -102,6 +105,7 @@ fn message(from: NodeId, to: NodeId, rpc: &Rpc<Command>) -> Json {
             json!({ "term": term, "granted": vote_granted, "to": to.to_string() })
         }
     };
+
     message["type"] = json!(rpc.kind());
     message["from"] = json!(from.to_string());
     message

@@ -1,10 +1,6 @@
 //! Checks the five properties of Figure 3, and that committed entries stay on a majority. Sweeps and the
 //! model checker share this code.
 //!
-//! `Observer` is the simulator's hook, and `Watch` the model checker's. `ALWAYS` names the invariants, and
-//! `SOMETIMES` the coverage goals. Throughout, `unchanged` is the length of the log prefix that a step has
-//! left untouched.
-//!
 //! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014).
 use synod::{
     Sometimes, Tally,
@@ -48,7 +44,10 @@ impl History {
         effects: &[Effect<KvServer>],
         all: &[Running<'_>],
     ) -> Verdict {
-        let mut unchanged = if booted { 0 } else { me.1.disk.log.len() };
+        let (_, server) = me;
+
+        // Only the entries after the prefix that the step has left untouched need a check.
+        let mut unchanged = if booted { 0 } else { server.disk.log.len() };
         for effect in effects {
             match effect {
                 Effect::Persist(Record::Append { after, .. }) => unchanged = unchanged.min(*after),
@@ -56,14 +55,16 @@ impl History {
                 _ => {}
             }
         }
-        if me.1.is_leader() {
+
+        if server.is_leader() {
             self.check_leader(me, unchanged)?;
         }
         for other in all {
             check_logs_match(me, *other, unchanged)?;
             self.check_complete(*other)?;
         }
-        self.check_durable(me.1.peers().count() + 1, all)
+
+        self.check_durable(server.peers().count() + 1, all)
     }
 
     fn check_leader(&mut self, (id, server): Running<'_>, unchanged: Index) -> Verdict {
@@ -113,6 +114,7 @@ impl History {
         if !server.is_leader() || self.has(server, index) {
             return Ok(());
         }
+
         let since = self.committed[index - 1].1;
         let message =
             format!("{id} leads term {term} without entry {index}, which was committed in term {since}");
@@ -171,9 +173,13 @@ impl Watch<KvServer> for History {
     const SOMETIMES: &'static [&'static str] = &[ELECTED, VOTE_REFUSED, MISMATCH, COMMITTED, OLD_COMMITTED];
 
     fn watch(&mut self, moment: &Moment<'_, KvServer>, seen: &mut Seen) -> Verdict {
-        moment.effects.iter().filter_map(|effect| goal(moment.after, effect)).for_each(|goal| seen.see(goal));
+        for goal in moment.effects.iter().filter_map(|effect| goal(moment.after, effect)) {
+            seen.see(goal);
+        }
+
         let me = (moment.node, moment.after);
         self.check(me, moment.input.is_none(), moment.effects, &Vec::from_iter(moment.others().chain([me])))?;
+
         let Some((input, before)) = moment.input.zip(moment.before) else { return Ok(()) };
         rules::check(moment.node, input, moment.effects, &before.view(), &moment.after.view())
     }
@@ -209,10 +215,8 @@ impl Sometimes<KvServer> for Goals {
 
     fn watch(&mut self, step: &Step<'_, KvServer>, nodes: Nodes<'_, KvServer>, tally: &mut Tally) {
         let Some((_, server)) = stepped(step, nodes) else { return };
-        step.what
-            .effects()
-            .iter()
-            .filter_map(|effect| goal(server, effect))
-            .for_each(|goal| tally.reach(goal));
+        for goal in step.what.effects().iter().filter_map(|effect| goal(server, effect)) {
+            tally.reach(goal);
+        }
     }
 }

@@ -1,8 +1,5 @@
 //! Figure 2 of the Raft paper, and nothing else. `raft.rs` is the whole algorithm, and the other files test
 //! it.
-//!
-//! In a registry entry, `with_trace_validation` enables trace validation against the TLA+ spec, and
-//! `explored` enables model checking.
 
 // `synod` lists this algorithm, so this crate cannot depend on `synod`. It uses the same items under the same
 // paths.

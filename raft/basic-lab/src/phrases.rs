@@ -24,7 +24,8 @@ fn verdict_on_entries(step: &Step<'_, KvServer>) -> Option<String> {
         .what
         .effects()
         .iter()
-        .any(|it| matches!(it, Effect::Send(_, Rpc::AppendEntriesReply { success: true, .. })));
+        .any(|effect| matches!(effect, Effect::Send(_, Rpc::AppendEntriesReply { success: true, .. })));
+
     let previous = request.prev_log_index;
     Some(match request.entries.len() {
         _ if request.term < view.current_term => {

@@ -267,6 +267,7 @@ impl<S: StateMachine> Server<S> {
         self.disk.write(Record::Vote { current_term: term, voted_for: Some(self.id) }, out);
         self.role = Role::Candidate { votes: BTreeSet::from([self.id]) };
         self.reset_election_timer(out);
+
         let (last_log_term, last_log_index) = self.disk.last();
         for peer in self.peers() {
             out.send(peer, Rpc::RequestVote { term, last_log_index, last_log_term });
@@ -289,6 +290,7 @@ impl<S: StateMachine> Server<S> {
         let progress = Progress { next_index: self.disk.log.len() + 1, match_index: 0 };
         self.role = Role::Leader { followers: self.peers().map(|peer| (peer, progress)).collect() };
         out.cancel_timer(Timer::Election);
+
         // Deviation: the leader starts with an empty entry (§8). Entries of earlier terms then commit without
         // waiting for a client.
         self.append(None, out);
@@ -303,7 +305,9 @@ impl<S: StateMachine> Server<S> {
     /// Sends each follower the entries that it lacks, if any. This is both the heartbeat and the retry of
     /// lost messages.
     fn broadcast(&self, out: &mut Effects<Self>) {
-        self.peers().for_each(|peer| self.send_entries(peer, out));
+        for peer in self.peers() {
+            self.send_entries(peer, out);
+        }
         out.set_timer(Timer::Heartbeat, self.config.heartbeat_interval..self.config.heartbeat_interval);
     }
 
@@ -328,6 +332,7 @@ impl<S: StateMachine> Server<S> {
         if index <= follower.match_index {
             return;
         }
+
         if success {
             *follower = Progress { next_index: index + 1, match_index: index };
             self.advance_commit_index(out);
@@ -349,6 +354,7 @@ impl<S: StateMachine> Server<S> {
         stored.push(self.disk.log.len());
         stored.sort_unstable();
         let on_majority = stored[stored.len() - majority(stored.len())];
+
         // An entry of an earlier term is not safe even on a majority: a server whose last entry has a later
         // term could still win an election and overwrite it (Figure 8). Such an entry commits together with a
         // later entry of the current term.
@@ -407,6 +413,7 @@ impl<S: StateMachine> Node for Server<S> {
         self.update_term(term, out);
         // A reply from an earlier term is about another election, or about a log that may have changed since.
         let is_current = term == self.disk.current_term;
+
         match *message {
             Rpc::AppendEntries(ref rpc) => self.on_append_entries(from, rpc, out),
             Rpc::AppendEntriesReply { success, index, .. } if is_current => {

@@ -19,14 +19,16 @@ pub(crate) fn check(
     after: &View,
 ) -> Result<(), Violation> {
     let Input::Message(_, rpc) = input else { return Ok(()) };
+
     let is_earlier = rpc.term() < before.current_term;
     let is_later = rpc.term() > before.current_term;
     let is_from_leader = matches!(rpc, Rpc::AppendEntries(_)) && !is_earlier;
     let votes = effects
         .iter()
-        .any(|it| matches!(it, Effect::Send(_, Rpc::RequestVoteReply { vote_granted: true, .. })));
-    let resets = effects.iter().any(|it| matches!(it, Effect::SetTimer(Timer::Election, _)));
+        .any(|effect| matches!(effect, Effect::Send(_, Rpc::RequestVoteReply { vote_granted: true, .. })));
+    let resets = effects.iter().any(|effect| matches!(effect, Effect::SetTimer(Timer::Election, _)));
     let may_reset = is_from_leader || votes || before.role == RoleName::Leader;
+
     let rules = [
         (after.current_term < rpc.term(), "ignored a later term"),
         ((is_from_leader || is_later) && after.role != RoleName::Follower, "did not become a follower"),

@@ -1,9 +1,5 @@
 //! The model checker's scopes. Each plays an opening that leads to the brink of a classic bug, and then tries
 //! every continuation.
-//!
-//! A scope is a small cluster with a `Budget` of further faults, timeouts and requests. In an opening,
-//! `Call(i, node)` sends the next request of client script `i`, `Deliver(kind, node)` delivers the messages
-//! of that kind to the node, `Lose(node)` drops all messages to it, and `Settle` delivers everything.
 use synod::{
     explore::Explored,
     prelude::{Opening::*, *},
@@ -31,6 +27,7 @@ impl Explored for BasicRaft {
         let diverged = || {
             [n1_leads(), vec![Call(0, n1), Lose(n2), Lose(n3)], elect(n2, &[n1, n3]), vec![Lose(n1)]].concat()
         };
+
         vec![
             scope(
                 ("election", "two candidates compete for one term, and a server restarts"),

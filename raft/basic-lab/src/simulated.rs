@@ -1,11 +1,6 @@
 //! Tells the simulator how to configure the servers, what clients request, what must hold, and how to show a
 //! run.
 //!
-//! `promise` is the consistency model that the clients' history is checked against, and `sometimes` the
-//! coverage goals. Fault injection prefers the servers that `is_favourite` picks, and `random_config` picks
-//! random settings for each seed. `LECTURE` is the fault script of `synod run --lecture`. `typed` parses a
-//! request that a user types, and `holds` draws a server's state.
-//!
 //! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014).
 use synod::{
     Sometimes,

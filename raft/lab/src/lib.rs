@@ -1,7 +1,4 @@
 //! Raft in the lab: what the harnesses need to simulate, model-check, validate and draw it.
-//!
-//! In a registry entry, `with_trace_validation` enables trace validation against the TLA+ spec, and
-//! `explored` enables model checking.
 // The modules below name the generic lab as `crate::…`.
 use synod_lab_core::*;
 

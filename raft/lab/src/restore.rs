@@ -41,6 +41,7 @@ fn read_machine<M: Workload>(durable: Persistent<M::Command>) -> Result<Salvaged
     let (state, position) = replayed::<M>(durable)?;
     Snapshot::first(&state, &FullRaft::config(1))
         .map_err(|why| format!("its state cannot be encoded: {why}"))?;
+
     Ok(machine::restore::salvaged(state, position, |state, settings, _, records| {
         let snapshot = Snapshot::first(state, &node_config_from_json::<FullRaft>(settings))
             .expect("it was encoded before");
@@ -68,10 +69,12 @@ fn replayed<S: StateMachine>(durable: Persistent<S::Command>) -> Result<(S, Stri
     let leader = NodeId(2);
     let term = durable.current_term;
     let last = durable.log.last();
+
     let mut settings = Settings::new([follower, leader]);
     settings.snapshot_after_bytes = None;
     let mut effects = Effects::<Server<S>>::default();
     let mut server = effects.boot(Time::ZERO, follower, &settings, durable);
+
     let heartbeat = RaftMessage { term, body: Body::Heartbeat { committed: last, round: 0 } };
     effects.step(Time::ZERO, &mut server, &Input::Message(leader, heartbeat));
     while server.last_applied() < last.last_log_index {
@@ -81,6 +84,7 @@ fn replayed<S: StateMachine>(durable: Persistent<S::Command>) -> Result<(S, Stri
             return Err(format!("its entries after {applied} cannot be applied"));
         }
     }
+
     let position = format!("term {}, entry {}", last.last_log_term, last.last_log_index);
     // A clone shares the values, and the log is freed before they are copied.
     Ok((server.state_machine().clone(), position))
@@ -99,6 +103,7 @@ pub fn first_log<C: Data>(
 ) {
     let term = Term(1);
     write(Record::Vote { current_term: term, voted_for: None });
+
     let entry = |(number, command): (u64, C)| Entry {
         term,
         payload: Payload::Command { client: CLIENT, number, command: Shared::new(command) },

@@ -1,8 +1,6 @@
 //! Runs Figure 2's Raft under the simulator and the model checker.
 //!
-//! A sweep simulates many seeds with random faults. Its goals are rare situations that some seed must reach.
-//! A scope is a small cluster that the model checker explores exhaustively. The files in `scopes/` pin the
-//! expected state counts.
+//! The files in `scopes/` pin the expected state counts.
 //!
 //! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014).
 use synod_lab_checks as checks;

@@ -32,7 +32,7 @@ fn operation_of(call: &ClientCall<FullNode>) -> Option<Operation> {
 /// With `load.churn = 5`, clients occasionally ask for some of the first five servers as members.
 const CHURN: &str = "churn";
 /// They ask for no fewer voters than `load.fewest_voters`.
-const FEWEST: &str = "fewest_voters";
+const FEWEST_VOTERS: &str = "fewest_voters";
 /// With `load.transfers = 5`, clients occasionally ask for one of the first five servers as the leader.
 const TRANSFERS: &str = "transfers";
 /// This many voters tolerate one failure.
@@ -54,22 +54,24 @@ fn servers(params: &WorkloadParams, name: &str) -> Result<Option<u32>, KnobError
 
 /// Returns the number of servers from which members are drawn, and the minimum number of voters.
 fn churn(params: &WorkloadParams) -> Result<Option<(u32, u32)>, KnobError> {
-    let fewest = servers(params, FEWEST)?.unwrap_or(TOLERANT);
-    Ok(servers(params, CHURN)?.map(|servers| (servers, fewest.min(servers))))
+    let min_voters = servers(params, FEWEST_VOTERS)?.unwrap_or(TOLERANT);
+    Ok(servers(params, CHURN)?.map(|servers| (servers, min_voters.min(servers))))
 }
 
 pub(super) fn load(params: &WorkloadParams) -> Result<Load<FullNode>, KnobError> {
     let churn = churn(params)?;
     let transfers = servers(params, TRANSFERS)?;
+
     let mut others = params.clone();
-    others.retain(|name, _| ![CHURN, FEWEST, TRANSFERS].contains(&name.as_str()));
+    others.retain(|name, _| ![CHURN, FEWEST_VOTERS, TRANSFERS].contains(&name.as_str()));
     let known = "keys, skew, reads, values, churn, fewest_voters and transfers";
     let workload = key_value::read(&others).map_err(|error| match error {
         KnobError::Load { name, .. } => KnobError::Load { name, known },
         other => other,
     })?;
+
     Ok(Load::new(move |client, nth, draws| match (churn, transfers) {
-        (Some((servers, fewest)), _) if draws.below(12) == 0 => change(servers, fewest, draws),
+        (Some((servers, min_voters)), _) if draws.below(12) == 0 => change(servers, min_voters, draws),
         (_, Some(servers)) if draws.below(25) == 0 => {
             Request::TransferLeadership(NodeId(1 + draws.below(servers.into()) as u32))
         }
@@ -77,12 +79,12 @@ pub(super) fn load(params: &WorkloadParams) -> Result<Load<FullNode>, KnobError>
     }))
 }
 
-/// Returns a random membership change, to at least `fewest` voters and at most one learner.
-fn change(servers: u32, fewest: u32, draws: &mut Draws) -> Request<Command> {
+/// Returns a random membership change, to at least `min_voters` voters and at most one learner.
+fn change(servers: u32, min_voters: u32, draws: &mut Draws) -> Request<Command> {
     let mut voters: Vec<NodeId> = (1..=servers).map(NodeId).collect();
     draws.shuffle(&mut voters);
-    let mut learners =
-        voters.split_off(fewest as usize + draws.below(u64::from(servers - fewest) + 1) as usize);
+    let voter_count = min_voters as usize + draws.below(u64::from(servers - min_voters) + 1) as usize;
+    let mut learners = voters.split_off(voter_count);
     learners.truncate(draws.below(2) as usize);
     Request::ChangeMembers { voters, learners }
 }
@@ -93,9 +95,10 @@ pub(super) fn random_workload(nodes: u32, draws: &mut Draws) -> WorkloadParams {
     if draws.chance(0.5) {
         params.insert(CHURN.to_owned(), nodes.to_string());
         if nodes <= TOLERANT || draws.chance(0.25) {
-            params.insert(FEWEST.to_owned(), "1".to_owned());
+            params.insert(FEWEST_VOTERS.to_owned(), "1".to_owned());
         }
     }
+
     if draws.chance(0.3) {
         params.insert(TRANSFERS.to_owned(), nodes.to_string());
     }
@@ -105,7 +108,9 @@ pub(super) fn random_workload(nodes: u32, draws: &mut Draws) -> WorkloadParams {
 /// A majority of all servers may lack a majority of the voters. So only as many may fail as the smallest set
 /// of voters tolerates.
 pub(super) fn tolerance(params: &WorkloadParams, nodes: u32) -> Tolerance {
-    let needed =
-        churn(params).ok().flatten().map(|(_, fewest)| nodes - fewest.min(nodes).saturating_sub(1) / 2);
+    let needed = churn(params).ok().flatten().map(|(_, min_voters)| {
+        let may_fail = min_voters.min(nodes).saturating_sub(1) / 2;
+        nodes - may_fail
+    });
     Tolerance { needed, ..Tolerance::default() }
 }

@@ -1,12 +1,4 @@
 //! Turns the steps of Figure 2's Raft into actions of its spec, as `tla/raft/RaftTrace.tla` reads them.
-//!
-//! * `Done` is one step of a node. `actions` pairs each spec action with the index of the effect that reports
-//!   it.
-//! * `post` gives the part of a node's state that the spec compares after a step.
-//! * `on_disk` derives such fields from the durable state, as a cross-check.
-//! * `unknown` returns the reason why runs with a configuration cannot be validated, if there is one.
-//! * `judge` supplies a checker for the records and replies, whose contents the spec does not model.
-//! * `arranged` post-processes all actions of a run, each paired with its step number.
 use serde_json::{Value as Json, json};
 use synod_kv::{Output, Store};
 use synod_protocol::{Effect, Event, Input, NodeId, StateMachine};
@@ -45,6 +37,7 @@ impl Conforms for Raft {
             Some(Input::Message(from, message)) => Some(message_of(*from, step.node, message, entry_of)),
             _ => None,
         };
+
         let mut actions: Vec<_> = read_of(step).map(|action| (0, action)).into_iter().collect();
         let mut sent = Json::Null;
         for (at, effect) in step.effects.iter().enumerate() {
@@ -55,7 +48,6 @@ impl Conforms for Raft {
                     {
                         let mut action = action_of(action, event, message.as_ref());
                         let reads = step.results(at).filter(|(_, result)| matches!(result, Output::Value(_)));
-                        // If the action answers reads, list their calls in it.
                         add_answered_reads(&mut action, reads.map(|(caller, _)| json!(read_id(caller))));
                         actions.push((at, action));
                     }

@@ -1,13 +1,10 @@
 //! The coverage goals of Raft. A sweep counts the seeds that reach each goal, and reports unreached goals as
 //! untested.
-//!
-//! `Sometimes` is the simulator's hook for such goals, and `tally.reach` marks one as reached. `RaftNode` is
-//! Raft with fixed members and no snapshots, `FullNode` has all extensions, and `EitherNode` covers both.
 use std::collections::BTreeMap;
 
 use synod_kv::Store;
 use synod_protocol::{Caller, ClientId, Effect, Input, NodeId, Nodes, Place, StateMachine, Step, StepKind};
-use synod_raft::{Body, Denial, Index, RaftEvent, Record, Refusal, RoleName, Term, View, Why};
+use synod_raft::{Body, Denial, Index, RaftEvent, Record, Refusal, RoleName, Status, Term, View, Why};
 use synod_simulator::{Predicates, Sometimes, Tally};
 
 use super::{EitherNode, FullNode};
@@ -72,6 +69,7 @@ impl<N: EitherNode> Sometimes<N> for RaftCoverage {
                 if let Some(node) = nodes.get(id).map(N::server) {
                     self.on_effects(node, before, input, effects, tally);
                 }
+
                 let led = before.is_some_and(|view| view.role == RoleName::Leader);
                 if led != (view.role == RoleName::Leader) {
                     let leaders = servers(nodes).filter(|(_, node)| node.is_leader()).count();
@@ -85,10 +83,10 @@ impl<N: EitherNode> Sometimes<N> for RaftCoverage {
                 self.views.insert(id, N::basic_view(view));
             }
             StepKind::Crashed { .. } => {
-                let view = self.views.remove(&id);
-                if view.is_some_and(|view| {
-                    view.role == RoleName::Leader && view.commit_index < view.last_log_index
-                }) {
+                if let Some(view) = self.views.remove(&id)
+                    && view.role == RoleName::Leader
+                    && view.commit_index < view.last_log_index
+                {
                     tally.reach("leader_crashed_with_uncommitted_entries");
                 }
             }
@@ -132,6 +130,7 @@ impl RaftCoverage {
                 Effect::Event(event) => Self::on_event(node, before, input, event, tally),
                 _ => {}
             }
+
             if let Effect::Event(RaftEvent::BecameCandidate { term }) = effect
                 && *self.candidates.entry(*term).or_insert(node.id()) != node.id()
             {
@@ -194,39 +193,51 @@ impl Sometimes<FullNode> for FullCoverage {
         if let (Place::Node(id), StepKind::Handled { effects, view, .. }) = (step.place, &step.what) {
             let before = self.0.views.get(&id);
             for effect in effects.iter() {
-                if matches!(effect, Effect::Persist(Record::Pieces { piece_bytes: None, .. })) {
-                    tally.reach("snapshot_was_installed_in_pieces");
+                if let Some(goal) = goal_beyond_figure_2(effect, before, view) {
+                    tally.reach(goal);
                 }
-                let Effect::Event(event) = effect else { continue };
-                tally.reach(match event {
-                    RaftEvent::InstalledSnapshot { .. } => "snapshot_was_installed",
-                    RaftEvent::IgnoredSnapshot { .. } => "snapshot_was_older_than_the_log",
-                    RaftEvent::CommittedMembers { .. } => "members_were_changed",
-                    RaftEvent::BecameLeader { .. }
-                        if view.members.as_ref().is_some_and(|it| it.is_joint()) =>
-                    {
-                        "leader_was_elected_in_joint_consensus"
-                    }
-                    RaftEvent::WasRemoved { .. } => "leader_removed_itself",
-                    RaftEvent::Denied { why: Denial::NotCaughtUp(_), .. } => "new_voter_missed_its_deadline",
-                    RaftEvent::WasAdmitted { .. } => "server_joined_with_a_new_disk",
-                    RaftEvent::BeganTransfer { .. } => "leader_handed_over",
-                    // The leader's own fsync has finished, for entries that were already committed.
-                    RaftEvent::Stored { index, .. } if before.is_some_and(|it| it.commit_index >= *index) => {
-                        "followers_committed_before_the_leader_synced"
-                    }
-                    RaftEvent::ReadByLease { .. } => "read_was_answered_by_lease",
-                    RaftEvent::AnsweredFollowerRead { .. } => "read_was_answered_by_a_follower",
-                    RaftEvent::ExpiredSessions { sessions: 1.. } => "session_expired",
-                    // The leader has rejected a write, because too much is uncommitted or it is transferring
-                    // the leadership.
-                    RaftEvent::Busy { .. } => "leader_took_no_write",
-                    _ => continue,
-                });
             }
         }
         self.0.watch(step, nodes, tally);
     }
+}
+
+/// Returns the goal that an effect reaches, given the server's views before and after its step.
+fn goal_beyond_figure_2(
+    effect: &Effect<FullNode>,
+    before: Option<&View>,
+    after: &Status,
+) -> Option<&'static str> {
+    if matches!(effect, Effect::Persist(Record::Pieces { piece_bytes: None, .. })) {
+        return Some("snapshot_was_installed_in_pieces");
+    }
+
+    let Effect::Event(event) = effect else { return None };
+    Some(match event {
+        RaftEvent::InstalledSnapshot { .. } => "snapshot_was_installed",
+        RaftEvent::IgnoredSnapshot { .. } => "snapshot_was_older_than_the_log",
+        RaftEvent::CommittedMembers { .. } => "members_were_changed",
+        RaftEvent::BecameLeader { .. }
+            if after.members.as_ref().is_some_and(|members| members.is_joint()) =>
+        {
+            "leader_was_elected_in_joint_consensus"
+        }
+        RaftEvent::WasRemoved { .. } => "leader_removed_itself",
+        RaftEvent::Denied { why: Denial::NotCaughtUp(_), .. } => "new_voter_missed_its_deadline",
+        RaftEvent::WasAdmitted { .. } => "server_joined_with_a_new_disk",
+        RaftEvent::BeganTransfer { .. } => "leader_handed_over",
+        // The leader's own fsync has finished, for entries that were already committed.
+        RaftEvent::Stored { index, .. } if before.is_some_and(|view| view.commit_index >= *index) => {
+            "followers_committed_before_the_leader_synced"
+        }
+        RaftEvent::ReadByLease { .. } => "read_was_answered_by_lease",
+        RaftEvent::AnsweredFollowerRead { .. } => "read_was_answered_by_a_follower",
+        RaftEvent::ExpiredSessions { sessions: 1.. } => "session_expired",
+        // The leader has rejected a write, because too much is uncommitted or it is transferring the
+        // leadership.
+        RaftEvent::Busy { .. } => "leader_took_no_write",
+        _ => return None,
+    })
 }
 
 fn servers<N: EitherNode>(nodes: Nodes<'_, N>) -> impl Iterator<Item = (NodeId, &FullNode)> {
@@ -241,28 +252,33 @@ pub(super) fn full_predicates() -> Predicates<FullNode> {
 
 /// Returns the conditions that a scenario can wait for.
 pub(super) fn predicates<N: EitherNode>() -> Predicates<N> {
-    let uncommitted = |nodes: Nodes<'_, N>| {
-        let has = |node: &FullNode| node.is_leader() && node.commit_index() < node.log().last_index();
-        servers(nodes).find(|(_, node)| has(node)).map(|(id, _)| id)
-    };
-    let candidate = |nodes: Nodes<'_, N>| {
-        servers(nodes).find(|(_, node)| node.role_name() == RoleName::Candidate).map(|(id, _)| id)
-    };
-    // This picks the leader with the later term. The other has not learned that it was replaced.
-    let two_leaders = |nodes: Nodes<'_, N>| {
-        let leaders = || servers(nodes).filter(|(_, node)| node.is_leader());
-        (leaders().count() > 1)
-            .then(|| leaders().max_by_key(|(_, node)| node.current_term()))
-            .flatten()
-            .map(|(id, _)| id)
-    };
-    let lags = |nodes: Nodes<'_, N>| {
-        let furthest = servers(nodes).map(|(_, node)| node.commit_index().0).max()?;
-        servers(nodes).find(|(_, node)| node.commit_index().0 + 20 < furthest).map(|(id, _)| id)
-    };
     Predicates::default()
-        .with("leader_has_uncommitted_entries", uncommitted)
-        .with("candidate_stands", candidate)
-        .with("two_servers_lead", two_leaders)
-        .with("server_lags_behind", lags)
+        .with("leader_has_uncommitted_entries", leader_with_uncommitted_entries::<N>)
+        .with("candidate_stands", candidate::<N>)
+        .with("two_servers_lead", later_of_two_leaders::<N>)
+        .with("server_lags_behind", lagging_server::<N>)
+}
+
+fn leader_with_uncommitted_entries<N: EitherNode>(nodes: Nodes<'_, N>) -> Option<NodeId> {
+    servers(nodes)
+        .find(|(_, node)| node.is_leader() && node.commit_index() < node.log().last_index())
+        .map(|(id, _)| id)
+}
+
+fn candidate<N: EitherNode>(nodes: Nodes<'_, N>) -> Option<NodeId> {
+    servers(nodes).find(|(_, node)| node.role_name() == RoleName::Candidate).map(|(id, _)| id)
+}
+
+/// Picks the leader with the later term. The other has not learned that it was replaced.
+fn later_of_two_leaders<N: EitherNode>(nodes: Nodes<'_, N>) -> Option<NodeId> {
+    let leaders = || servers(nodes).filter(|(_, node)| node.is_leader());
+    if leaders().count() < 2 {
+        return None;
+    }
+    leaders().max_by_key(|(_, node)| node.current_term()).map(|(id, _)| id)
+}
+
+fn lagging_server<N: EitherNode>(nodes: Nodes<'_, N>) -> Option<NodeId> {
+    let furthest = servers(nodes).map(|(_, node)| node.commit_index().0).max()?;
+    servers(nodes).find(|(_, node)| node.commit_index().0 + 20 < furthest).map(|(id, _)| id)
 }

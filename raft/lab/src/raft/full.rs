@@ -1,14 +1,5 @@
 //! The test setup of the full Raft: the settings that a seed draws, and the faults that the cluster
 //! tolerates.
-//!
-//! `forward!` implements members of `Simulated` by delegation.
-//!
-//! * `promise` is the consistency model that the clients' history is checked against, and `sometimes` the
-//!   coverage goals.
-//! * `typed` parses a request that a user types.
-//! * `holds` draws a node's state, and `narrator` groups steps into traces.
-//! * `is_favourite` picks the nodes that fault injection prefers.
-//! * `LECTURE` is the fault script of `synod run --lecture`.
 use std::time::Duration;
 
 use synod_kv::{Command, Output, Store};
@@ -122,8 +113,10 @@ impl Simulated for FullRaft {
     /// Spares do not count towards a quorum, so the healed nodes must contain one even if they include all
     /// spares.
     fn needed(settings: &Settings) -> Option<u32> {
-        (!settings.spares.is_empty())
-            .then(|| (majority(settings.members.len()) + settings.spares.len()) as u32)
+        if settings.spares.is_empty() {
+            return None;
+        }
+        Some((majority(settings.members.len()) + settings.spares.len()) as u32)
     }
 
     const HAS_LEADER: bool = true;
@@ -143,6 +136,7 @@ impl Simulated for FullRaft {
     fn random_config(nodes: u32, draws: &mut Draws) -> Settings {
         let defaults = Self::config(nodes);
         let mut settings = Settings::from(Raft::random_config(nodes, draws));
+
         // With probability `chance`, a limit gets one of the `small` values. Otherwise it keeps its default.
         let mut limit = |chance, small: &[usize], defaults| {
             if draws.chance(chance) { draws.pick(small).copied() } else { defaults }
@@ -153,6 +147,7 @@ impl Simulated for FullRaft {
         settings.max_entries_per_apply = limit(0.3, &[1, 3], defaults.max_entries_per_apply);
         settings.max_uncommitted_entries = limit(0.1, &[2, 5], defaults.max_uncommitted_entries);
         settings.max_uncommitted_bytes = limit(0.1, &[150], defaults.max_uncommitted_bytes);
+
         settings.catch_up_timeout = defaults.catch_up_timeout;
         settings.max_backoffs = defaults.max_backoffs;
         settings.send_early = draws.chance(0.75);
@@ -160,7 +155,8 @@ impl Simulated for FullRaft {
         settings.session_timeout = draws.chance(0.1).then_some(Duration::from_secs(1));
         // `with_clock_drift` fills in the drift.
         settings.lease_drift_ppm = draws.chance(0.4).then_some(0);
-        let tiny = draws.chance(0.4).then(|| draws.pick(&[1, 1, 300]).copied()).flatten();
+
+        let tiny = if draws.chance(0.4) { draws.pick(&[1, 1, 300]).copied() } else { None };
         settings.snapshot_piece_bytes = tiny.or(defaults.snapshot_piece_bytes);
         settings
     }

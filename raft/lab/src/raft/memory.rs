@@ -1,8 +1,4 @@
 //! The invariants and coverage goals that the model checker evaluates at each step of Raft.
-//!
-//! A `Moment` is one step: the server before and after it, and the other servers. `ALWAYS` names the
-//! invariants, and `SOMETIMES` the goals, which `seen.see` marks as reached. `Renamed` permutes server ids,
-//! for the model checker's symmetry reduction.
 use std::{hash::Hash, marker::PhantomData};
 
 use synod_kv::Command;
@@ -67,7 +63,10 @@ impl<N: EitherNode> Watch<N> for MemoryOf<N> {
         let after = moment.after.server();
         if let Some(before) = moment.before.map(N::server) {
             invariants::leader_append_only(before, after)?;
-            let cuts = |effect: &Effect<N>| matches!(effect, Effect::Persist(Record::Append { after, .. }) if *after < before.log().last_index());
+            let cuts = |effect: &Effect<N>| match effect {
+                Effect::Persist(Record::Append { after, .. }) => *after < before.log().last_index(),
+                _ => false,
+            };
             if moment.effects.iter().any(cuts) {
                 seen.see(LOG_TRUNCATED);
             }
@@ -75,6 +74,7 @@ impl<N: EitherNode> Watch<N> for MemoryOf<N> {
                 seen.see(DEPOSED);
             }
         }
+
         for other in moment.others().map(|(_, other)| other.server()) {
             invariants::election_safety(after, other)?;
             invariants::log_matching(after, other)?;
@@ -87,6 +87,7 @@ impl<N: EitherNode> Watch<N> for MemoryOf<N> {
                 seen.see(SPLIT);
             }
         }
+
         for event in moment.events() {
             match event {
                 RaftEvent::AnsweredReads { .. } => seen.see(READ),
@@ -98,7 +99,8 @@ impl<N: EitherNode> Watch<N> for MemoryOf<N> {
                 _ => {}
             }
         }
-        self.applied(after, seen)?;
+
+        self.check_applied(after, seen)?;
         if after.is_leader() && moment.before.is_none_or(|before| !leads_same(before.server(), after)) {
             self.check_new_leader(after, seen)?;
         }
@@ -118,18 +120,20 @@ impl<N> MemoryOf<N> {
         let id = leader.id();
         let term = leader.current_term();
         match self.leaders.binary_search_by_key(&term, |(term, _)| *term) {
-            Ok(index) if self.leaders[index].1 != id => {
-                let message = format!("{} and {id} were both elected in term {term}", self.leaders[index].1);
-                return Err(Violation::new("Election Safety", message));
+            Ok(index) => {
+                let (_, first) = self.leaders[index];
+                if first != id {
+                    let message = format!("{first} and {id} were both elected in term {term}");
+                    return Err(Violation::new("Election Safety", message));
+                }
             }
-            Ok(_) => {}
             Err(index) => self.leaders.insert(index, (term, id)),
         }
         seen.see(if self.leaders.len() > 1 { SECOND_LEADER } else { LEADER });
+
         // The entries up to the log's `base` were compacted into a snapshot, and cannot be compared.
-        for ((digest, committed_in), position) in
-            self.committed.iter().zip(1..).skip(leader.log().base().0 as usize)
-        {
+        let compacted = leader.log().base().0 as usize;
+        for ((digest, committed_in), position) in self.committed.iter().zip(1..).skip(compacted) {
             let has_it = leader.log().get(Index(position)).is_some_and(|entry| digest_of(entry) == *digest);
             if *committed_in < term && !has_it {
                 let message = format!(
@@ -143,7 +147,7 @@ impl<N> MemoryOf<N> {
 
     /// Checks State Machine Safety: "no other server will ever apply a different log entry for the same
     /// index".
-    fn applied(&mut self, node: &FullNode, seen: &mut Seen) -> Result<(), Violation> {
+    fn check_applied(&mut self, node: &FullNode, seen: &mut Seen) -> Result<(), Violation> {
         let applied = node.log().slice(Index::ZERO, node.commit_index());
         for (entry, position) in applied.iter().zip(node.log().base().0 as usize..) {
             let digest = digest_of(entry);

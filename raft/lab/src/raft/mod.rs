@@ -14,15 +14,6 @@
 //! | `memory.rs` | the invariants that it checks |
 //! | `conform.rs` | steps as actions of the specs `tla/raft/Raft.tla` and `FullRaft.tla` |
 //!
-//! `forward!` implements members of `Simulated` by delegation.
-//!
-//! * `promise` is the consistency model that the clients' history is checked against, and `sometimes` the
-//!   coverage goals.
-//! * `typed` parses a request that a user types.
-//! * `holds` draws a node's state, and `narrator` groups steps into traces.
-//! * `is_favourite` picks the nodes that fault injection prefers.
-//! * `LECTURE` is the fault script of `synod run --lecture`.
-//!
 //! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014).
 use std::{fmt::Display, time::Duration};
 
@@ -66,7 +57,7 @@ pub struct FullRaft;
 /// A server of [`FullRaft`] whose state machine is the key–value store.
 pub type FullNode = synod_raft::Server<Store>;
 
-/// [`FullNode`] or [`RaftNode`]: both have the same messages and events, and so the same stories, spans and
+/// [`FullNode`] or [`RaftNode`]: both have the same messages and events, and so the same summaries, spans and
 /// invariants.
 pub trait EitherNode: AsServer<Store, Request: Display, Config: From<Config>> {}
 impl EitherNode for FullNode {}
@@ -185,12 +176,12 @@ impl Simulated for Raft {
 
 /// Returns the events of this step that the timeline relabels, as pairs of the old and the new name.
 fn renamed_in(what: &StepKind<'_, impl EitherNode>) -> &'static [(&'static str, &'static str)] {
-    match what {
-        StepKind::Handled { input, .. } => match &**input {
-            Input::Message(_, message) => renamed(message),
-            _ => &[],
-        },
-        _ => &[],
+    if let StepKind::Handled { input, .. } = what
+        && let Input::Message(_, message) = &**input
+    {
+        renamed(message)
+    } else {
+        &[]
     }
 }
 

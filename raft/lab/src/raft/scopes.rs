@@ -3,10 +3,6 @@
 //! A scope is a small cluster with a scripted opening, the calls that clients make after it, and a budget of
 //! faults. The checker explores everything that can happen within the budget. The opening leads to the state
 //! of interest. Without it, the budget would have to be so large that the search would not finish.
-//!
-//! In an opening, `Call(i, node)` sends the next request of client script `i`, `Deliver(kind, node)` delivers
-//! the messages of that kind to the node, and `Settle` delivers everything. `RaftNode` is Raft with fixed
-//! members and no snapshots, `FullNode` has all extensions, and `EitherNode` covers both.
 use synod_kv::{Command, Value};
 use synod_model_check::{Budget, Opening, Scope, Symmetry};
 use synod_protocol::{Algorithm as _, NodeId};
@@ -240,6 +236,7 @@ fn late_refusal<N: EitherNode>(name: &'static str, budget: Budget) -> Scope<N> {
     // For a read, n1 asks whether it still leads. The request to n2 is delayed.
     opening.push(Opening::Call(1, N1));
     opening.extend(round_trip(N1, N3));
+
     // n1 steps down only at the second quorum check, because the first still counts earlier replies.
     opening.push(Opening::Fire(N1, Timer::CheckQuorum));
     opening.push(Opening::Fire(N1, Timer::CheckQuorum));
@@ -247,11 +244,13 @@ fn late_refusal<N: EitherNode>(name: &'static str, budget: Budget) -> Scope<N> {
     opening.extend(election(N1, &[N2, N3], &[N2, N3]));
     opening.extend(round_trip(N1, N3));
     opening.push(Opening::Deliver("AppendEntries", N2));
+
     opening.extend(leader_contact_expires());
     opening.extend(election(N3, &[N2], &[N2]));
     opening.push(Opening::Call(0, N3));
     opening.extend(round_trip(N3, N2));
     opening.extend(round_trip(N3, N2));
+
     let get = Command::Get { key: 1 };
     let about = "a read at a leader that was replaced, and a refusal from its earlier leadership";
     scope(name, about, budget, opening, vec![vec![put(1)], vec![get.clone(), get]])

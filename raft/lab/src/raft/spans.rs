@@ -1,8 +1,6 @@
 //! Assigns the steps and messages of Raft to Jaeger traces. There is a trace for each election, for each call
 //! of a client, for each snapshot that is sent, for each server that rejoins, and for the heartbeats of each
 //! leader.
-//!
-//! A `Milestone` records an event on a trace's root span. `question` names the span of a request message.
 use std::{collections::BTreeMap, marker::PhantomData};
 
 use synod_kv::Command;
@@ -47,6 +45,10 @@ fn admission(server: NodeId, disk: u64) -> TraceKey {
     TraceKey::background(server, format!("{server} joins with new disk {disk}"))
 }
 
+fn is_timeout_now<N: EitherNode>(input: &Input<N>) -> bool {
+    matches!(input, Input::Message(_, message) if message.body == Body::TimeoutNow)
+}
+
 #[synod_lab_core::with_deprecated_names]
 impl<N: EitherNode> Narrator<N> for NarratorOf<N> {
     crate::narrates!(super::Raft);
@@ -56,7 +58,7 @@ impl<N: EitherNode> Narrator<N> for NarratorOf<N> {
         match &step.what {
             StepKind::Crashed { .. } => self.elections.forget(node),
             // A successor's election begins with a message, and not with a timer.
-            StepKind::Handled { input, effects, .. } if matches!(&**input, Input::Message(_, it) if it.body == Body::TimeoutNow) => {
+            StepKind::Handled { input, effects, .. } if is_timeout_now(input) => {
                 for effect in effects.iter() {
                     if let Effect::Event(RaftEvent::BecameCandidate { term }) = effect {
                         self.begin(node, *term);

@@ -1,7 +1,4 @@
 //! The totals of a run of Raft: elections, changes of members, snapshots and reads.
-//!
-//! `tell` turns an event into a line of the run summary, and `watch` sees the whole step first. `Leaders`
-//! tracks the elections, and `Waits` the longest wait of a client across a change of leader.
 use std::collections::BTreeSet;
 
 use serde_json::{Map, Value, json};
@@ -49,14 +46,14 @@ impl Totals {
         match event {
             RaftEvent::BecamePreCandidate { .. } => self.pre_votes += 1,
             RaftEvent::GotVote { .. } if self.is_pre_vote => {
-                return Some(Line::detail(
-                    Line::of(node, event.describe())?.text.replace("vote", "pre-vote"),
-                ));
+                let line = Line::of(node, event.describe())?;
+                return Some(Line::detail(line.text.replace("vote", "pre-vote")));
             }
             // A membership that was already reported is not counted again.
             RaftEvent::CommittedMembers { index, .. } if *index <= self.members => return None,
             RaftEvent::CommittedMembers { index, .. } => {
-                (self.members, self.changes) = (*index, self.changes + 1)
+                self.members = *index;
+                self.changes += 1;
             }
             RaftEvent::TookSnapshot { .. } => self.snapshots += 1,
             RaftEvent::InstalledSnapshot { .. } => self.installed += 1,
@@ -116,10 +113,13 @@ impl<N: EitherNode> Summary<N> for SummaryOf<N> {
             follower_reads,
             ..
         } = &self.totals;
-        let last = leaders.elected().last().map_or(String::new(), |it| format!(", up to {}", it.term));
+
+        let last =
+            leaders.elected().last().map_or(String::new(), |election| format!(", up to {}", election.term));
         let elections =
             format!("elections    {} won of {} begun{last}", leaders.elected().len(), leaders.candidacies());
         let mut lines = self.waits.below(elections, ToString::to_string);
+
         if *snapshots > 0 {
             lines += &format!("\nsnapshots    {snapshots} taken, {installed} installed");
         }

@@ -1,11 +1,6 @@
 //! Raft under the simulator and the model checker.
 //!
-//! A sweep simulates many seeds with random faults. Its goals are rare situations that some seed must reach.
-//! A scope is a small cluster that the model checker explores exhaustively. The files in `scopes/` pin the
-//! expected state counts. stateright is an independent model checker, which must agree.
-//!
-//! The contract is the list of rules in the documentation of the `Node` trait, such as that an output waits
-//! for the records before it. The array gives the cluster sizes to check it on.
+//! The files in `scopes/` pin the expected state counts, which stateright must confirm.
 use synod_lab_checks as checks;
 use synod_raft_lab::raft::FullRaft;
 

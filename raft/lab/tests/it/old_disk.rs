@@ -31,6 +31,7 @@ fn an_old_disk_that_is_not_fenced_is_found_shrunk_and_replayed() {
         options.overrides.set = set.map(|(name, value)| (name.to_owned(), value.to_owned())).into();
         Report::of(&subject, &options, "found".as_ref(), seed)
     };
+
     let found = (0..100).find_map(|seed| report("100%", seed)).expect("some seed counts the old disk");
     assert!(report("0", found.seed).is_none());
     let text = found.lines.join("\n");
@@ -104,7 +105,9 @@ impl Simulated for Unfenced {
     fn invariants() -> Box<dyn Invariants<Self>> {
         invariant("Leader Completeness", |nodes: Nodes<'_, Self>| {
             let mut pairs = nodes.iter().flat_map(|(_, a)| nodes.iter().map(move |(_, b)| (a, b)));
-            pairs.try_for_each(|(a, b)| leader_completeness(&a.0, &b.0)).map_err(|it| it.story)
+            pairs
+                .try_for_each(|(a, b)| leader_completeness(&a.0, &b.0))
+                .map_err(|violation| violation.message().to_owned())
         })
     }
 

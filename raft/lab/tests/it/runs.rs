@@ -1,7 +1,4 @@
 //! Runs of Raft as newcomers see them: `synod run raft --seed N`.
-//!
-//! `run_size(nodes, calls, seconds)` gives the size of a run, and `failure_of` returns what is wrong with its
-//! outcome, if anything. `seeds()` is the value of `SYNOD_SEEDS`.
 use synod_lab_core::RunDefaults;
 use synod_raft_lab::raft::Raft;
 use synod_simulator::Fault;
@@ -29,6 +26,7 @@ fn without_checksums_a_violation_is_found() {
         config.disk.checksums = checksums;
         failure_of::<Raft>(&run::<Raft>(&config, &mut ()))
     };
+
     let found = (0..200).find_map(|seed| Some((seed, violation_of(seed, false)?)));
     let (seed, what) = found.expect("a violation");
     assert!(what.contains("violated") || what.contains("NotLinearizable"), "{what}");

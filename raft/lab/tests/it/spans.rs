@@ -1,7 +1,4 @@
 //! The spans of a Raft run match the run: they include every message, and show the elections.
-//!
-//! `spans(seed, &size(nodes, calls, seconds), faults)` simulates a run, and returns its Jaeger spans and its
-//! outcome.
 use synod_lab_checks::{run_size, spans, traces_match_the_run, votes_in_notes};
 use synod_lab_core::Fault;
 use synod_protocol::StepKind;
@@ -16,6 +13,7 @@ fn every_message_is_a_span() {
         let (spans, outcome) = spans::<Raft>(seed, &run_size(5, 300, 10), &Fault::DEFAULT);
         let all: Vec<&Span> = spans.traces.iter().flat_map(|trace| &trace.spans).collect();
         let count = |pick: &dyn Fn(&&&Span) -> bool| all.iter().filter(|span| pick(span)).count() as u64;
+
         let producers = count(&|span| span.kind == Kind::Producer);
         assert_eq!(producers, outcome.counts.sent + outcome.counts.duplicated, "seed {seed}");
         let consumers = count(&|span| span.kind == Kind::Consumer);
@@ -31,12 +29,13 @@ fn every_message_is_a_span() {
 #[test]
 fn a_change_of_leader_reads_from_the_fault_to_the_first_commit() {
     let (spans, _) = spans::<Raft>(3, &run_size(5, 300, 10), &Fault::DEFAULT);
-    let story = ["last contact with n", "election timeout", "term ", "yes, its own (vote)", "first commit"];
+    let milestones =
+        ["last contact with n", "election timeout", "term ", "yes, its own (vote)", "first commit"];
 
     let mut complete = 0;
     for trace in spans.traces.iter().filter(|trace| trace.leads_at().is_some()) {
         let mut rest = trace.spans.iter();
-        let is_in_order = story.iter().all(|start| rest.any(|span| span.name.starts_with(start)));
+        let is_in_order = milestones.iter().all(|start| rest.any(|span| span.name.starts_with(start)));
         complete +=
             usize::from(is_in_order && trace.spans.iter().any(|span| span.name.starts_with("fault: ")));
     }

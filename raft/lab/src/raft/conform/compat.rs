@@ -72,6 +72,7 @@ pub(super) fn message_of(
             json!({ "disk": unpack_disk(*disk).number, "floor": floor.0, "to": to })
         }
     };
+
     if let Body::RequestVoteWithDisk { disk, .. } | Body::RequestVoteWithDiskReply { disk, .. } = message.body
     {
         json["disk"] = json!(disk);

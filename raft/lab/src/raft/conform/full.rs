@@ -1,15 +1,6 @@
 //! Turns the steps of the whole Raft into actions of its spec, as `tla/raft/FullRaftTrace.tla` reads them.
 //!
-//! A server's `disk` number counts how often its disk was replaced. `TELLS_SYNCS` says that the spec models
-//! fsyncs.
-//!
-//! * `Done` is one step of a node. `actions` pairs each spec action with the index of the effect that reports
-//!   it.
-//! * `post` gives the part of a node's state that the spec compares after a step.
-//! * `on_disk` derives such fields from the durable state, as a cross-check.
-//! * `unknown` returns the reason why runs with a configuration cannot be validated, if there is one.
-//! * `judge` supplies a checker for the records and replies, whose contents the spec does not model.
-//! * `arranged` post-processes all actions of a run, each paired with its step number.
+//! A server's `disk` number counts how often its disk was replaced.
 use std::collections::BTreeMap;
 
 use serde_json::{Value as Json, json};
@@ -84,23 +75,22 @@ impl Conforms for FullRaft {
     }
 
     fn actions(step: &NodeStep<'_, FullNode>) -> Vec<(usize, Json)> {
-        let with_message = |mut action: Json| {
-            if let Some(Input::Message(from, message)) = step.input {
-                action["m"] = message_of(*from, step.node, message, entry_of);
-            }
-            action
-        };
-        let mut actions: Vec<_> =
-            action_of_input(step).map(|action| (0, with_message(action))).into_iter().collect();
+        let mut actions = Vec::new();
+        if let Some(action) = action_of_input(step) {
+            actions.push((0, with_message(action, step)));
+        }
+
         for (at, effect) in step.effects.iter().enumerate() {
             let action = match effect {
-                Effect::Event(event) => action_of_event(event, step).map(with_message).map(|mut action| {
-                    let reads =
-                        step.results(at).filter(|(_, it)| matches!(it, Response::Output(Output::Value(_))));
-                    // If the action answers reads, list their calls in it.
+                Effect::Event(event) => {
+                    let Some(action) = action_of_event(event, step) else { continue };
+                    let mut action = with_message(action, step);
+                    let reads = step
+                        .results(at)
+                        .filter(|(_, result)| matches!(result, Response::Output(Output::Value(_))));
                     add_answered_reads(&mut action, reads.map(|(caller, _)| id_of(caller)));
-                    action
-                }),
+                    Some(action)
+                }
                 Effect::Persist(record) if record.is_promise() => Some(json!({ "action": "StorePromise" })),
                 // The spec has no clocks, so it need not know when the length of a promise is durable.
                 Effect::Send(_, message) if message.is_promise_stored() => None,
@@ -110,7 +100,9 @@ impl Conforms for FullRaft {
                     .filter(|send| actions.last().is_none_or(|(_, last)| last != send)),
                 _ => None,
             };
-            actions.extend(action.map(|action| (at, action)));
+            if let Some(action) = action {
+                actions.push((at, action));
+            }
         }
         actions
     }
@@ -139,6 +131,14 @@ impl Conforms for FullRaft {
     }
 }
 
+/// Adds the message that the step handles, if any, to an action.
+fn with_message(mut action: Json, step: &NodeStep<'_, FullNode>) -> Json {
+    if let Some(Input::Message(from, message)) = step.input {
+        action["m"] = message_of(*from, step.node, message, entry_of);
+    }
+    action
+}
+
 /// The spec has an entry of its own for an admission. In a message that entry looks like any other members,
 /// so it is recognised by the position at which a leader appended it. If it does not name the disk that
 /// asked, it stays as it is, and the spec rejects it.
@@ -148,6 +148,7 @@ fn with_admissions(mut actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
         if let Some(floor) = action["floor"].as_u64() {
             joins.insert((action["term"].as_u64(), floor), action["m"].clone());
         }
+
         let Some(prev) = action["m"]["prev"].as_u64() else { continue };
         for (index, entry) in (prev + 1..).zip(action["m"]["entries"].as_array_mut().into_iter().flatten()) {
             if let Some(disks) = entry.as_object_mut().and_then(|fields| fields.remove("disks"))
@@ -171,6 +172,7 @@ fn with_unnamed_disks(mut actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
         if action["action"] == "Wipe" {
             is_unnamed.insert(action["node"].to_string(), false);
         }
+
         let starts_election = action["action"] == "StartElection" || action["action"] == "HandleTimeoutNow";
         if (starts_election || action["action"] == "HandleVoteReply")
             && let Some(is_unnamed) = is_unnamed.get_mut(&action["node"].to_string())
@@ -197,7 +199,11 @@ fn action_of_input(step: &NodeStep<'_, FullNode>) -> Option<Json> {
             )
         )
     };
-    let before = step.before.filter(|_| !step.effects.iter().any(bypasses_read_path))?;
+    let before = step.before?;
+    if step.effects.iter().any(bypasses_read_path) {
+        return None;
+    }
+
     let leads = before.role == RoleName::Leader;
     match step.input? {
         Input::Request(caller, Request::Command(command)) if leads && Store::is_read_only(command) => {
@@ -222,6 +228,7 @@ fn action_of_event(event: &RaftEvent, step: &NodeStep<'_, FullNode>) -> Option<J
         Some(Input::Message(from, message)) => (*from, Some(&message.body)),
         _ => (step.node, None),
     };
+
     Some(match *event {
         // The messages that follow say what was sent.
         RaftEvent::SentHeartbeat { .. } => return None,
@@ -233,8 +240,10 @@ fn action_of_event(event: &RaftEvent, step: &NodeStep<'_, FullNode>) -> Option<J
                 Effect::Send(_, message) => candidate_disk(message),
                 _ => None,
             });
-            named
-                .map_or_else(|| json!({ "action": action }), |disk| json!({ "action": action, "disk": disk }))
+            match named {
+                Some(disk) => json!({ "action": action, "disk": disk }),
+                None => json!({ "action": action }),
+            }
         }
         RaftEvent::PreVoted { why, .. } | RaftEvent::Voted { why, .. } if why.0 == Some(Refusal::Lease) => {
             json!({ "action": "RefuseForLease" })

@@ -1,9 +1,7 @@
 //! Checks Raft's records, and its responses to clients.
 //!
-//! Trace validation runs this checker beside the TLA+ spec, which does not model these contents. `at`
-//! describes the node at the effect being checked, and `at.asked(client, number)` returns the requests made
-//! under that call number. `Executed` holds the committed log and a reference store, from which the correct
-//! responses follow.
+//! Trace validation runs this checker beside the TLA+ spec, which does not model these contents. The correct
+//! responses follow from the committed log and a reference store.
 use synod_kv::{Output, Store};
 use synod_protocol::{Answer, Caller, Effect, Input, NodeId};
 use synod_raft::{AsServer, Body, Denial, Members, Payload, RaftEvent, Record, Response};
@@ -41,14 +39,9 @@ pub(super) struct RaftJudge(Executed);
 impl<N: Server> Judge<N> for RaftJudge {
     fn effect(&mut self, at: &Context<'_, N>, effect: &Effect<N>) -> Result<(), String> {
         match effect {
-            Effect::Persist(Record::Append { entries, .. }) => entries.iter().try_for_each(|entry| {
-                if let Payload::Members(members) = &entry.payload {
-                    return check_members(at, entry, members);
-                }
-                let Payload::Command { client, number, command } = &entry.payload else { return Ok(()) };
-                let mut asked = at.asked(*client, *number).iter().filter_map(N::command);
-                was_asked(*client, *number, &**command, asked.any(|asked| *asked == **command))
-            }),
+            Effect::Persist(Record::Append { entries, .. }) => {
+                entries.iter().try_for_each(|entry| check_entry(at, entry))
+            }
             Effect::Event(RaftEvent::CommitAdvanced { index, .. }) => self.0.commit(at, index.0, &|index| {
                 at.disk.log.get(synod_raft::Index(index)).map(|entry| entry_of(&entry.payload))
             }),
@@ -93,6 +86,18 @@ impl RaftJudge {
     }
 }
 
+/// Checks that a stored command is one that its client asked for, and that stored members are justified.
+fn check_entry<N: Server>(at: &Context<'_, N>, entry: &synod_raft::Entry<Command>) -> Result<(), String> {
+    match &entry.payload {
+        Payload::Members(members) => check_members(at, entry, members),
+        Payload::Command { client, number, command } => {
+            let mut asked = at.asked(*client, *number).iter().filter_map(N::command);
+            was_asked(*client, *number, &**command, asked.any(|asked| *asked == **command))
+        }
+        Payload::NoOp | Payload::ExpireSessions => Ok(()),
+    }
+}
+
 /// The spec keeps admissions apart from members, so it would not notice an entry that changes both, or a
 /// second disk.
 fn check_members<N: Server>(
@@ -100,6 +105,7 @@ fn check_members<N: Server>(
     entry: &synod_raft::Entry<Command>,
     members: &Members,
 ) -> Result<(), String> {
+    // A follower stores only what it was sent.
     if let Some(Input::Message(_, message)) = at.input
         && let Body::AppendEntries(append) = &message.body
     {
@@ -110,6 +116,8 @@ fn check_members<N: Server>(
             Err(format!("stores the members {members}, which it was not sent"))
         };
     }
+
+    // A leader's entry is compared with the members before it.
     let log = &at.disk.log;
     let in_entries = log.iter().rev().find_map(|(_, entry)| match &entry.payload {
         Payload::Members(members) => Some(members),
@@ -117,7 +125,9 @@ fn check_members<N: Server>(
     });
     // The log does not name the first voters. The spec compares those with the node's view.
     let first = Members::new(members.voters(), &[]);
-    let previous = in_entries.or(log.snapshot().map(|it| &it.head.members)).map_or(&first, |it| it);
+    let in_snapshot = log.snapshot().map(|snapshot| &snapshot.head.members);
+    let previous = in_entries.or(in_snapshot).map_or(&first, |members| members);
+
     let admitted = match at.action {
         Some(RaftEvent::BeganAdmission { server, .. }) => Some(*server),
         _ => None,

@@ -1,16 +1,7 @@
 //! The scopes for features beyond Figure 2. Leases need a clock, and disk loss needs a harness that wipes
 //! disks, so only sweeps and the specs cover those.
 //!
-//! Each scope has three servers. The opening `leader()` elects n1, and `doubted()` also lets the others time
-//! out on it, so that they would vote for another server.
-//!
-//! * A scope is a small cluster that is explored exhaustively, within a `Budget` of faults, timeouts and
-//!   requests.
-//! * `scripts` lists the requests of each client.
-//! * `fires` selects the timers that may fire.
-//! * `opening` is a fixed sequence of steps before the search. `Call(i, node)` sends the next request of
-//!   script `i`.
-//! * `Settle` delivers messages until none is in flight.
+//! Each scope has three servers.
 use synod_kv::Command;
 use synod_model_check::{Budget, Opening, Scope};
 use synod_raft::{Request, Timer};
@@ -50,12 +41,14 @@ fn snapshot(name: &'static str, budget: Budget) -> Scope<FullNode> {
         opening.extend([N2, N3].map(|node| Opening::Deliver("AppendEntries", node)));
         opening.push(Opening::Deliver("AppendEntriesReply", N1));
     }
+
     let about = "a snapshot is sent in two chunks; either side may crash";
     let mut scope = scope::<FullNode>(name, about, budget, opening, vec![vec![put(1)]]);
     // n3 is no member at first, and a further client asks for it as a learner.
     scope.config.members = vec![N1, N2];
     scope.config.spares = vec![N3];
     scope.scripts.push(vec![Request::ChangeMembers { voters: vec![N1, N2], learners: vec![N3] }]);
+
     scope.config.snapshot_after_bytes = Some(1);
     scope.config.max_bytes_per_message = Some(100);
     scope.fires = |timer| *timer == Timer::Heartbeat;
