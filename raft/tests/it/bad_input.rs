@@ -1,8 +1,5 @@
 //! Bad input is refused, ignored with an event, or survived. The only panics are assertions that name their
 //! invariant.
-//!
-//! `Whatever` is an arbitrary input or a restart. `survives` feeds such inputs to one server, and calls a
-//! check after each step.
 use std::{
     panic::{AssertUnwindSafe, catch_unwind},
     sync::Arc,
@@ -59,6 +56,7 @@ fn bad_input_is_ignored() {
         (2, 1, 1, reply(1, matched(1)), "a round that did not begin"),
         (2, 1, 1, reply(u64::MAX, matched(1)), "the last round of all"),
     ];
+
     for (from, to, term, body, what) in nonsense {
         let before = cluster.node(to).clone();
         cluster.hand(from, to, term, body);
@@ -70,6 +68,7 @@ fn bad_input_is_ignored() {
     }
     assert!(cluster.network.is_empty(), "nobody is answered");
     assert_eq!(cluster.leader(), Some(1));
+
     // Term 0 has no leader.
     let mut young = Cluster::new(3);
     young.hand(2, 1, 0, append(0, 0, &[]));
@@ -94,6 +93,7 @@ fn after_the_last_term_comes_none() {
     let mut cluster = Cluster::new(3);
     cluster.hand(2, 1, u64::MAX, Body::RequestVote(last(0, 0)));
     assert_eq!((cluster.node(1).current_term(), cluster.node(1).voted_for()), (Term(u64::MAX), Some(n(2))));
+
     for _ in 0..2 {
         cluster.fire(1, Timer::Election);
         for peer in [2, 3] {
@@ -102,6 +102,7 @@ fn after_the_last_term_comes_none() {
         assert!(cluster.events().contains(&(1, RaftEvent::OutOfTerms)));
         assert_eq!(cluster.node(1).current_term(), Term(u64::MAX));
     }
+
     cluster.hand(2, 1, u64::MAX, append(0, 0, &[u64::MAX]));
     assert_eq!((cluster.node(1).leader(), cluster.node(1).commit_index()), (Some(n(2)), Index(1)));
     cluster.reboot(1);
@@ -122,6 +123,7 @@ fn the_last_index_is_far_away() {
         Index(2),
         "of all that the leader has committed, what is here"
     );
+
     for (term, first_index) in [(None, u64::MAX), (Some(Term(u64::MAX)), 0), (Some(Term(0)), u64::MAX)] {
         for prev_log_index in [0, 1, 2, u64::MAX] {
             let prev_log_index = Index(prev_log_index);
@@ -138,6 +140,7 @@ fn the_last_index_is_far_away() {
 fn a_call_that_changes_its_mind_is_noted() {
     let mut cluster = Cluster::with_leader(3);
     let saw = |number| Some((1, RaftEvent::SawCallAgain { client: ClientId(1), number }));
+
     let call = cluster.call(1, 1, 1, put(7, 1));
     for other in [put(7, 2), get(7)] {
         let ends = cluster.node(1).log().last_index();
@@ -150,6 +153,7 @@ fn a_call_that_changes_its_mind_is_noted() {
     cluster.call(1, 1, 1, put(7, 3));
     assert_eq!(cluster.events().pop(), saw(1));
     assert_eq!(cluster.answers_to(call)[0], cluster.answers_to(call)[1], "what the first one came to");
+
     // The same holds for a read.
     let call = cluster.call(1, 1, 2, get(7));
     for other in [put(7, 4), get(8)] {
@@ -158,6 +162,7 @@ fn a_call_that_changes_its_mind_is_noted() {
     }
     cluster.deliver();
     assert_eq!(cluster.answers_to(call), [&Answer::Done(holds(1))]);
+
     // The highest call number has no successor.
     let last = cluster.submit(1, 1, u64::MAX, put(7, 5));
     assert_eq!(cluster.answers_to(last).len(), 1);
@@ -172,9 +177,11 @@ fn a_server_does_not_start_with_a_configuration_that_makes_no_sense() {
     let boot = |id, config: &Config| {
         let _: Server = Effects::default().boot(Time::ZERO, n(id), config, Default::default());
     };
+
     good.validate().expect("the paper's timeouts");
     boot(1, &good);
     assert_snapshot!(catch_panic(|| boot(9, &good)).unwrap(), @"n9 must be a member of its own cluster, or a spare");
+
     let timeout = &good.election_timeout;
     let mut errors = Vec::new();
     for config in [
@@ -189,6 +196,7 @@ fn a_server_does_not_start_with_a_configuration_that_makes_no_sense() {
         assert!(message.contains(&error), "{error}; {message}");
         errors.push(error);
     }
+
     assert_snapshot!(errors.join("\n"), @"
     a cluster needs at least one member
     a member is listed twice: each has one vote
@@ -238,6 +246,7 @@ pub(crate) fn body(near_max: bool) -> impl Strategy<Value = Body<Command>> {
         }),
         1 => Just(Outcome::StaleTerm),
     ];
+
     prop_oneof![
         1 => last_log().prop_map(Body::PreVote),
         2 => any::<bool>().prop_map(|granted| Body::PreVoteReply { granted }),
@@ -286,16 +295,16 @@ proptest! {
     #[ignore = "slow"]
     fn a_server_survives_whatever_comes(members in 1..4u32, inputs in prop_oneof![vec(any_input(false), 0..60), vec(any_input(true), 0..60)]) {
         let config = Config { max_entries_per_append: 2, ..Config::new((1..=members).map(n)) };
-        let mut terms = Term(0);
+        let mut last_term = Term(0);
         let mut checked = Ok(());
         let panic_message = catch_panic(|| {
             checked = survives::<Server>(&config, n(1), &inputs, |node, disk| {
-                let grew = node.current_term() >= terms;
-                terms = node.current_term();
+                let grew = node.current_term() >= last_term;
+                last_term = node.current_term();
                 let same = (node.current_term(), node.voted_for()) == (disk.current_term, disk.voted_for)
                     && *node.log() == disk.log
                     && node.commit_index() <= node.log().last_index();
-                (grew && same).then_some(()).ok_or_else(|| format!("{node:?}, disk {disk:?}"))
+                if grew && same { Ok(()) } else { Err(format!("{node:?}, disk {disk:?}")) }
             });
         });
         checked.map_err(TestCaseError::fail)?;

@@ -1,7 +1,4 @@
 //! A scripted Raft cluster: nothing happens unless the test says so, and Figure 3 is checked after each step.
-//!
-//! It wraps the generic `by_hand::Cluster`, which holds the nodes, their disks and the messages in flight.
-//! `Watch` checks the invariants.
 use std::{
     ops::{Deref, DerefMut},
     sync::Arc,

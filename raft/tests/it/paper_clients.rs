@@ -70,7 +70,7 @@ fn an_entry_that_stands_twice_in_the_log_is_applied_once() {
     cluster.heal();
     cluster.drop_if(|_| true);
     cluster.campaign(2);
-    cluster.deliver_if(|it| !matches!(it.message.body, Body::AppendEntries(_)));
+    cluster.deliver_if(|envelope| !matches!(envelope.message.body, Body::AppendEntries(_)));
     assert_eq!(cluster.leader(), Some(2));
     cluster.submit(2, 1, 1, append("x"));
     cluster.settle(2);
@@ -142,10 +142,12 @@ fn a_deposed_leader_answers_no_read() {
     cluster.elect(2);
     cluster.submit(2, 1, 2, put(0, 2));
     assert!(cluster.node(1).is_leader(), "n1 does not know");
+
     let stale = cluster.call(1, 2, 1, get(0));
     cluster.fire(1, Timer::Heartbeat);
     cluster.deliver();
     assert!(cluster.answers_to(stale).is_empty());
+
     cluster.heal();
     cluster.fire(1, Timer::Heartbeat);
     cluster.deliver();
@@ -161,10 +163,10 @@ fn a_deposed_leader_answers_no_read() {
 fn a_late_confirmation_confirms_nothing() {
     let mut cluster = Cluster::with_leader(3);
     cluster.fire(1, Timer::Heartbeat);
-    cluster.deliver_if(|it| matches!(it.message.body, Body::AppendEntries(_)));
+    cluster.deliver_if(|envelope| matches!(envelope.message.body, Body::AppendEntries(_)));
     // The replies to the heartbeat are under way when the read comes.
     let read = cluster.call(1, 1, 1, get(0));
-    cluster.deliver_if(|it| it.message.term == Term(1) && it.to == n(1));
+    cluster.deliver_if(|envelope| envelope.message.term == Term(1) && envelope.to == n(1));
     assert!(cluster.answers_to(read).is_empty());
     cluster.deliver();
     assert_eq!(cluster.answers_to(read).len(), 1);
@@ -179,6 +181,7 @@ fn a_refusal_from_an_earlier_leadership_confirms_nothing() {
     cluster.call(1, 2, 1, get(0));
     let question = cluster.hold_back(1, 2);
     cluster.deliver();
+
     cluster.resign(1);
     cluster.elect(1);
     cluster.settle(1);
@@ -189,10 +192,12 @@ fn a_refusal_from_an_earlier_leadership_confirms_nothing() {
         (refusal.term, &refusal.body),
         (Term(2), &Body::AppendEntriesReply { round: 1, outcome: Outcome::StaleTerm })
     );
+
     cluster.isolate(1);
     cluster.elect(3);
     let write = cluster.submit(3, 1, 2, put(0, 2));
     assert_eq!(cluster.answers_to(write), [&Answer::Done(Output::Done)]);
+
     let read = cluster.call(1, 2, 2, get(0));
     assert!(cluster.events().contains(&(1, RaftEvent::StartedRound { term: Term(2), round: 1 })));
     cluster.hand(2, 1, refusal.term.0, refusal.body);
@@ -221,7 +226,7 @@ fn a_new_leader_waits_for_its_first_entry() {
     // The write is answered; n2 stores it and does not know that it is committed.
     cluster.crash(1);
     cluster.campaign(2);
-    cluster.deliver_if(|it| !matches!(it.message.body, Body::AppendEntries(_)));
+    cluster.deliver_if(|envelope| !matches!(envelope.message.body, Body::AppendEntries(_)));
     let read = cluster.call(2, 2, 1, get(0));
     let asks = |cluster: &Cluster| cluster.count(2, "started_round") > 0;
     assert!(
@@ -257,6 +262,7 @@ fn a_write_that_is_sent_away_may_have_taken_effect() {
     cluster.call(1, 1, 1, append("x"));
     cluster.deliver_link(1, 2);
     cluster.resign(1);
+
     let again = cluster.call(1, 1, 1, append("x"));
     assert_eq!(cluster.answers_to(again), [&Answer::Elsewhere(None)]);
     cluster.drop_if(|_| true);
@@ -266,6 +272,7 @@ fn a_write_that_is_sent_away_may_have_taken_effect() {
         Some(&Value::Text("x".into())),
         "it was in the log of n2"
     );
+
     let retry = cluster.call(2, 1, 1, append("x"));
     assert!(matches!(cluster.answers_to(retry)[..], [Answer::Done(_)]));
     assert_eq!(cluster.node(2).state_machine().get(0), Some(&Value::Text("x".into())));

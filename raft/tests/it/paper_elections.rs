@@ -1,8 +1,5 @@
 //! One test per claim: leader election (§5.1, §5.2), and how a leader that works is left alone
 //! (dissertation §4.2.3, §6.2, §9.6).
-//!
-//! `Timer::LeaderContact` makes a follower forget a silent leader. `campaign(node)` fires it everywhere and
-//! starts the node's pre-vote, and `elect` also delivers all messages.
 use synod_protocol::{NodeId, Quorum};
 use synod_raft::{Body, Outcome, RaftEvent, RoleName, Term, Timer};
 
@@ -27,7 +24,8 @@ fn a_follower_that_hears_nothing_stands_for_election() {
     let mut cluster = Cluster::new(3);
     cluster.fire(1, Timer::Election);
     assert_eq!(cluster.node(1).current_term(), Term(0), "asking whether it could win changes no term");
-    cluster.deliver_if(|it| matches!(it.message.body, Body::PreVote(_) | Body::PreVoteReply { .. }));
+    cluster
+        .deliver_if(|envelope| matches!(envelope.message.body, Body::PreVote(_) | Body::PreVoteReply { .. }));
     assert_eq!(cluster.node(1).role_name(), RoleName::Candidate);
     assert_eq!(cluster.node(1).current_term(), Term(1));
     assert_eq!(cluster.node(1).voted_for(), Some(n(1)));
@@ -78,7 +76,7 @@ fn a_repeated_vote_counts_once() {
 fn a_new_leader_speaks_at_once() {
     let mut cluster = Cluster::new(3);
     cluster.fire(1, Timer::Election);
-    cluster.deliver_if(|it| !matches!(it.message.body, Body::AppendEntries(_)));
+    cluster.deliver_if(|envelope| !matches!(envelope.message.body, Body::AppendEntries(_)));
     assert_eq!(cluster.kinds_on_the_way(), [(1, 2, "AppendEntries"), (1, 3, "AppendEntries")]);
 }
 
@@ -128,13 +126,14 @@ fn a_candidate_yields_to_the_leader_of_its_term() {
     for candidate in [1, 2] {
         cluster.fire(candidate, Timer::Election);
     }
-    cluster.deliver_if(|it| matches!(it.message.body, Body::PreVote(_) | Body::PreVoteReply { .. }));
+    cluster
+        .deliver_if(|envelope| matches!(envelope.message.body, Body::PreVote(_) | Body::PreVoteReply { .. }));
     // Both stand in term 1, and n3 answers n1 first.
     cluster.deliver_link(1, 3);
     cluster.deliver_link(3, 1);
     assert_eq!(cluster.leader(), Some(1));
     assert_eq!(cluster.node(2).role_name(), RoleName::Candidate);
-    cluster.deliver_if(|it| matches!(it.message.body, Body::AppendEntries(_)));
+    cluster.deliver_if(|envelope| matches!(envelope.message.body, Body::AppendEntries(_)));
     assert_eq!(cluster.node(2).role_name(), RoleName::Follower);
     assert_eq!(cluster.node(2).leader(), Some(n(1)));
     assert_eq!(cluster.node(2).voted_for(), Some(n(2)), "yielding in the same term takes back no vote");
@@ -165,7 +164,8 @@ fn a_split_vote_is_tried_again_in_a_new_term() {
     for candidate in [1, 2] {
         cluster.fire(candidate, Timer::Election);
     }
-    cluster.deliver_if(|it| matches!(it.message.body, Body::PreVote(_) | Body::PreVoteReply { .. }));
+    cluster
+        .deliver_if(|envelope| matches!(envelope.message.body, Body::PreVote(_) | Body::PreVoteReply { .. }));
     cluster.deliver_link(1, 3);
     cluster.deliver_link(2, 4);
     cluster.deliver();
@@ -232,6 +232,7 @@ fn a_late_vote_of_an_earlier_term_does_not_count() {
     cluster.elect(2);
     assert_eq!(cluster.node(2).current_term(), Term(2));
     cluster.hand(3, 1, 1, Body::RequestVoteReply { granted: true });
+
     let mut cluster = Cluster::new(5);
     cluster.fire(1, Timer::Election);
     for voter in [2, 3] {
@@ -287,6 +288,7 @@ fn a_late_pre_vote_of_an_earlier_campaign_starts_no_election() {
     cluster.deliver_link(3, 2);
     let yes = cluster.hold_back(2, 3);
     assert_eq!(yes.body, Body::PreVoteReply { granted: true });
+
     // The leader is heard again, and then n3 alone misses it for a moment.
     cluster.deliver();
     cluster.settle(1);
@@ -378,6 +380,7 @@ fn a_refusal_from_an_earlier_leadership_is_no_contact() {
     cluster.elect(1);
     cluster.hand(1, 2, question.term.0, question.body);
     let refusal = cluster.hold_back(2, 1);
+
     cluster.isolate(1);
     // The first check still sees the answers from before.
     cluster.fire(1, Timer::CheckQuorum);

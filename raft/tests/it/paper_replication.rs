@@ -174,6 +174,7 @@ fn figure_7_every_follower_converges() {
         // This message only moves n1 to term 7, so that it is elected in term 8, as in the figure.
         cluster.hand(3, 1, 7, Body::PreVoteReply { granted: false });
         cluster.drop_if(|_| true);
+
         cluster.elect(1);
         assert_eq!(cluster.leader(), Some(1), "({case})");
         cluster.settle(1);
@@ -193,6 +194,7 @@ fn backing_up_takes_one_message_per_term() {
     cluster.hand(3, 1, 4, append(0, 0, &long, 0));
     cluster.hand(3, 2, 4, append(0, 0, &long, 0));
     cluster.drop_if(|_| true);
+
     cluster.elect(1);
     let conflicts = cluster
         .events()
@@ -214,10 +216,12 @@ fn appends_are_pipelined_within_a_window() {
         cluster.call(1, number as u32, 1, put(0, number));
     }
     assert_eq!((cluster.on_the_way(1, 2).len(), cluster.appends(1, 2)), (2, vec![1, 1]));
+
     cluster.deliver();
     assert_eq!(cluster.node(1).commit_index(), Index(6));
     let requests = cluster.count(2, "handled_append_entries");
     assert!(requests <= 9, "the last three entries share a message or two: {requests}");
+
     for number in 6..=8 {
         cluster.call(1, number as u32, 1, put(0, number));
     }

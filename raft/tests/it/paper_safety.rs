@@ -1,7 +1,4 @@
 //! One test per claim: safety (§5.4), and the five checks of Figure 3 seen to fail.
-//!
-//! The "watch" is the observer that checks the invariants after each step of a cluster, and panics on a
-//! violation.
 use synod_kv::{Command, Store};
 use synod_protocol::{Durable, Effects, Input, Node, NodeId, Time};
 use synod_raft::{Body, Config, Index, Persistent, Raft, RaftMessage, Record, Term, Timer, invariants};
@@ -25,12 +22,14 @@ fn a_candidate_that_lacks_entries_gets_no_vote() {
     cluster.submit(1, 1, 1, put(0, 1));
     cluster.crash(1);
     cluster.heal();
+
     let stale = cluster.node(3).log().last();
     cluster.fire(2, Timer::LeaderContact);
     cluster.hand(3, 2, 1, Body::PreVote(stale));
     assert!(matches!(cluster.on_the_way(2, 3)[..], [.., Body::PreVoteReply { granted: false }]));
     cluster.hand(3, 2, 2, Body::RequestVote(stale));
     assert!(matches!(cluster.on_the_way(2, 3)[..], [.., Body::RequestVoteReply { granted: false }]));
+
     // The one that has the entry wins instead, and the answered write is not lost.
     cluster.drop_if(|_| true);
     cluster.elect(2);
@@ -58,21 +57,24 @@ fn figure_8_c() -> Cluster {
     cluster.deliver_link(1, 2);
     cluster.drop_if(|_| true);
     assert_eq!((cluster.terms(1), cluster.terms(2), cluster.terms(3)), (vec![1, 2], vec![1, 2], vec![1]));
+
     // (b) S1 crashes; S5 is elected leader for term 3 with votes from S3, S4, and itself, and accepts a
     // different entry at log index 2.
     cluster.crash(1);
     cluster.isolate(2);
     cluster.elect_without_replicating(5);
     assert_eq!(cluster.terms(5), [1, 3]);
+
     // (c) S5 crashes; S1 restarts, is elected leader, and continues replication.
     cluster.crash(5);
     cluster.heal();
     cluster.restart(1);
     cluster.elect_without_replicating(1);
     assert_eq!((cluster.node(1).current_term(), cluster.terms(1)), (Term(4), vec![1, 2, 4]));
+
     for follower in [2, 3] {
         cluster.hand(1, follower, 4, append_entries(1, 1, no_ops(&[2]), 0));
-        cluster.deliver_if(|it| matches!(it.message.body, Body::AppendEntriesReply { .. }));
+        cluster.deliver_if(|envelope| matches!(envelope.message.body, Body::AppendEntriesReply { .. }));
         cluster.drop_if(|_| true);
         assert_eq!(cluster.terms(follower), [1, 2]);
     }
@@ -122,7 +124,7 @@ impl Cluster {
     fn elect_without_replicating(&mut self, id: u32) {
         while !self.node(id).is_leader() {
             self.campaign(id);
-            self.deliver_if(|it| !matches!(it.message.body, Body::AppendEntries(_)));
+            self.deliver_if(|envelope| !matches!(envelope.message.body, Body::AppendEntries(_)));
         }
         self.drop_if(|_| true);
     }

@@ -1,7 +1,4 @@
 //! Raft's commands in a dialogue, and the format of its transcript.
-//!
-//! A dialogue is a golden file: commands that drive a scripted cluster, each followed by its expected output.
-//! `Stage` runs the commands.
 use serde::Serialize;
 use synod_kv::{Command, Output, Value};
 use synod_protocol::{
@@ -80,6 +77,7 @@ impl Words for Raft {
             },
             _ => return format!("{} (term {}) {message}", message.kind(), message.term),
         };
+
         format!("{} (term {}) {text}", message.kind(), message.term)
     }
 

@@ -84,7 +84,9 @@ fn lose_two_of_three(world: &mut World, position: usize) {
         let lost = world.roles::<2>()[position];
         world.cut(&[lost]);
     }
-    (1..=3).for_each(|id| world.propose(id, DOOMED, 1));
+    for id in 1..=3 {
+        world.propose(id, DOOMED, 1);
+    }
     world.run(2000);
     world.check_nobody_holds(DOOMED);
 }
@@ -104,7 +106,9 @@ fn a_follower_that_was_cut_off_catches_up() {
     play(3, defaults, &|world| {
         let [leader, follower] = world.roles();
         world.cut(&[follower]);
-        (0..4).for_each(|_| world.agree());
+        for _ in 0..4 {
+            world.agree();
+        }
         world.run(1000);
         world.heal();
         world.agree();
@@ -132,7 +136,9 @@ fn two_of_five_commit_nothing() {
 fn commands_that_come_at_once_all_commit() {
     play(3, defaults, &|world| {
         let leader = world.leader();
-        (1..=5).for_each(|key| world.propose(leader, key, 1));
+        for key in 1..=5 {
+            world.propose(leader, key, 1);
+        }
         assert!(world.is_applied_within(100));
         assert_eq!([1, 2, 3].map(|id| world.servers.node(id).state_machine().len()), [5; 3]);
     });
@@ -163,17 +169,23 @@ fn a_leader_backs_up_quickly_over_long_conflicts() {
         let [first, its_follower] = world.roles();
         world.move_to(1, &[first, its_follower]);
         world.propose(first, DOOMED, 50);
-        (0..50).for_each(|_| world.agree());
+        for _ in 0..50 {
+            world.agree();
+        }
+
         let [second, other] = world.roles();
         world.move_to(2, &[second, other]);
         world.propose(second, DOOMED, 50);
         world.run(500);
+
         for returning in [[first, its_follower], [second, other]] {
             let before = world.event_counts["handled_append_entries"];
             world.connect(&returning);
             world.agree();
             assert!(world.event_counts["handled_append_entries"] - before <= 20);
-            (0..50).for_each(|_| world.agree());
+            for _ in 0..50 {
+                world.agree();
+            }
         }
         world.check_nobody_holds(DOOMED);
     });
@@ -186,6 +198,7 @@ fn elections_entries_and_idle_seconds_take_few_requests() {
             let requests = std::mem::take(&mut world.traffic.requests);
             assert!((1..=limit).contains(&requests), "{requests} requests, of at most {limit}");
         };
+
         let leader = world.leader();
         check(world, 30);
         world.propose(leader, 0, 10);

@@ -1,7 +1,4 @@
 //! Clients that try each call until it is answered, and the history of what they saw.
-//!
-//! `World` is a simulated Raft cluster whose times are in milliseconds. Its method `plan` adds a future event
-//! to the `event_queue`. A side is one part of a partitioned network, and all servers begin on side 0.
 use std::collections::VecDeque;
 
 use synod_kv::{Command, Output, Value, operation};
@@ -76,7 +73,9 @@ impl World {
     /// Waits until all scripts are through and no call is open.
     #[track_caller]
     pub(super) fn finish(&mut self, within_ms: u64) {
-        self.clients.iter_mut().for_each(|client| client.keys = None);
+        for client in &mut self.clients {
+            client.keys = None;
+        }
         assert!(
             self.run_until(within_ms, &|world| world.clients.iter().all(Client::is_done)),
             "a client still waits"
@@ -155,13 +154,14 @@ impl World {
             };
             self.clients[id].calls.push(Call { command, called: self.now, returned: None });
         }
+
         let client = &mut self.clients[id];
         let number = client.calls.len() as u64;
         let command = client.calls[client.calls.len() - 1].command.clone();
         for via in client.server.take().map_or(self.all(), |server| vec![server]) {
             let caller = Caller { client: ClientId(id as u32), number, via: n(via) };
-            // `false` marks this as a request, which the network delays differently from a reply.
-            self.transmit(false, Scheduled::Request(caller, command.clone()));
+            let is_reply = false;
+            self.transmit(is_reply, Scheduled::Request(caller, command.clone()));
         }
         self.wake(id, RETRY_MS);
     }
@@ -192,6 +192,7 @@ impl World {
         if !self.is_linked(caller) || self.clients[id].calls[caller.number as usize - 1].returned.is_some() {
             return;
         }
+
         let client = &mut self.clients[id];
         match response {
             Answer::Done(Response::Output(output)) => {

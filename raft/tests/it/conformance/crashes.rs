@@ -22,6 +22,7 @@ fn agreement_goes_on_after_restarts_of_all_the_leader_and_a_follower() {
         let leader = world.leader();
         world.restart(&[leader]);
         world.agree();
+
         // Crash the leader first, and then a follower.
         for position in [0, 1] {
             let away = world.roles::<2>()[position];
@@ -70,10 +71,13 @@ fn a_restarted_leader_and_a_follower_that_lags_lose_nothing() {
 fn hunt_leaders(world: &mut World, rounds: u32, chance: u64, fault: Fault) {
     for _ in 0..rounds {
         let leaders = world.leaders();
-        leaders.iter().for_each(|id| world.propose(*id, 0, 1));
+        for id in &leaders {
+            world.propose(*id, 0, 1);
+        }
         let longest = if world.rng.percent(10) { 500 } else { 13 };
         let pause = world.rng.below(longest);
         world.run(pause);
+
         if world.rng.percent(chance) {
             fault(world, &leaders);
         }
@@ -127,7 +131,9 @@ fn no_answered_command_is_lost_in_churn() {
         play(5, defaults, &|world| {
             world.network = network;
             world.add_appenders(3, 1000);
-            world.clients.iter_mut().for_each(|client| client.pause_ms = 20);
+            for client in &mut world.clients {
+                client.pause_ms = 20;
+            }
             for _ in 0..20 {
                 for (chance, change) in [(20, World::cut as Fault), (50, World::revive), (20, World::crash)] {
                     let servers = world.shuffled();
@@ -137,8 +143,11 @@ fn no_answered_command_is_lost_in_churn() {
                 }
                 world.run(700);
             }
+
             world.heal();
-            world.clients.iter_mut().for_each(|client| client.script.clear());
+            for client in &mut world.clients {
+                client.script.clear();
+            }
             world.check_appends(world.clients.iter().map(|client| client.calls.len()).sum());
             world.agree();
         });
@@ -156,7 +165,10 @@ fn check_snapshots(network: Network, fault: Option<Fault>) {
         world.network = network;
         for round in 0..30 {
             let away = world.roles::<2>()[usize::from(round % 3 != 1)];
-            fault.inspect(|fault| fault(world, &[away]));
+            if let Some(fault) = fault {
+                fault(world, &[away]);
+            }
+
             // A leader keeps entries for one snapshot more, so a single burst would hardly ever make it send
             // one.
             for _ in 0..2 {
@@ -168,6 +180,7 @@ fn check_snapshots(network: Network, fault: Option<Fault>) {
                 world.run(5);
                 world.check_logs_within(2000);
             }
+
             world.heal();
             world.agree();
         }
@@ -196,7 +209,9 @@ fn a_server_that_was_down_gets_a_snapshot() {
 fn indexes_go_on_after_all_restart_from_snapshots() {
     play(3, snapshot_every_ten_puts, &|world| {
         for _ in 0..5 {
-            (0..10 + world.rng.below(5)).for_each(|_| world.agree());
+            for _ in 0..10 + world.rng.below(5) {
+                world.agree();
+            }
             let before = world.servers.node(1).commit_index();
             world.restart(&[1, 2, 3]);
             world.agree();
@@ -210,7 +225,9 @@ fn indexes_go_on_after_all_restart_from_snapshots() {
 fn a_write_after_a_restart_keeps_the_snapshot() {
     play(3, snapshot_every_ten_puts, &|world| {
         world.call(put(1, 7));
-        (0..11).for_each(|_| world.agree());
+        for _ in 0..11 {
+            world.agree();
+        }
         for _ in 0..2 {
             world.restart(&[1, 2, 3]);
             world.agree();

@@ -119,7 +119,9 @@ fn one_partition_delays_no_call_for_long() {
 fn repartition(world: &mut World, network: Network, pause_ms: u64, seconds: u64) {
     world.network = network;
     world.add_busy_clients(5, 5, pause_ms);
-    world.clients.iter_mut().for_each(|client| client.side = Some(0));
+    for client in &mut world.clients {
+        client.side = Some(0);
+    }
     for round in 0..seconds * 1000 / 2500 {
         let servers = world.shuffled();
         world.move_to(1, &servers[..if round % 3 == 2 { 0 } else { 2 }]);
@@ -152,8 +154,10 @@ fn clients_without_a_pause_leave_no_deadlock() {
 /// One step takes the call, and one learns of the sync.
 #[test]
 fn a_single_server_answers_three_calls_in_six_steps() {
-    let mut cluster = with_leader(1, |it| it.spares.clear());
+    let mut cluster = with_leader(1, |settings| settings.spares.clear());
     cluster.told.clear();
-    (0..3).for_each(|number| cluster.check(1, append(1, 1, number), DONE));
+    for number in 0..3 {
+        cluster.check(1, append(1, 1, number), DONE);
+    }
     assert_eq!(cluster.told.len(), 6);
 }

@@ -1,8 +1,6 @@
 //! The steps that scripts are made of: partitions, looking for the leader, and entries that all must apply.
 //!
-//! A script is the body of a test, and `World` its simulated Raft cluster, whose times are in milliseconds. A
-//! side is one part of a partitioned network. Side 0 is the main one, and an isolated server has a side of
-//! its own.
+//! Side 0 of a partitioned network is the main one, and an isolated server has a side of its own.
 use synod_protocol::{ClientId, Seen};
 
 use super::world::World;
@@ -35,7 +33,9 @@ impl World {
 
     /// Isolates each of these servers.
     pub(super) fn cut(&mut self, ids: &[u32]) {
-        ids.iter().for_each(|id| self.move_to(100 + id, &[*id]));
+        for id in ids {
+            self.move_to(100 + id, &[*id]);
+        }
     }
 
     pub(super) fn connect(&mut self, ids: &[u32]) {
@@ -66,7 +66,7 @@ impl World {
             world
                 .connected()
                 .iter()
-                .all(|id| world.servers.node(*id).leader().is_some_and(|it| it.0 == leader))
+                .all(|id| world.servers.node(*id).leader().is_some_and(|known| known.0 == leader))
         };
         assert!(self.run_until(5000, &is_settled), "there is no leader");
         self.leaders()[0]
@@ -94,12 +94,10 @@ impl World {
     /// Returns whether all connected servers apply the latest proposal in time.
     pub(super) fn is_applied_within(&mut self, ms: u64) -> bool {
         let connected = self.connected();
-        // A server has applied the proposal once the session of `SCRIPT` has seen its call number.
-        self.run_until(ms, &|world| {
-            connected
-                .iter()
-                .all(|id| world.servers.node(*id).replicated().seen(SCRIPT, world.proposals) != Seen::Never)
-        })
+        let has_applied = |world: &World, id: u32| {
+            world.servers.node(id).replicated().seen(SCRIPT, world.proposals) != Seen::Never
+        };
+        self.run_until(ms, &|world| connected.iter().all(|id| has_applied(world, *id)))
     }
 
     /// All connected servers apply one more put within 10 s. A try may take 2 s.

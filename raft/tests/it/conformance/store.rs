@@ -61,6 +61,7 @@ fn calls_to_a_minority_wait_until_the_partition_heals() {
             world.call(put(2, 1));
             let roles = world.roles::<2>();
             world.move_to(1, &roles[..minority]);
+
             let mut waiting: Vec<_> =
                 (0..100).map(|nth| world.add_client(Some(1), vec![append(1, nth, 0)])).collect();
             world.call(put(2, 2));
@@ -68,8 +69,11 @@ fn calls_to_a_minority_wait_until_the_partition_heals() {
             world.run(1000);
             assert!(!waiting.iter().any(|client| world.clients[*client].is_done()));
             world.check_nobody_holds(1);
+
             world.heal();
-            world.clients.iter_mut().for_each(|client| client.side = None);
+            for client in &mut world.clients {
+                client.side = None;
+            }
             world.finish(1000);
             assert_eq!(*world.output(waiting[100]), holds(2));
             world.check_appends(100);
@@ -155,11 +159,14 @@ fn check_under_load(servers: u32, clients: usize, with: &[With]) {
     play(servers, if with.contains(&Snapshots) { snapshots } else { defaults }, &|world| {
         world.network = if with.contains(&Loss) { Lossy } else { Reliable };
         world.add_busy_clients(clients, clients as u64, 5 * clients as u64);
+
         for _ in 0..3 {
             for _ in 0..3 {
                 world.run(1000);
                 if with.contains(&Partitions) {
-                    world.sides.values_mut().for_each(|side| *side = world.rng.below(2) as u32);
+                    for side in world.sides.values_mut() {
+                        *side = world.rng.below(2) as u32;
+                    }
                 }
                 if with.contains(&Snapshots) {
                     world.check_logs_within(8000);
@@ -170,6 +177,7 @@ fn check_under_load(servers: u32, clients: usize, with: &[With]) {
                 world.restart(&world.all());
             }
         }
+
         world.finish(5000);
         assert!(world.clients.iter().all(|client| client.calls.len() >= 10));
         assert_eq!(world.event_counts.contains_key("took_snapshot"), with.contains(&Snapshots));

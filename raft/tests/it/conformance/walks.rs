@@ -22,13 +22,17 @@ fn walk(servers: u32, reachable: u32, seed: u64) -> usize {
     println!("seed {seed}");
     let mut cluster = with_leader(servers, small_snapshots);
     let mut rng = SeededRng::new(seed);
-    (reachable + 1..=servers).for_each(|id| cluster.isolate(id));
+    for id in reachable + 1..=servers {
+        cluster.isolate(id);
+    }
+
     let command = |client: usize, number: u64| {
         if number % 2 == client as u64 { get(1) } else { append(1, client, number as usize) }
     };
     // The number of each client's open call, and when it began.
     let mut open = [(1, Time(0)); 2];
     let mut history = Vec::new();
+
     for step in 1..=1000 {
         let id = 1 + rng.below(reachable.into()) as u32;
         if !cluster.network.is_empty() && rng.percent(85) {
@@ -40,7 +44,8 @@ fn walk(servers: u32, reachable: u32, seed: u64) -> usize {
             cluster.deliver_one(|_| true);
         } else if rng.percent(50) {
             let client = rng.below(2) as usize;
-            cluster.call(id, client as u32, open[client].0, command(client, open[client].0).into());
+            let (number, _) = open[client];
+            cluster.call(id, client as u32, number, command(client, number).into());
         } else {
             // These clients would not go on after their sessions had expired.
             let armed = Vec::from_iter(
@@ -48,6 +53,7 @@ fn walk(servers: u32, reachable: u32, seed: u64) -> usize {
             );
             cluster.fire(id, *armed[rng.below(armed.len() as u64) as usize]);
         }
+
         for (caller, answer) in cluster.answers.drain(..) {
             let client = caller.client.0 as usize;
             let (number, called) = open[client];
@@ -64,6 +70,7 @@ fn walk(servers: u32, reachable: u32, seed: u64) -> usize {
             }
         }
     }
+
     let answered = history.len();
     for (client, (number, called)) in open.into_iter().enumerate() {
         history.push(operation(ClientId(client as u32), &command(client, number), called, None));

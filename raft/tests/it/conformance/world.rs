@@ -2,9 +2,9 @@
 use std::{collections::BTreeMap, mem, ops::Range};
 
 use rand::{RngExt, SeedableRng, rngs::Xoshiro256PlusPlus};
-use synod_kv::Command;
+use synod_kv::{Command, Store};
 use synod_protocol::{Caller, Effect, Event, Message, Time, by_hand};
-use synod_raft::{Settings, Timer};
+use synod_raft::{Server, Settings, Timer};
 
 use super::clients::Client;
 use crate::{
@@ -92,7 +92,8 @@ pub(super) struct World {
 
 /// Plays the script with this many servers, once for each seed. `RAFT_SEEDS` sets their number.
 pub(super) fn play(servers: u32, change: fn(&mut Settings), script: &dyn Fn(&mut World)) {
-    for seed in 1..=std::env::var("RAFT_SEEDS").map_or(2, |it| it.parse().expect("RAFT_SEEDS is a number")) {
+    let seeds = std::env::var("RAFT_SEEDS").map_or(2, |text| text.parse().expect("RAFT_SEEDS is a number"));
+    for seed in 1..=seeds {
         println!("seed {seed}");
         let mut settings = Settings::new((1..=servers).map(n));
         change(&mut settings);
@@ -114,6 +115,7 @@ pub(super) fn play(servers: u32, change: fn(&mut Settings), script: &dyn Fn(&mut
             timers: BTreeMap::new(),
             syncs: BTreeMap::new(),
         };
+
         world.restart(&world.all());
         script(&mut world);
         world.check_history();
@@ -172,16 +174,16 @@ impl World {
 
     /// Schedules a delivery after a random delay, unless the network loses it.
     pub(super) fn transmit(&mut self, is_reply: bool, event: Scheduled) {
-        // `loss` is a percentage, and `delay` the range of extra milliseconds.
-        let (loss, delay) = match self.network {
+        let (loss_percent, extra_ms) = match self.network {
             Network::Reliable => (0, 0..0),
             Network::Reordering if is_reply && self.rng.below(3) > 0 => (10, 200..201 + self.rng.below(2000)),
             network => {
                 (if network == Network::VeryLossy { 20 } else { 10 }, 0..if is_reply { 0 } else { 27 })
             }
         };
-        if !self.rng.percent(loss) {
-            let delay = 1 + self.rng.within(delay);
+
+        if !self.rng.percent(loss_percent) {
+            let delay = 1 + self.rng.within(extra_ms);
             self.plan(delay, event);
         }
     }
@@ -204,43 +206,48 @@ impl World {
         }
     }
 
-    /// Schedules the timers, fsyncs, messages and responses of the servers' latest steps, which the cluster
-    /// logs in `told`.
+    /// Schedules the timers, fsyncs, messages and responses of the servers' latest steps.
     pub(super) fn take_effects(&mut self) {
-        for done in mem::take(&mut self.servers.told) {
-            let id = done.node.0;
-            for effect in done.effects {
-                if let Effect::SetTimer(timer, _) | Effect::CancelTimer(timer) = effect
-                    && let Some(ticket) = self.timers.remove(&(id, timer))
-                {
-                    self.event_queue.remove(&ticket);
-                }
-                match effect {
-                    Effect::SetTimer(timer, after) => {
-                        let after =
-                            self.rng.within(after.start.as_millis() as u64..after.end.as_millis() as u64);
-                        let ticket = self.plan(after, Scheduled::Timer(id, timer));
-                        self.timers.insert((id, timer), ticket);
-                    }
-                    Effect::Persist(_) if !self.syncs.contains_key(&id) => {
-                        let after = self.rng.within(self.sync_ms.clone());
-                        let ticket = self.plan(after, Scheduled::Sync(id));
-                        self.syncs.insert(id, ticket);
-                    }
-                    Effect::Event(event) => *self.event_counts.entry(event.name()).or_default() += 1,
-                    _ => {}
-                }
+        for step in mem::take(&mut self.servers.told) {
+            let id = step.node.0;
+            for effect in step.effects {
+                self.take_effect(id, effect);
             }
             if !self.syncs.contains_key(&id) {
                 self.servers.sync(id);
             }
         }
+
         self.servers.steps.clear();
         for envelope in mem::take(&mut self.servers.network) {
             self.send(envelope);
         }
         for (caller, answer) in mem::take(&mut self.servers.answers) {
             self.transmit(true, Scheduled::Answer(caller, answer));
+        }
+    }
+
+    fn take_effect(&mut self, id: u32, effect: Effect<Server<Store>>) {
+        // Setting a timer again replaces its earlier deadline.
+        if let Effect::SetTimer(timer, _) | Effect::CancelTimer(timer) = effect
+            && let Some(ticket) = self.timers.remove(&(id, timer))
+        {
+            self.event_queue.remove(&ticket);
+        }
+
+        match effect {
+            Effect::SetTimer(timer, after) => {
+                let after = self.rng.within(after.start.as_millis() as u64..after.end.as_millis() as u64);
+                let ticket = self.plan(after, Scheduled::Timer(id, timer));
+                self.timers.insert((id, timer), ticket);
+            }
+            Effect::Persist(_) if !self.syncs.contains_key(&id) => {
+                let after = self.rng.within(self.sync_ms.clone());
+                let ticket = self.plan(after, Scheduled::Sync(id));
+                self.syncs.insert(id, ticket);
+            }
+            Effect::Event(event) => *self.event_counts.entry(event.name()).or_default() += 1,
+            _ => {}
         }
     }
 

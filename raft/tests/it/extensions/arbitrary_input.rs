@@ -2,10 +2,6 @@
 //!
 //! Random messages alone hardly ever make a leader that sends a snapshot. So they are mixed into the real
 //! traffic of a cluster.
-//!
-//! `catch_panic` catches a panic and returns its message, and `ALLOWED_PANICS` lists the allowed beginnings
-//! of such a message. `bad_input::number(false)` generates mostly small numbers, and `bad_input::body(false)`
-//! the basic messages of Raft with such numbers.
 use std::{cell::RefCell, collections::BTreeSet, sync::Arc, time::Duration};
 
 use proptest::{
@@ -60,16 +56,19 @@ fn bodies([a, b, c]: [u64; 3], ids: &[u32], command: Command, real: &Chunk) -> V
     let command = Shared::new(command);
     let caller = Caller { client: ClientId(1), number: c, via: n(ids.first().copied().unwrap_or(1)) };
     let members = Arc::new(Members::new(&nodes(ids), &[]));
+
     let mut moved = real.clone();
     let head = Arc::make_mut(&mut moved.head);
     head.last = last(1, a.min(u64::MAX / 2 - 1));
     head.members = members.clone();
+
     let mut part = Chunk {
         offset: a as usize,
         data: Shared::new("é€🦀".chars().take(b as usize).collect()),
         ..real.clone()
     };
     Arc::make_mut(&mut part.head).bytes = c as usize;
+
     let entries = [Payload::Members(members), Payload::ExpireSessions]
         .map(|payload| Entry { term: Term(b), payload })
         .into();
@@ -101,15 +100,19 @@ fn action() -> BoxedStrategy<Action> {
         bodies.swap_remove(kind % bodies.len())
     });
     let body = prop_oneof![2 => beyond, 1 => bad_input::body(false)].boxed();
+
     let request = prop_oneof![
         4 => bad_input::command().prop_map(Request::from),
         2 => Just(put_text(1, "é€🦀".repeat(9)).into()),
         3 => (ids(3), ids(1)).prop_map(|(voters, learners)| members(&voters, &learners)),
-        1 => (ids(2), ids(1)).prop_map(|(add, remove)| edit(|it| (it.voters, it.remove) = (nodes(&add), nodes(&remove)))),
+        1 => (ids(2), ids(1)).prop_map(|(add, remove)| {
+            edit(|edit| (edit.voters, edit.remove) = (nodes(&add), nodes(&remove)))
+        }),
         1 => Just(Request::CancelMembersChange),
         1 => number().prop_map(|index| Request::CompactLog(Index(index))),
         1 => (0..6u32).prop_map(|to| Request::TransferLeadership(n(to))),
     ];
+
     prop_oneof![
         4 => (0..=4u32, prop::option::weighted(0.1, number()), body)
             .prop_map(|(from, term, body)| Action::Inject { from, term, body }),
@@ -124,8 +127,7 @@ fn action() -> BoxedStrategy<Action> {
     .boxed()
 }
 
-/// Applies an action at server `id`. Then checks that each server's memory matches its disk, and that its
-/// indexes are in order.
+/// Applies an action at server `id`, and checks all servers.
 fn act(cluster: &mut Unwatched, id: u32, action: Action) {
     cluster.now = cluster.now.after(Duration::from_millis(20));
     match action {
@@ -144,7 +146,7 @@ fn act(cluster: &mut Unwatched, id: u32, action: Action) {
         Action::Deliver(messages, wrong) => {
             for _ in 0..messages {
                 // Invented members may name a server that does not exist.
-                cluster.drop_if(|it| it.to > n(4));
+                cluster.drop_if(|envelope| envelope.to > n(4));
                 let Some(next) = cluster.network.first_mut() else { break };
                 if let Body::InstallSnapshot(Chunk { offset, .. })
                 | Body::InstallSnapshotReply { received: offset, .. } = &mut next.message.body
@@ -162,6 +164,11 @@ fn act(cluster: &mut Unwatched, id: u32, action: Action) {
             cluster.restart(id);
         }
     }
+    check_servers(cluster);
+}
+
+/// Checks that each server's memory matches its disk, and that its indexes are in order.
+fn check_servers(cluster: &Unwatched) {
     for id in cluster.ids() {
         let server = cluster.node(id);
         let disk = cluster.disk(id);
@@ -190,6 +197,7 @@ fn start(voters: u32, [send_early, has_leases, sends_snapshot]: [bool; 3]) -> Un
     settings.lease_drift_ppm = has_leases.then_some(0);
     settings.follower_reads = true;
     settings.max_entries_per_apply = Some(2);
+
     let mut cluster = Unwatched::with(settings, 4, |_| Ok(()));
     cluster.now = cluster.now.after(Duration::from_secs(1));
     cluster.fire(1, Timer::Election);
@@ -210,6 +218,7 @@ fn servers_survive_whatever_comes() {
     let mut runner = TestRunner::new(Config { cases: config.cases * 4, ..config });
     let events_seen = RefCell::new(BTreeSet::new());
     let cases = (1..=3u32, any::<[bool; 3]>(), vec((1..=6u32, action()), 0..150));
+
     let outcome = runner.run(&cases, |(voters, switches, actions)| {
         let mut cluster = start(voters, switches);
         let error = catch_panic(|| {
@@ -227,6 +236,7 @@ fn servers_survive_whatever_comes() {
         Ok(())
     });
     outcome.unwrap_or_else(|failure| panic!("{failure}"));
+
     let required_events = "offered_snapshot installed_snapshot ignored_snapshot was_removed admitted read_by_lease answered_follower_read \
                 expired_sessions out_of_terms";
     for event in required_events.split(' ') {

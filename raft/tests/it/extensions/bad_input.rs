@@ -1,6 +1,4 @@
 //! Messages, requests and settings that make no sense are refused, or ignored with an event.
-//!
-//! In `with_n3_behind()`, n3 needs the snapshot of the leader n1.
 use std::{sync::Arc, time::Duration};
 
 use synod_kv::Command;
@@ -150,7 +148,7 @@ fn entries_with_impossible_members_are_ignored() {
 
 #[test]
 fn a_follower_read_is_neither_a_write_nor_the_call_of_another_server() {
-    let mut cluster = with_leader(3, |it| it.follower_reads = true);
+    let mut cluster = with_leader(3, |settings| settings.follower_reads = true);
     for (via, command) in [(2, put(0, 1)), (3, get(0))] {
         let caller = Caller { client: ClientId(1), number: 1, via: n(via) };
         let command = Shared::new(command);
@@ -193,13 +191,17 @@ fn impossible_members_are_denied() {
 fn impossible_settings_are_refused() {
     let check =
         |change, name| assert_eq!(settings(3, change).validate(), Err(SettingsError::LimitOfZero(name)));
-    check(|it| it.max_entries_per_apply = Some(0), "max_entries_per_apply");
-    check(|it| it.max_bytes_per_message = Some(0), "max_bytes_per_message");
-    check(|it| it.max_bytes_in_flight = Some(0), "max_bytes_in_flight");
-    check(|it| it.max_uncommitted_entries = Some(0), "max_uncommitted_entries");
-    check(|it| it.max_uncommitted_bytes = Some(0), "max_uncommitted_bytes");
-    check(|it| it.session_timeout = Some(Duration::ZERO), "session_timeout");
-    let without_pause = settings(3, |it| it.heartbeat_interval *= 0);
+    check(|settings| settings.max_entries_per_apply = Some(0), "max_entries_per_apply");
+    check(|settings| settings.max_bytes_per_message = Some(0), "max_bytes_per_message");
+    check(|settings| settings.max_bytes_in_flight = Some(0), "max_bytes_in_flight");
+    check(|settings| settings.max_uncommitted_entries = Some(0), "max_uncommitted_entries");
+    check(|settings| settings.max_uncommitted_bytes = Some(0), "max_uncommitted_bytes");
+    check(|settings| settings.session_timeout = Some(Duration::ZERO), "session_timeout");
+
+    let without_pause = settings(3, |settings| settings.heartbeat_interval *= 0);
     assert_eq!(without_pause.validate(), Err(SettingsError::HeartbeatWithoutPause));
-    assert_eq!(settings(3, |it| it.spares.push(n(2))).validate(), Err(SettingsError::SpareTwice(n(2))));
+    assert_eq!(
+        settings(3, |settings| settings.spares.push(n(2))).validate(),
+        Err(SettingsError::SpareTwice(n(2)))
+    );
 }

@@ -1,4 +1,4 @@
-//! An operator has a server compact its log before a snapshot is due. `membership.rs` explains the helpers.
+//! An operator has a server compact its log before a snapshot is due.
 use synod_raft::{Answer, Index, Request, Response, Settings, Timer};
 
 use super::servers::*;
@@ -20,8 +20,8 @@ fn check(cluster: &mut Servers, id: u32) {
 
 #[test]
 fn each_server_compacts_on_request_and_a_follower_that_was_down_gets_the_snapshot() {
-    let in_pieces: fn(&mut Settings) = |it| it.snapshot_piece_bytes = Some(1);
-    for settings in [defaults, in_pieces, |it: &mut Settings| it.snapshot_after_bytes = None] {
+    let in_pieces: fn(&mut Settings) = |settings| settings.snapshot_piece_bytes = Some(1);
+    for settings in [defaults, in_pieces, |settings: &mut Settings| settings.snapshot_after_bytes = None] {
         let mut cluster = with_leader(3, settings);
         cluster.crash(3);
         cluster.write(1, 7);

@@ -76,6 +76,7 @@ fn log_line(cluster: &Servers, id: u32) -> String {
     let base = server.log().base();
     let mut log = if base.0 > 0 { format!(" (snapshot up to {base}){}", bar(base)) } else { String::new() };
     log.extend(server.log().iter().map(|(index, entry)| format!(" {}{}", entry.term, bar(index))));
+
     if log.is_empty() {
         return log;
     }
@@ -89,7 +90,7 @@ impl Words for Stage {
 
     fn request(words: &[&str]) -> Request<Command> {
         match words {
-            ["members", voters @ ..] => members(&Vec::from_iter(voters.iter().map(|it| node(it))), &[]),
+            ["members", voters @ ..] => members(&Vec::from_iter(voters.iter().map(|voter| node(voter))), &[]),
             _ => Raft::request(words).into(),
         }
     }

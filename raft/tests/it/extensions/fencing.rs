@@ -80,7 +80,9 @@ fn of_two_disks_with_one_number_only_the_first_is_admitted() {
 fn a_leader_fences_no_disk_that_it_needs_for_the_admission() {
     for voters in [2, 3] {
         let mut cluster = with_leader(voters, defaults);
-        (2..=voters).rev().for_each(|id| cluster.hand(id, 1, 0, Body::Join { disk: 1 }));
+        for id in (2..=voters).rev() {
+            cluster.hand(id, 1, 0, Body::Join { disk: 1 });
+        }
         assert_eq!(cluster.node(1).members().disk(n(2)), OLD);
     }
 }
@@ -100,6 +102,7 @@ fn a_disk_that_an_earlier_release_has_admitted_gets_into_the_log() {
         let mut cluster = with_leader(voters, defaults);
         let mut durable = cluster.disk(id).clone();
         durable.apply(&Record::Admitted { floor: last(1, 1) });
+
         let mut out = Effects::<Server<Store>>::default();
         out.set_disk_id(NEW);
         let mut upgraded = out.boot(Time::ZERO, n(id), &settings(voters, defaults), durable);
@@ -125,9 +128,10 @@ fn an_earlier_release_reads_members_with_disks_and_passes_them_on() {
     let mut record = Vec::new();
     synod_protocol_codec::write_compact(&mut record, &members);
     assert_eq!(synod_protocol_codec::read_compact(&record), Ok(members.clone()));
+
     let bytes = postcard::to_allocvec(&members).expect("they are written");
     let mut released: Released = postcard::from_bytes(&bytes).expect("they are read");
-    let passed_on = |it: &Released| postcard::from_bytes::<Members>(&postcard::to_allocvec(it)?);
+    let passed_on = |released: &Released| postcard::from_bytes::<Members>(&postcard::to_allocvec(released)?);
     assert_eq!(passed_on(&released), Ok(members));
     released.1.remove(0);
     assert_eq!(passed_on(&released), Ok(Members::new(&nodes(&[1, 2, 3]), &[])));

@@ -6,7 +6,9 @@ use super::servers::*;
 use crate::cluster::{get, n, put};
 
 fn reading() -> Servers {
-    let mut cluster = with_leader(3, |it| (it.follower_reads, it.snapshot_after_bytes) = (true, Some(100)));
+    let mut cluster = with_leader(3, |settings| {
+        (settings.follower_reads, settings.snapshot_after_bytes) = (true, Some(100))
+    });
     cluster.write(1, 1);
     cluster
 }
@@ -16,7 +18,9 @@ fn waiting(snapshots: usize) -> (Servers, Caller) {
     let mut cluster = reading();
     cluster.isolate(3);
     cluster.write(1, 7);
-    (0..snapshots).for_each(|_| cluster.compact(1));
+    for _ in 0..snapshots {
+        cluster.compact(1);
+    }
     cluster.heal();
     let read = cluster.read(3);
     cluster.deliver();
@@ -61,8 +65,10 @@ fn a_follower_that_loses_its_leader_sends_its_readers_away() {
 
 #[test]
 fn a_leader_without_a_quorum_gives_no_index() {
-    let mut cluster = with_leader(5, |it| it.follower_reads = true);
-    (3..=5).for_each(|id| cluster.isolate(id));
+    let mut cluster = with_leader(5, |settings| settings.follower_reads = true);
+    for id in 3..=5 {
+        cluster.isolate(id);
+    }
     let read = cluster.read(2);
     cluster.settle(1);
     cluster.assert_responses(read, &[]);
@@ -84,7 +90,8 @@ fn the_index_for_an_earlier_read_answers_no_later_one() {
 
 #[test]
 fn under_a_lease_a_read_takes_two_messages_and_waits_for_no_heartbeat() {
-    let mut cluster = with_leader(3, |it| (it.follower_reads, it.lease_drift_ppm) = (true, Some(0)));
+    let mut cluster =
+        with_leader(3, |settings| (settings.follower_reads, settings.lease_drift_ppm) = (true, Some(0)));
     cluster.write(1, 1);
     let read = cluster.read(2);
     assert_eq!(cluster.deliver(), 2);
@@ -95,7 +102,7 @@ fn under_a_lease_a_read_takes_two_messages_and_waits_for_no_heartbeat() {
 fn a_leader_without_the_setting_answers_the_read_of_a_follower_that_has_it() {
     let mut cluster = with_leader(3, defaults);
     cluster.write(1, 7);
-    cluster.reboot_with(2, |it| it.follower_reads = true);
+    cluster.reboot_with(2, |settings| settings.follower_reads = true);
     cluster.settle(1);
     cluster.check(2, get(0), value(7));
 }

@@ -22,13 +22,13 @@ pub(super) fn with_n3_behind() -> Servers {
 /// n3 has two chunks, and its reply to the second is in flight.
 pub(super) fn with_two_chunks_sent() -> Servers {
     let mut cluster = with_n3_behind();
-    cluster.deliver_until(|it| chunk_lengths(it).len() == 2);
+    cluster.deliver_until(|cluster| chunk_lengths(cluster).len() == 2);
     cluster
 }
 
 /// The lengths of the chunks with data that have arrived.
 fn chunk_lengths(cluster: &Servers) -> Vec<usize> {
-    let lengths = cluster.told.iter().map(|done| match &done.input {
+    let lengths = cluster.told.iter().map(|step| match &step.input {
         Some(Input::Message(_, RaftMessage { body: Body::InstallSnapshot(chunk), .. })) => chunk.data.len(),
         _ => 0,
     });
@@ -91,14 +91,18 @@ fn a_lost_chunk_is_sent_again() {
 fn repeated_replies_do_not_multiply_chunks() {
     let mut cluster = with_two_chunks_sent();
     cluster.network.extend_from_within(..);
-    (0..5).for_each(|_| cluster.fire(1, Timer::Heartbeat));
+    for _ in 0..5 {
+        cluster.fire(1, Timer::Heartbeat);
+    }
     check_each_byte_arrives_once(&mut cluster, 1);
 }
 
 #[test]
 fn a_silent_follower_is_sent_no_data() {
     let mut cluster = with_n3_behind();
-    (0..20).for_each(|_| cluster.fire(1, Timer::Heartbeat));
+    for _ in 0..20 {
+        cluster.fire(1, Timer::Heartbeat);
+    }
     cluster.deliver_link(1, 3);
     assert_eq!((cluster.count(3, "handled_chunk"), chunk_lengths(&cluster).len()), (21, 0));
 }
@@ -110,7 +114,9 @@ fn chunks_of_two_snapshots_are_never_mixed() {
         let mut cluster = with_two_chunks_sent();
         let first = cluster.snapshot_of(1);
         cluster.isolate(3);
-        (0..newer).for_each(|_| cluster.compact(1));
+        for _ in 0..newer {
+            cluster.compact(1);
+        }
         cluster.heal();
         cluster.check_catches_up(3, 1);
         assert_eq!(cluster.snapshot_of(3), if newer == 1 { first } else { cluster.snapshot_of(1) });
@@ -165,10 +171,13 @@ fn late_entries_that_a_snapshot_has_replaced_change_nothing() {
 
 /// A snapshot has about one chunk for each key, and a message has one entry. n3 is down for some snapshots.
 fn with_n3_back_under_load(keys: u64) -> Servers {
-    let mut cluster =
-        with_leader(3, |it| (it.snapshot_after_bytes, it.max_bytes_per_message) = (Some(200), Some(200)));
+    let mut cluster = with_leader(3, |settings| {
+        (settings.snapshot_after_bytes, settings.max_bytes_per_message) = (Some(200), Some(200))
+    });
     cluster.crash(3);
-    (0..20).for_each(|_| round_trip(&mut cluster, keys));
+    for _ in 0..20 {
+        round_trip(&mut cluster, keys);
+    }
     cluster.restart(3);
     cluster
 }
@@ -197,7 +206,9 @@ fn round_trip(cluster: &mut Servers, keys: u64) {
 fn a_follower_that_can_keep_up_with_the_log_comes_back_under_load() {
     for keys in [1, 2, 3, 4, 5, 6, 8, 12, 20] {
         let mut cluster = with_n3_back_under_load(keys);
-        (0..30 + 5 * keys).for_each(|_| round_trip(&mut cluster, keys));
+        for _ in 0..30 + 5 * keys {
+            round_trip(&mut cluster, keys);
+        }
         assert_eq!(cluster.node(3).log().last(), cluster.node(1).log().last(), "{keys} keys");
         assert_eq!(cluster.count(3, "installed_snapshot"), 1, "{keys} keys");
     }

@@ -94,11 +94,16 @@ fn a_later_term_does_not_make_up_for_a_shorter_log() {
 #[test]
 fn a_candidate_that_was_cut_off_comes_back_at_the_cost_of_one_election() {
     let mut cluster = with_leader(3, defaults);
-    (2..=3).for_each(|id| cluster.fire(id, Timer::LeaderContact));
+    for id in 2..=3 {
+        cluster.fire(id, Timer::LeaderContact);
+    }
     cluster.fire(3, Timer::Election);
     cluster.deliver_but("RequestVote");
     cluster.isolate(3);
-    (0..5).for_each(|_| cluster.fire(3, Timer::Election));
+    for _ in 0..5 {
+        cluster.fire(3, Timer::Election);
+    }
+
     cluster.write(1, 1);
     cluster.heal();
     cluster.elect(3);

@@ -1,7 +1,4 @@
 //! Snapshots in pieces: what a step may cost, crashes between pieces, and what a disk may leave out.
-//!
-//! A piece is a part of a large snapshot, with some keys or sessions. An empty piece (`is_question`) only
-//! asks how much a follower has.
 use std::{sync::Arc, time::Duration};
 
 use synod_kv::{Command, Op, Store, Value};
@@ -37,11 +34,13 @@ fn fill(cluster: &mut Servers, leader: u32, text: &str) {
 /// Fires the timer until the snapshot is complete, and returns how many steps that took.
 fn finish(cluster: &mut Servers, id: u32) -> usize {
     let before = cluster.count(id, "took_snapshot");
-    let is_done = |_: &usize| {
+    for steps in 1..100 {
         cluster.fire(id, Timer::Snapshot);
-        cluster.count(id, "took_snapshot") > before
-    };
-    (1..100).find(is_done).expect("the snapshot ends")
+        if cluster.count(id, "took_snapshot") > before {
+            return steps;
+        }
+    }
+    panic!("the snapshot does not end");
 }
 
 fn pieces(cluster: &Servers, id: u32) -> Arc<[SnapshotPiece<Command>]> {
@@ -50,9 +49,11 @@ fn pieces(cluster: &Servers, id: u32) -> Arc<[SnapshotPiece<Command>]> {
 
 /// The offsets of the pieces with content that have arrived.
 fn arrived(cluster: &Servers) -> Vec<usize> {
-    let offsets = cluster.told.iter().filter_map(|done| match &done.input {
-        Some(Input::Message(_, RaftMessage { body: Body::InstallPiece(it), .. })) if !it.is_question() => {
-            Some(it.offset)
+    let offsets = cluster.told.iter().filter_map(|step| match &step.input {
+        Some(Input::Message(_, RaftMessage { body: Body::InstallPiece(piece), .. }))
+            if !piece.is_question() =>
+        {
+            Some(piece.offset)
         }
         _ => None,
     });
@@ -74,7 +75,7 @@ fn in_mid_transfer() -> Servers {
     cluster.settle(1);
     cluster.heal();
     cluster.fire(1, Timer::Heartbeat);
-    cluster.deliver_until(|it| arrived(it).len() == 3);
+    cluster.deliver_until(|cluster| arrived(cluster).len() == 3);
     cluster
 }
 
@@ -105,7 +106,9 @@ fn a_snapshot_takes_many_steps_and_has_the_state_of_the_first() {
 fn a_crash_between_two_steps_leaves_the_log_whole() {
     let mut cluster = with_leader(3, tiny_pieces);
     fill(&mut cluster, 1, "a");
-    (0..4).for_each(|_| cluster.fire(1, Timer::Snapshot));
+    for _ in 0..4 {
+        cluster.fire(1, Timer::Snapshot);
+    }
     cluster.reboot(1);
     assert_eq!(cluster.node(1).log().base(), Index::ZERO);
     cluster.elect(2);
@@ -203,6 +206,7 @@ fn a_transfer_goes_on_after_a_late_snapshot_of_one_piece() {
     finish(&mut cluster, 1);
     let early = pieces(&cluster, 1);
     assert_eq!(early.len(), 1, "the state is one session");
+
     fill(&mut cluster, 1, "a");
     finish(&mut cluster, 1);
     let later = pieces(&cluster, 1);
@@ -226,6 +230,7 @@ fn a_disk_may_shorten_records_and_split_its_checkpoints() {
         fill(&mut cluster, 1, text);
         finish(&mut cluster, 1);
     }
+
     let mut shortened = 0;
     let mut split = 0;
     for id in [1, 3] {
@@ -238,7 +243,9 @@ fn a_disk_may_shorten_records_and_split_its_checkpoints() {
             }
             disk.apply(&record);
             if let Some((mut first, records)) = disk.split() {
-                records.iter().for_each(|record| first.apply(record));
+                for record in &records {
+                    first.apply(record);
+                }
                 assert_eq!(first, disk);
                 split += usize::from(records.len() > KEYS as usize);
             }
@@ -246,6 +253,7 @@ fn a_disk_may_shorten_records_and_split_its_checkpoints() {
     }
     // n1 has taken six snapshots of its own, and n3 one.
     assert!(shortened == 7 && split > 50, "{shortened}, {split}");
+
     cluster.reboot(1);
     cluster.elect(2);
     cluster.fire(2, Timer::Sessions);

@@ -1,7 +1,4 @@
-//! Leases among servers whose settings differ, or change at a restart. `leases.rs` describes the helpers.
-//!
-//! `reboot_with(node, change)` restarts a server with changed settings, and `reboot(node)` with those of the
-//! cluster.
+//! Leases among servers whose settings differ, or change at a restart.
 use std::time::Duration;
 
 use synod_kv::Command;
@@ -13,7 +10,7 @@ use crate::cluster::{get, n};
 
 /// All servers promise 150 ms and trust their clocks, and n1 has just got a lease.
 fn leased() -> Servers {
-    with_leader(3, |it| it.lease_drift_ppm = Some(0))
+    with_leader(3, |settings| settings.lease_drift_ppm = Some(0))
 }
 
 fn shorter(settings: &mut Settings) {
@@ -61,7 +58,9 @@ fn a_lease_lasts_as_long_as_a_quorum_has_promised() {
 fn without_grants_a_quorum_confirms_each_read() {
     let mut cluster = leased();
     cluster.write(1, 1);
-    (2..=3).for_each(|id| cluster.reboot_with(id, without_leases));
+    for id in 2..=3 {
+        cluster.reboot_with(id, without_leases);
+    }
     renew(&mut cluster);
     assert!(!reads_at_once(&mut cluster, 1));
     cluster.check(1, get(0), value(1));
@@ -81,10 +80,10 @@ fn a_leader_that_asks_for_no_grant_gets_its_round_back_and_a_promise() {
 fn the_greater_of_two_drifts_counts() {
     for (leaders, followers) in [(0, 200_000), (200_000, 0)] {
         let mut cluster = booted(2, defaults);
-        cluster.reboot_with(1, |it| it.lease_drift_ppm = Some(leaders));
-        cluster.reboot_with(2, |it| {
-            it.lease_drift_ppm = Some(followers);
-            it.election_timeout.start = Duration::from_millis(90);
+        cluster.reboot_with(1, |settings| settings.lease_drift_ppm = Some(leaders));
+        cluster.reboot_with(2, |settings| {
+            settings.lease_drift_ppm = Some(followers);
+            settings.election_timeout.start = Duration::from_millis(90);
         });
         cluster.pass_ms(150);
         cluster.elect(1);
@@ -153,15 +152,18 @@ fn a_promise_is_granted_only_when_its_length_is_durable() {
         renew(cluster);
         cluster.reboot(3);
     };
+
     turn_off_and_on(&mut cluster);
     cluster.fire(1, Timer::Heartbeat);
     cluster.deliver_but("Stored");
     let late = cluster.hold_back(3, 3);
+
     turn_off_and_on(&mut cluster);
     cluster.slow_disk(3);
     cluster.0.hand(3, 3, late);
     cluster.settle(1);
     assert!(!reads_at_once(&mut cluster, 1));
+
     cluster.sync(3);
     cluster.settle(1);
     check_lease_lasts(&mut cluster, 150);
@@ -173,7 +175,7 @@ fn the_grants_of_a_lost_disk_end_before_its_server_is_admitted() {
     cluster.reboot_with(2, without_leases);
     renew(&mut cluster);
     cluster.fire(1, Timer::Heartbeat);
-    cluster.deliver_if(|it| it.from != n(3));
+    cluster.deliver_if(|envelope| envelope.from != n(3));
     let late = cluster.hold_back(3, 1);
     cluster.replace_disk(3);
     assert!(reads_at_once(&mut cluster, 1), "a blank server does not vote");
@@ -186,13 +188,15 @@ fn the_grants_of_a_lost_disk_end_before_its_server_is_admitted() {
 fn in_joint_consensus_a_lease_needs_the_grants_of_both_majorities() {
     for short in [[2, 3], [4, 5]] {
         let mut cluster = leased();
-        short.into_iter().for_each(|id| cluster.reboot_with(id, shorter));
+        for id in short {
+            cluster.reboot_with(id, shorter);
+        }
         renew(&mut cluster);
         cluster.ask(1, members(&[1, 4, 5], &[]));
-        cluster.deliver_until(|it| it.node(1).members().is_joint());
+        cluster.deliver_until(|cluster| cluster.node(1).members().is_joint());
         for _ in 0..2 {
             cluster.fire(1, Timer::Heartbeat);
-            cluster.deliver_if(|it| !it.message.kind().starts_with("AppendEntries"));
+            cluster.deliver_if(|envelope| !envelope.message.kind().starts_with("AppendEntries"));
         }
         assert!(cluster.node(1).members().is_joint());
         check_lease_lasts(&mut cluster, 60);
@@ -202,7 +206,9 @@ fn in_joint_consensus_a_lease_needs_the_grants_of_both_majorities() {
 #[test]
 fn the_grants_of_former_voters_do_not_count() {
     let mut cluster = leased();
-    (4..=5).for_each(|id| cluster.reboot_with(id, without_leases));
+    for id in 4..=5 {
+        cluster.reboot_with(id, without_leases);
+    }
     cluster.check(1, members(&[1, 4, 5], &[]), CHANGED);
     assert!(!reads_at_once(&mut cluster, 1));
 }

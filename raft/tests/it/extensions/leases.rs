@@ -9,8 +9,9 @@ use crate::cluster::{get, n, put};
 /// n1 has just got a lease. Clocks may be wrong by a fifth, so it lasts 100 ms of the 150 ms that followers
 /// promise.
 fn leased() -> Servers {
-    let mut cluster =
-        with_leader(3, |it| (it.lease_drift_ppm, it.max_entries_per_apply) = (Some(200_000), Some(1)));
+    let mut cluster = with_leader(3, |settings| {
+        (settings.lease_drift_ppm, settings.max_entries_per_apply) = (Some(200_000), Some(1))
+    });
     cluster.write(1, 1);
     cluster
 }
@@ -79,7 +80,9 @@ fn a_new_leader_has_no_lease_before_it_has_committed_in_its_term() {
     let mut cluster = leased();
     cluster.crash(1);
     cluster.pass_ms(150);
-    (2..=3).for_each(|id| cluster.fire(id, Timer::LeaderContact));
+    for id in 2..=3 {
+        cluster.fire(id, Timer::LeaderContact);
+    }
     for timer in [Timer::Election, Timer::Heartbeat] {
         cluster.fire(2, timer);
         cluster.deliver_but("AppendEntries");

@@ -16,8 +16,8 @@ fn ask_for_puts(cluster: &mut Servers, puts: i64) {
 #[test]
 fn a_leader_turns_writes_away_while_too_much_is_uncommitted() {
     let limited = [
-        with_leader(3, |it| it.max_uncommitted_entries = Some(3)),
-        with_leader(3, |it| it.max_uncommitted_bytes = Some(3 * 56)),
+        with_leader(3, |settings| settings.max_uncommitted_entries = Some(3)),
+        with_leader(3, |settings| settings.max_uncommitted_bytes = Some(3 * 56)),
     ];
     for mut cluster in limited {
         for _ in 0..5 {
@@ -34,8 +34,8 @@ fn a_leader_turns_writes_away_while_too_much_is_uncommitted() {
 #[test]
 fn a_message_holds_only_so_many_entries_and_bytes() {
     for mut cluster in [
-        with_leader(3, |it| it.max_entries_per_append = 3),
-        with_leader(3, |it| it.max_bytes_per_message = Some(4 * 56 - 1)),
+        with_leader(3, |settings| settings.max_entries_per_append = 3),
+        with_leader(3, |settings| settings.max_bytes_per_message = Some(4 * 56 - 1)),
     ] {
         ask_for_puts(&mut cluster, 12);
         // Four messages may be in flight. The other eight entries wait, and are then sent in batches of at
@@ -49,7 +49,7 @@ fn a_message_holds_only_so_many_entries_and_bytes() {
 
 #[test]
 fn only_so_many_bytes_are_in_flight_and_lost_ones_do_not_count_for_ever() {
-    let mut cluster = with_leader(3, |it| it.max_bytes_in_flight = Some(2 * 56));
+    let mut cluster = with_leader(3, |settings| settings.max_bytes_in_flight = Some(2 * 56));
     for _ in 0..3 {
         ask_for_puts(&mut cluster, 5);
         assert_eq!(cluster.appends(1, 3), [1, 1]);
@@ -60,11 +60,14 @@ fn only_so_many_bytes_are_in_flight_and_lost_ones_do_not_count_for_ever() {
 
 #[test]
 fn an_entry_that_is_larger_than_every_limit_still_commits() {
-    let mut cluster = with_leader(3, |it| {
-        [it.max_bytes_per_message, it.max_bytes_in_flight, it.max_uncommitted_bytes] = [Some(10); 3]
+    let mut cluster = with_leader(3, |settings| {
+        [settings.max_bytes_per_message, settings.max_bytes_in_flight, settings.max_uncommitted_bytes] =
+            [Some(10); 3]
     });
     cluster.isolate(3);
-    (0..3).for_each(|key| cluster.check(1, put_text(key, "x".repeat(1000)), DONE));
+    for key in 0..3 {
+        cluster.check(1, put_text(key, "x".repeat(1000)), DONE);
+    }
     cluster.heal();
     cluster.check_catches_up(3, 1);
 }
@@ -72,15 +75,19 @@ fn an_entry_that_is_larger_than_every_limit_still_commits() {
 #[test]
 fn a_silent_follower_is_not_sent_its_entries_with_each_heartbeat() {
     fn entries_in_100_heartbeats(cluster: &mut Cluster<impl AsServer<Store>>) -> usize {
-        (0..100).for_each(|_| cluster.fire(1, Timer::Heartbeat));
+        for _ in 0..100 {
+            cluster.fire(1, Timer::Heartbeat);
+        }
         cluster.appends(1, 3).iter().sum()
     }
+
     fn check(mut cluster: Cluster<impl AsServer<Store>>) {
         cluster.crash(3);
         for number in 1..=300 {
             cluster.submit(1, 1, number, put(0, 1).into());
         }
         assert_eq!(entries_in_100_heartbeats(&mut cluster), 0);
+
         cluster.resign(1);
         cluster.network.clear();
         cluster.elect(1);
@@ -91,6 +98,7 @@ fn a_silent_follower_is_not_sent_its_entries_with_each_heartbeat() {
         // The log has the 300 puts, and the no-op of each of the two terms.
         assert_eq!(cluster.terms(3).len(), 302);
     }
+
     check(Cluster::with_leader(3));
     check(with_leader(3, defaults));
 }

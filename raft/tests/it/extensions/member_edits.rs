@@ -1,5 +1,4 @@
 //! The leader adds, removes and cancels relative to its own members, and replicates their addresses.
-//! `membership.rs` explains the helpers.
 use synod_kv::Command;
 use synod_raft::{Answer, Denial, Members, Request, Response};
 
@@ -7,14 +6,14 @@ use super::{formats, servers::*};
 use crate::cluster::n;
 
 fn add(id: u32) -> Request<Command> {
-    edit(|it| {
-        it.voters = vec![n(id)];
-        it.addresses = vec![(n(id), format!("host-{id}"))];
+    edit(|edit| {
+        edit.voters = vec![n(id)];
+        edit.addresses = vec![(n(id), format!("host-{id}"))];
     })
 }
 
 fn remove(id: u32) -> Request<Command> {
-    edit(|it| it.remove = vec![n(id)])
+    edit(|edit| edit.remove = vec![n(id)])
 }
 
 #[test]
@@ -38,20 +37,20 @@ fn a_retried_removal_succeeds_and_a_second_one_is_denied() {
     cluster.call(1, 9, 1, remove(3));
     cluster.assert_responses(call, &[CHANGED, CHANGED]);
     cluster.check(1, remove(3), denied(Denial::NotAMember(n(3))));
-    cluster.check(1, edit(|it| it.remove = nodes(&[1, 2])), denied(Denial::NoVoters));
+    cluster.check(1, edit(|edit| edit.remove = nodes(&[1, 2])), denied(Denial::NoVoters));
 }
 
 #[test]
 fn an_edit_needs_a_live_majority_of_the_voters_that_it_leads_to() {
     let mut cluster = with_leader(3, defaults);
-    let while_n3_is_down = |id| edit(|it| (it.remove, it.live) = (nodes(&[id]), Some(nodes(&[1, 2]))));
+    let while_n3_is_down = |id| edit(|edit| (edit.remove, edit.live) = (nodes(&[id]), Some(nodes(&[1, 2]))));
     cluster.check(1, while_n3_is_down(2), denied(Denial::NoLiveMajority));
     cluster.check(1, while_n3_is_down(3), CHANGED);
 }
 
 #[test]
 fn a_cancelled_change_stays_cancelled_when_its_client_retries() {
-    let restate = edit(|it| (it.voters, it.remove_others) = (nodes(&[3, 2, 1]), true));
+    let restate = edit(|edit| (edit.voters, edit.remove_others) = (nodes(&[3, 2, 1]), true));
     let cancelled = Answer::Done(Response::MembersChangeCancelled);
     for (cancel, answer) in [(Request::CancelMembersChange, cancelled), (restate, CHANGED)] {
         let mut cluster = with_leader(3, defaults);
@@ -70,7 +69,7 @@ fn a_cancelled_change_stays_cancelled_when_its_client_retries() {
 fn a_change_in_the_log_cannot_be_cancelled() {
     let mut cluster = with_leader(3, defaults);
     let call = cluster.call(1, 9, 1, add(4));
-    cluster.deliver_until(|it| it.node(1).members().is_joint());
+    cluster.deliver_until(|cluster| cluster.node(1).members().is_joint());
     cluster.check(1, Request::CancelMembersChange, denied(Denial::NothingToCancel));
     cluster.assert_responses(call, &[CHANGED]);
 }
@@ -79,7 +78,7 @@ fn a_change_in_the_log_cannot_be_cancelled() {
 fn an_address_lasts_as_long_as_its_member() {
     let mut cluster = with_leader(3, small_snapshots);
     cluster.check(1, add(4), CHANGED);
-    cluster.check(1, edit(|it| it.default_addresses = vec![(n(4), "stale".into())]), CHANGED);
+    cluster.check(1, edit(|edit| edit.default_addresses = vec![(n(4), "stale".into())]), CHANGED);
     cluster.compact(1);
     cluster.check(1, members(&[1, 4, 5], &[]), CHANGED);
     cluster.crash(5);

@@ -19,7 +19,7 @@ const BOTH_STEPS: [&str; 2] = ["n1 n2 n3 → n1 n4 n5", "n1 n4 n5"];
 fn joint() -> Servers {
     let mut cluster = with_leader(3, defaults);
     cluster.call(1, 9, 1, members(&[1, 4, 5], &[]));
-    cluster.deliver_until(|it| it.node(1).members().is_joint());
+    cluster.deliver_until(|cluster| cluster.node(1).members().is_joint());
     cluster
 }
 
@@ -28,7 +28,9 @@ fn a_change_takes_two_entries_and_then_needs_no_old_server() {
     let mut cluster = with_leader(3, defaults);
     cluster.check(1, members(&[1, 4, 5], &[]), CHANGED);
     assert_eq!(changes(&cluster, 4), BOTH_STEPS);
-    (1..=3).for_each(|id| cluster.crash(id));
+    for id in 1..=3 {
+        cluster.crash(id);
+    }
     cluster.elect(4);
     cluster.write(4, 1);
 }
@@ -37,7 +39,9 @@ fn a_change_takes_two_entries_and_then_needs_no_old_server() {
 fn joint_consensus_commits_and_reads_only_with_both_majorities() {
     for absent in [[2, 3], [4, 5]] {
         let mut cluster = joint();
-        absent.into_iter().for_each(|id| cluster.isolate(id));
+        for id in absent {
+            cluster.isolate(id);
+        }
         let read = cluster.read(1);
         cluster.settle(1);
         assert_eq!(cluster.node(1).commit_index(), Index(1));
@@ -55,7 +59,9 @@ fn joint_consensus_elects_only_with_both_majorities_after_a_restart_too() {
         let mut cluster = joint();
         cluster.network.clear();
         cluster.reboot(1);
-        absent.into_iter().for_each(|id| cluster.isolate(id));
+        for id in absent {
+            cluster.isolate(id);
+        }
         cluster.elect(1);
         assert_eq!(cluster.leader(), leader, "without {absent:?}");
     }
@@ -92,7 +98,7 @@ fn a_snapshot_keeps_both_halves_of_joint_consensus() {
     cluster.write(1, 1);
     cluster.crash(3);
     cluster.ask(1, members(&[1, 4, 5], &[]));
-    cluster.deliver_until(|it| it.node(1).commit_index() == Index(3));
+    cluster.deliver_until(|cluster| cluster.node(1).commit_index() == Index(3));
     cluster.fire(1, Timer::Snapshot);
     cluster.restart(3);
     cluster.hand(1, 3, 1, Body::InstallSnapshot(cluster.snapshot_of(1)));
@@ -129,7 +135,7 @@ fn a_new_voter_that_does_not_catch_up_stops_no_write_and_is_given_up() {
 fn a_new_voter_that_is_an_election_timeout_behind_has_not_caught_up() {
     let mut cluster = with_leader(1, defaults);
     cluster.ask(1, members(&[1, 2], &[]));
-    cluster.deliver_until(|it| it.terms(2) == [1]);
+    cluster.deliver_until(|cluster| cluster.terms(2) == [1]);
     let late = cluster.hold_back(2, 1);
     cluster.write(1, 1);
     cluster.fire(1, Timer::CheckQuorum);
@@ -145,7 +151,9 @@ fn a_learner_that_is_down_has_not_caught_up() {
     for checks in [0, 3] {
         let mut cluster = with_leader(3, defaults);
         cluster.check(1, members(&[1, 2, 3], &[4, 5]), CHANGED);
-        [4, 5].into_iter().for_each(|id| cluster.crash(id));
+        for id in [4, 5] {
+            cluster.crash(id);
+        }
         for _ in 0..checks {
             cluster.settle(1);
             cluster.fire(1, Timer::CheckQuorum);
@@ -165,11 +173,16 @@ fn a_late_reply_does_not_promote_a_server_that_is_down() {
         cluster.check(1, members(&[1, 2, 3], &[4, 5]), CHANGED);
         cluster.ask(1, members(&[1, 2, 3], learners));
         cluster.fire(1, Timer::Heartbeat);
-        cluster.deliver_if(|it| it.from.0 < 4);
+        cluster.deliver_if(|envelope| envelope.from.0 < 4);
         let late = std::mem::take(&mut cluster.network);
-        [4, 5].into_iter().for_each(|id| cluster.crash(id));
+
+        for id in [4, 5] {
+            cluster.crash(id);
+        }
         let change = cluster.ask(1, members(&[1, 4, 5], &[]));
-        late.into_iter().for_each(|reply| cluster.0.hand(reply.from.0, 1, reply.message));
+        for reply in late {
+            cluster.0.hand(reply.from.0, 1, reply.message);
+        }
         cluster.deliver();
         cluster.fire(1, Timer::CatchUp);
         cluster.assert_responses(change, &[denied(Denial::NotCaughtUp(n(4)))]);
@@ -194,7 +207,7 @@ fn a_change_waits_for_the_entry_of_a_promotion_that_was_denied() {
 fn the_watch_checks_a_new_leader_that_appends_c_new_at_once() {
     let mut cluster = with_leader(4, defaults);
     cluster.ask(1, members(&[1, 2, 3], &[]));
-    cluster.deliver_until(|it| it.terms(1).len() == 3);
+    cluster.deliver_until(|cluster| cluster.terms(1).len() == 3);
     cluster.deliver_link(1, 2);
     cluster.hand(1, 3, 1, Body::Heartbeat { committed: last(1, 2), round: 0 });
     cluster.hand(1, 3, 1, Body::TimeoutNow);
@@ -205,7 +218,7 @@ fn the_watch_checks_a_new_leader_that_appends_c_new_at_once() {
 
 #[test]
 fn a_learner_that_answers_becomes_a_voter_without_waiting_for_a_timer() {
-    for mut cluster in [with_leader(3, defaults), with_leader(3, |it| it.send_early = false)] {
+    for mut cluster in [with_leader(3, defaults), with_leader(3, |settings| settings.send_early = false)] {
         cluster.check(1, members(&[1, 2, 3], &[4, 5]), CHANGED);
         cluster.check(1, members(&[1, 4, 5], &[]), CHANGED);
     }
@@ -219,7 +232,9 @@ fn a_learner_gets_the_log_and_is_in_no_quorum() {
     let calls = [cluster.ask(1, put(0, 1)), cluster.read(1)];
     for _ in 0..2 {
         cluster.settle(1);
-        calls.into_iter().for_each(|call| cluster.assert_responses(call, &[]));
+        for call in calls {
+            cluster.assert_responses(call, &[]);
+        }
         cluster.fire(1, Timer::CheckQuorum);
     }
     assert_eq!((cluster.terms(3), cluster.leader()), (vec![1, 1, 1], None));
@@ -251,8 +266,8 @@ fn a_server_that_missed_its_removal_disturbs_nobody() {
 fn a_removed_leader_does_not_count_itself_and_hands_over() {
     let mut cluster = with_leader(3, defaults);
     let change = cluster.ask(1, members(&[2, 3], &[]));
-    cluster.deliver_until(|it| !it.node(1).members().is_joint());
-    cluster.deliver_if(|it| it.to != n(3));
+    cluster.deliver_until(|cluster| !cluster.node(1).members().is_joint());
+    cluster.deliver_if(|envelope| envelope.to != n(3));
     assert_eq!((cluster.leader(), cluster.node(1).commit_index()), (Some(1), Index(2)));
     cluster.deliver();
     cluster.assert_responses(change, &[CHANGED]);
@@ -264,7 +279,7 @@ fn a_removed_leader_does_not_count_itself_and_hands_over() {
 fn a_server_whose_removal_is_not_committed_may_have_to_lead() {
     let mut cluster = with_leader(2, defaults);
     cluster.ask(1, members(&[2], &[]));
-    cluster.deliver_until(|it| !it.node(1).members().is_joint());
+    cluster.deliver_until(|cluster| !cluster.node(1).members().is_joint());
     cluster.network.clear();
     cluster.reboot(1);
     cluster.elect(2);
@@ -276,7 +291,7 @@ fn a_server_whose_removal_is_not_committed_may_have_to_lead() {
 /// noraft 26.
 #[test]
 fn a_cluster_that_shrinks_to_one_server_goes_on_alone() {
-    for mut cluster in [with_leader(2, defaults), with_leader(2, |it| it.send_early = false)] {
+    for mut cluster in [with_leader(2, defaults), with_leader(2, |settings| settings.send_early = false)] {
         cluster.check(1, members(&[1], &[]), CHANGED);
         cluster.crash(2);
         cluster.write(1, 4);

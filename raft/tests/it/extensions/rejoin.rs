@@ -37,7 +37,9 @@ fn an_idle_leader_fills_a_new_disk_from_its_log_or_its_snapshot() {
     for snapshots in [0, 1] {
         let mut cluster = with_leader(3, small_snapshots);
         cluster.write(1, 1);
-        (0..snapshots).for_each(|_| cluster.compact(1));
+        for _ in 0..snapshots {
+            cluster.compact(1);
+        }
         cluster.replace_disk(3);
         check_n3_rejoins(&mut cluster, 1);
         assert_eq!(cluster.count(3, "installed_snapshot"), snapshots);
@@ -135,14 +137,14 @@ fn a_removed_server_with_a_new_disk_revives_no_old_members() {
 
 /// Delivers the messages among these servers, and loses all others.
 fn deliver_among(cluster: &mut Servers, ids: &[u32]) {
-    cluster.deliver_if(|it| ids.contains(&it.from.0) && ids.contains(&it.to.0));
+    cluster.deliver_if(|envelope| ids.contains(&envelope.from.0) && ids.contains(&envelope.to.0));
     cluster.network.clear();
 }
 
 /// The server wins its pre-vote, and its requests for votes are in flight.
 fn win_pre_vote(cluster: &mut Servers, id: u32) {
     cluster.campaign(id);
-    cluster.deliver_if(|it| it.message.kind().starts_with("PreVote"));
+    cluster.deliver_if(|envelope| envelope.message.kind().starts_with("PreVote"));
 }
 
 /// n2 has stood in term 2, has lost its disk, and is back in term 1. Returns n3's vote for it, which is late.
@@ -156,7 +158,9 @@ fn with_a_vote_for_a_lost_disk() -> (Servers, Wire) {
     cluster.network.clear();
     cluster.isolate(3);
     cluster.replace_disk(2);
-    (0..2).for_each(|_| cluster.settle(1));
+    for _ in 0..2 {
+        cluster.settle(1);
+    }
     assert!(cluster.node(2).has_joined());
     (cluster, late)
 }
@@ -169,6 +173,7 @@ fn a_vote_for_a_lost_disk_does_not_count_for_the_new_one() {
     cluster.replace_disk(3);
     cluster.heal();
     check_n3_rejoins(&mut cluster, 1);
+
     win_pre_vote(&mut cluster, 5);
     let requests_of_n5 = std::mem::take(&mut cluster.network);
     win_pre_vote(&mut cluster, 2);
@@ -176,6 +181,7 @@ fn a_vote_for_a_lost_disk_does_not_count_for_the_new_one() {
     deliver_among(&mut cluster, &[2, 4]);
     cluster.network = requests_of_n5;
     deliver_among(&mut cluster, &[1, 3, 5]);
+
     let roles = [2, 5].map(|id| (cluster.node(id).role_name(), cluster.node(id).current_term()));
     assert_eq!(roles, [(RoleName::Candidate, Term(2)), (RoleName::Leader, Term(2))]);
 }
@@ -223,7 +229,7 @@ fn deliver_and_sync(cluster: &mut Servers, slow: u32) {
 /// The voters are bound by n1's lease, so they must still learn that a successor asks.
 #[test]
 fn each_request_of_a_new_disk_names_it() {
-    let mut cluster = with_leader(3, |it| it.lease_drift_ppm = Some(0));
+    let mut cluster = with_leader(3, |settings| settings.lease_drift_ppm = Some(0));
     cluster.replace_disk(3);
     check_n3_rejoins(&mut cluster, 1);
     cluster.ask(1, Request::TransferLeadership(n(3)));

@@ -157,7 +157,7 @@ impl Servers {
     }
 
     pub(crate) fn deliver_but(&mut self, kind: &str) {
-        self.deliver_if(|it| it.message.kind() != kind);
+        self.deliver_if(|envelope| envelope.message.kind() != kind);
     }
 
     /// Delivers a RequestVote to the voter, and returns whether the candidate got the vote.

@@ -38,7 +38,9 @@ fn a_session_expires_on_all_servers_after_a_whole_timeout_without_a_write() {
     for left in [&[1, 5][..], &[1], &[1]] {
         cluster.write(1, 1);
         pass_timeouts(&mut cluster, 1);
-        (1..=3).for_each(|id| assert_eq!(clients(&cluster, id), left));
+        for id in 1..=3 {
+            assert_eq!(clients(&cluster, id), left);
+        }
     }
 }
 
@@ -48,7 +50,9 @@ fn a_session_expires_on_all_servers_after_a_whole_timeout_without_a_write() {
 fn a_session_lasts_a_whole_timeout_after_its_write_is_applied() {
     let mut cluster = with_a_session();
     cluster.call(1, 5, 2, put(0, 6).into());
-    (0..2).for_each(|_| cluster.fire(1, Timer::Sessions));
+    for _ in 0..2 {
+        cluster.fire(1, Timer::Sessions);
+    }
     cluster.deliver();
     assert_eq!(clients(&cluster, 1), [5]);
     pass_timeouts(&mut cluster, 1);
@@ -115,5 +119,7 @@ fn sessions_expire_although_no_leader_lasts_for_a_whole_timeout() {
         cluster.fire(leader, Timer::Sessions);
         cluster.settle(leader);
     }
-    (1..=3).for_each(|id| assert_eq!(clients(&cluster, id), [] as [u32; 0]));
+    for id in 1..=3 {
+        assert_eq!(clients(&cluster, id), [] as [u32; 0]);
+    }
 }

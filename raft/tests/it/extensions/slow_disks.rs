@@ -20,7 +20,7 @@ fn check_quorum(cluster: &mut Servers, times: usize) {
 #[test]
 fn followers_write_while_the_leader_does() {
     for (mut cluster, stored) in
-        [(with_leader(3, defaults), 2), (with_leader(3, |it| it.send_early = false), 1)]
+        [(with_leader(3, defaults), 2), (with_leader(3, |settings| settings.send_early = false), 1)]
     {
         cluster.slow_disk(1);
         cluster.ask(1, put(0, 1));
@@ -101,7 +101,7 @@ fn a_lost_report_of_a_sync_is_asked_for_again() {
 
 #[test]
 fn the_only_voter_commits_only_what_is_durable() {
-    for mut cluster in [with_leader(1, defaults), with_leader(1, |it| it.send_early = false)] {
+    for mut cluster in [with_leader(1, defaults), with_leader(1, |settings| settings.send_early = false)] {
         cluster.check(1, members(&[1], &[2]), CHANGED);
         cluster.slow_disk(1);
         cluster.ask(1, put(0, 1));
@@ -131,7 +131,9 @@ fn the_only_voter_sends_nothing_before_its_term_is_durable() {
 #[test]
 fn a_leader_stays_while_all_disks_are_slow() {
     let mut cluster = with_leader(3, defaults);
-    (1..=3).for_each(|id| cluster.slow_disk(id));
+    for id in 1..=3 {
+        cluster.slow_disk(id);
+    }
     cluster.ask(1, put(0, 1));
     check_quorum(&mut cluster, 10);
     assert_eq!((cluster.leader(), cluster.node(1).commit_index()), (Some(1), Index(1)));
@@ -156,14 +158,16 @@ fn a_leader_whose_disk_hangs_hands_over_to_a_quorum_that_it_cannot_reach() {
     cluster.slow_disk(1);
     cluster.ask(1, put(0, 1));
     let deliver = |cluster: &mut Servers| {
-        cluster.deliver_if(|it| !matches!((it.from.0, it.to.0), (1, 3) | (3, 1)));
+        cluster.deliver_if(|envelope| !matches!((envelope.from.0, envelope.to.0), (1, 3) | (3, 1)));
         cluster.network.clear();
     };
+
     for _ in 0..32 {
         cluster.fire(1, Timer::Heartbeat);
         deliver(&mut cluster);
         cluster.fire(1, Timer::CheckQuorum);
     }
+
     deliver(&mut cluster);
     assert_eq!((cluster.count(1, "disk_hangs"), cluster.leader()), (1, Some(2)));
     cluster.write(2, 2);
@@ -196,7 +200,9 @@ fn a_slow_leader_stays_if_the_third_server_is_down() {
 #[test]
 fn a_leader_stays_if_all_disks_are_slow_and_one_syncs_first() {
     let mut cluster = with_leader(3, defaults);
-    (1..=3).for_each(|id| cluster.slow_disk(id));
+    for id in 1..=3 {
+        cluster.slow_disk(id);
+    }
     cluster.ask(1, put(0, 1));
     check_quorum(&mut cluster, 10);
     cluster.sync(2);
@@ -238,8 +244,9 @@ fn fail_to_elect(cluster: &mut Servers) -> [u128; 2] {
     cluster.fire(1, Timer::AskAgain);
     cluster.deliver_but("RequestVoteReply");
     cluster.network.clear();
+
     [1, 2].map(|id| {
-        let effects = cluster.told.iter().filter(|done| done.node.0 == id).flat_map(|done| &done.effects);
+        let effects = cluster.told.iter().filter(|step| step.node.0 == id).flat_map(|step| &step.effects);
         let timeout = effects.rev().find_map(|effect| match effect {
             Effect::SetTimer(Timer::Election, after) => Some(after.start.as_millis()),
             _ => None,
@@ -264,7 +271,7 @@ fn a_campaign_repeats_the_questions_that_were_lost() {
     let mut cluster = booted(4, defaults);
     cluster.fire(1, Timer::Election);
     for kind in ["PreVote", "RequestVote"] {
-        cluster.drop_if(|it| it.to.0 > 2);
+        cluster.drop_if(|envelope| envelope.to.0 > 2);
         cluster.deliver();
         cluster.fire(1, Timer::AskAgain);
         assert_eq!(cluster.kinds_on_the_way(), [(1, 3, kind), (1, 4, kind)]);

@@ -8,7 +8,7 @@ use crate::cluster::{n, put};
 
 #[test]
 fn a_snapshot_is_due_when_the_log_outweighs_the_last_one_and_the_setting() {
-    let mut cluster = with_leader(1, |it| it.snapshot_after_bytes = Some(500));
+    let mut cluster = with_leader(1, |settings| settings.snapshot_after_bytes = Some(500));
     for key in 0..100 {
         cluster.check(1, put_text(key, "x".repeat(50)), DONE);
         let log = cluster.node(1).log();
@@ -26,7 +26,9 @@ fn a_snapshot_is_due_when_the_log_outweighs_the_last_one_and_the_setting() {
 #[test]
 fn a_snapshot_leaves_out_what_is_not_committed() {
     let mut cluster = with_leader(3, small_snapshots);
-    (1..=2).for_each(|number| cluster.write(1, number));
+    for number in 1..=2 {
+        cluster.write(1, number);
+    }
     cluster.ask(1, put(0, 3));
     cluster.ask(1, members(&[1, 2], &[]));
     cluster.fire(1, Timer::Snapshot);
@@ -45,6 +47,7 @@ fn a_call_takes_effect_once_whether_or_not_the_snapshot_became_durable() {
         cluster.call(1, 5, 1, append.clone().into());
         cluster.write(1, 1);
         cluster.settle(1);
+
         cluster.slow_disk(2);
         cluster.fire(2, Timer::Snapshot);
         if is_durable {
@@ -52,6 +55,7 @@ fn a_call_takes_effect_once_whether_or_not_the_snapshot_became_durable() {
         }
         cluster.reboot(2);
         assert_eq!(cluster.terms(2).is_empty(), is_durable);
+
         cluster.settle(1);
         let again = cluster.call(2, 5, 1, append.into());
         cluster.sync(2);
@@ -65,7 +69,9 @@ fn a_leader_keeps_entries_for_a_follower_until_its_next_snapshot() {
     for (snapshots, installed) in [(1, 0), (2, 1)] {
         let mut cluster = with_leader(3, small_snapshots);
         cluster.isolate(3);
-        (0..snapshots).for_each(|_| cluster.compact(1));
+        for _ in 0..snapshots {
+            cluster.compact(1);
+        }
         cluster.heal();
         cluster.check_catches_up(3, 1);
         assert_eq!(cluster.count(3, "installed_snapshot"), installed);
@@ -93,6 +99,7 @@ fn a_follower_answers_heartbeats_while_it_applies_a_million_entries() {
     disk.apply(&Record::Append { after: Index::ZERO, entries });
     let mut out = Effects::default();
     let mut server: Server<Store> = out.boot(Time::ZERO, n(2), &settings(3, defaults), disk);
+
     let [heartbeat, reply] =
         [Body::Heartbeat { committed: last(1, ENTRIES), round: 0 }, Body::HeartbeatReply { round: 0 }]
             .map(|body| RaftMessage { term: Term(1), body });
@@ -116,18 +123,23 @@ fn a_follower_answers_heartbeats_while_it_applies_a_million_entries() {
             }
         }
     }
+
     assert_eq!((server.last_applied(), replies), (Index(ENTRIES), ENTRIES.div_ceil(4096)));
     assert!((1..=7).contains(&snapshots), "each of the {snapshots} snapshots at least halves the log");
 }
 
 #[test]
 fn a_leader_that_is_applying_sends_heartbeats_and_lets_reads_wait() {
-    let mut cluster =
-        with_leader(3, |it| (it.max_entries_per_apply, it.lease_drift_ppm) = (Some(10), Some(0)));
-    (1..=48).for_each(|number| cluster.write(1, number));
+    let mut cluster = with_leader(3, |settings| {
+        (settings.max_entries_per_apply, settings.lease_drift_ppm) = (Some(10), Some(0))
+    });
+    for number in 1..=48 {
+        cluster.write(1, number);
+    }
     cluster.reboot(1);
     cluster.pass_ms(150);
     cluster.elect(1);
+
     let read = cluster.read(1);
     for applied in [10, 20, 30, 40] {
         let heard = cluster.count(2, "handled_heartbeat");

@@ -24,7 +24,9 @@ fn the_successor_gets_the_whole_log_first() {
     cluster.heal();
     cluster.ask(1, TransferLeadership(n(2)));
     assert_eq!(cluster.count(1, "sent_timeout_now"), 0);
-    (0..2).for_each(|_| cluster.fire(1, Timer::Heartbeat));
+    for _ in 0..2 {
+        cluster.fire(1, Timer::Heartbeat);
+    }
     cluster.deliver();
     assert_eq!((cluster.leader(), cluster.terms(2)), (Some(2), vec![1, 1, 2]));
 }
