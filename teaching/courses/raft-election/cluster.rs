@@ -71,9 +71,6 @@ impl<L: Lab> Algorithm for Raft<L> {
     }
 }
 
-/// Connects the labs to the simulator. The `drawn_` methods choose a seed's workload and settings, `promise`
-/// checks the clients' history, and `is_favourite` selects the nodes that faults prefer. `holds` shows a
-/// node's state, and `typed` parses a request in the debugger.
 impl<L: Lab> Simulated for Raft<L> {
     fn request(client: ClientId, nth: u64, draws: &mut Draws) -> Request<Command> {
         key_value::command(client, nth, draws).into()
@@ -138,7 +135,6 @@ impl<L: Lab> Simulated for Raft<L> {
     }
 
     fn state_renderer() -> Option<Box<dyn StateRenderer<FullNode>>> {
-        // Shows the server's log, with each command abbreviated by `short::written`.
         Some(Box::new(|node: &FullNode| state_view::with_store(node, short::written)))
     }
 
@@ -150,7 +146,6 @@ impl<L: Lab> Simulated for Raft<L> {
         event.describe()
     }
 
-    /// Returns the timeline's captions. `in_step` improves the note of an event from the rest of its step.
     fn captions() -> Option<Box<dyn Captions<FullNode>>> {
         Some(Box::new(Described::<FullNode> {
             request: |request| match request {

@@ -1,9 +1,7 @@
 //! Generated states for the lab `raft-election`. A log is shown as the terms of its entries.
 //!
-//! Each function in `RECORDED` builds a random state, describes it with `case.given`, runs the student's
-//! code, and notes named facts. A fact is not an assertion: it must equal what the reference solution gave,
-//! as stored in `recorded.json`. Safety or progress depends on a `case.rule`, whereas a different
-//! `case.detail` harms no client. `durable_at` returns what is on the disk when a chosen output leaves.
+//! The facts that a case notes are not assertions: they must equal those of the reference solution in
+//! `recorded.json`. Safety or progress depends on a rule, whereas a different detail harms no client.
 use std::collections::BTreeSet;
 
 use synod_kv::Command;

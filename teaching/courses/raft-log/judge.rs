@@ -2,13 +2,6 @@
 //!
 //! Each public function checks one graded part of the student's code. Section numbers refer to Ongaro and
 //! Ousterhout (2014).
-//!
-//! `script(nodes, config, ..)` drives a cluster by single actions, such as `call(client, node, request)`,
-//! `deliver(from, to, kind)` and `elect(cluster, candidate, voters)`. To *settle* is to deliver messages
-//! until none is in flight. `crash(node, 9)` loses up to 9 of the last records, except those that a delivered
-//! message waited for. `sweep(n)` simulates n seeds with faults. A `Scope` is a small cluster for the model
-//! checker. `RECORDED` compares results in generated states with the reference solution's: safety or progress
-//! depends on its *rules*, but not on its *details*.
 use synod_kv::Command;
 use synod_model_check::{Budget, Opening, Scope};
 use synod_raft::{Body, Index, Outcome, Timer, node::Role};

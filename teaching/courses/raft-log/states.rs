@@ -1,9 +1,7 @@
 //! Generated states for the lab `raft-log`. A log is shown as the terms of its entries.
 //!
-//! Each function in `RECORDED` builds a random state, describes it with `case.given`, runs the student's
-//! code, and notes named facts. A fact is not an assertion: it must equal what the reference solution gave,
-//! as stored in `recorded.json`. Safety or progress depends on a `case.rule`, whereas a different
-//! `case.detail` harms no client. `durable_at` returns what is on the disk when a chosen output leaves.
+//! The facts that a case notes are not assertions: they must equal those of the reference solution in
+//! `recorded.json`. Safety or progress depends on a rule, whereas a different detail harms no client.
 use synod_kv::Command;
 use synod_lab::{Draws, protocol::*};
 use synod_raft::{
@@ -49,8 +47,7 @@ fn receive(server: &mut FullNode, from: u32, term: u64, body: Body<Command>) -> 
 }
 
 fn follower(draws: &mut Draws, case: &mut Case) {
-    // `leaders` is the leader's log. The follower's `log` is a prefix of it, followed by entries that the
-    // leader lacks.
+    // The follower's log is a prefix of the leader's, followed by entries that the leader lacks.
     let leaders = [sorted_terms(5, &[2, 4, TERM], draws), vec![TERM]].concat();
     let shared = |log: &[u64]| log.iter().zip(&leaders).take_while(|(own, theirs)| own == theirs).count();
     let mut log = leaders[..draws.below(leaders.len() as u64 + 1) as usize].to_vec();
@@ -158,7 +155,7 @@ fn leader(draws: &mut Draws, case: &mut Case) {
     let mut server = booted(nodes, TERM, &sorted_terms(3, &[2, 4], draws));
     server.become_leader(out);
     (0..draws.below(4)).for_each(|_| drop(server.append(Payload::NoOp, out)));
-    // `stored` has the highest index that each follower, from n2 on, has acknowledged in this term.
+    // The model keeps the highest index that each follower, from n2 on, has acknowledged in this term.
     let (log, mut stored) = (terms(&server.persistent), vec![0; nodes as usize - 1]);
     case.given(format!("n1 leads term {TERM} among {nodes} servers, with the log {log:?}"));
     let progress = |server: &FullNode, follower| match &server.role {

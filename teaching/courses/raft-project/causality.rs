@@ -6,7 +6,9 @@
 use std::collections::BTreeMap;
 
 use synod_kv::Command;
-use synod_lab::{Answer, ClientId, Effect, PacketId, Place, Step, StepKind, Violation, majority};
+use synod_lab::{
+    Answer, Caller, ClientId, Effect, NodeId, PacketId, Place, Step, StepKind, Violation, majority,
+};
 
 use crate::{
     hosted::Hosted,
@@ -24,45 +26,77 @@ pub(crate) struct Causality {
     steps: BTreeMap<u64, Clock>,
     /// The step that has sent each packet in flight. Scripted runs duplicate none.
     packets: BTreeMap<PacketId, u64>,
-    /// The number of each client's latest read, and the step in which it began.
-    reads: BTreeMap<ClientId, (u64, u64)>,
+    /// Each client's latest read.
+    reads: BTreeMap<ClientId, Read>,
+}
+
+#[derive(Default)]
+struct Read {
+    /// The number of the call.
+    number: u64,
+    /// The step in which the client first made the call.
+    began: u64,
 }
 
 impl Causality {
     pub(crate) fn check(&mut self, step: &Step<'_, Hosted>, members: usize) -> Checked {
         match (&step.what, step.place) {
             (StepKind::Called { caller, request, .. }, _) if matches!(**request, Command::Get { .. }) => {
+                // A retry does not move the beginning of its read.
                 let read = self.reads.entry(caller.client).or_default();
-                if read.0 < caller.number {
-                    *read = (caller.number, step.number);
+                if read.number < caller.number {
+                    *read = Read { number: caller.number, began: step.number };
                 }
             }
-            (StepKind::Sent { packet, cause, .. }, _) => drop(self.packets.insert(*packet, *cause)),
+            (StepKind::Sent { packet, cause, .. }, _) => {
+                self.packets.insert(*packet, *cause);
+            }
             (StepKind::Handled { packet, effects, .. }, Place::Node(id)) => {
-                let clock = &mut self.servers[id.0 as usize];
-                let cause = packet.and_then(|packet| self.packets.remove(&packet));
-                for (own, sent) in
-                    clock.iter_mut().zip(cause.and_then(|cause| self.steps.get(&cause)).into_iter().flatten())
-                {
-                    *own = (*own).max(*sent);
-                }
-                clock[id.0 as usize] = step.number;
-                self.steps.insert(step.number, *clock);
+                self.advance_clock(id, step.number, *packet);
                 for effect in effects.iter() {
-                    let Effect::Reply(caller, Answer::Done(_)) = effect else { continue };
-                    let Some(&(number, began)) = self.reads.get(&caller.client) else { continue };
-                    let heard = clock.iter().filter(|step| **step > began).count();
-                    if number == caller.number && heard < majority(members) {
-                        let message = format!(
-                            "{id} answers a read of {}, but only {heard} of {members} servers have had a part in that since the read began",
-                            caller.client
-                        );
-                        return Err(Violation::new(FRESH_READS, message));
+                    if let Effect::Reply(caller, Answer::Done(_)) = effect {
+                        self.check_answer(id, caller, members)?;
                     }
                 }
             }
             _ => {}
         }
         Ok(())
+    }
+
+    /// Records a step of a server. If it handles a packet, it depends on all that the sending step depends
+    /// on.
+    fn advance_clock(&mut self, id: NodeId, step: u64, packet: Option<PacketId>) {
+        let clock = &mut self.servers[id.0 as usize];
+        if let Some(packet) = packet
+            && let Some(sending_step) = self.packets.remove(&packet)
+            && let Some(senders_clock) = self.steps.get(&sending_step)
+        {
+            merge(clock, senders_clock);
+        }
+
+        clock[id.0 as usize] = step;
+        self.steps.insert(step, *clock);
+    }
+
+    /// Checks an answer of this server, if it is one to its client's latest read.
+    fn check_answer(&self, id: NodeId, caller: &Caller, members: usize) -> Checked {
+        let Some(read) = self.reads.get(&caller.client) else { return Ok(()) };
+        let heard = self.servers[id.0 as usize].iter().filter(|step| **step > read.began).count();
+        if read.number == caller.number && heard < majority(members) {
+            let message = format!(
+                "{id} answers a read of {}, but only {heard} of {members} servers have had a part in that since the read began",
+                caller.client
+            );
+            return Err(Violation::new(FRESH_READS, message));
+        }
+        Ok(())
+    }
+}
+
+/// Raises each component of `clock` to that of `other`.
+fn merge(clock: &mut Clock, other: &Clock) {
+    for (own, theirs) in clock.iter_mut().zip(other) {
+        *own = (*own).max(*theirs);
     }
 }

@@ -1,11 +1,5 @@
 //! The parts of the lab `raft-spec`. Each checks one property: the correct Raft keeps it, and one with a bug
 //! of `raft/mutants/raft.toml` does not.
-//!
-//! Each public function checks one graded part of the student's code. `plant` turns such a bug on.
-//!
-//! `script(nodes, config, ..)` drives a cluster by single actions, such as `call(client, node, request)`,
-//! `deliver(from, to, kind)` and `elect(cluster, candidate, voters)`. To *settle* is to deliver messages
-//! until none is in flight. `sweep(n)` simulates n seeds with faults.
 use std::{
     collections::BTreeMap,
     sync::{

@@ -27,8 +27,7 @@ pub fn old_entries_are_not_committed_by_counting(_: &Trial) -> Verdict {
 }
 
 /// Requires the student's test to pass on the correct Raft, and to panic once `plant` has turned this bug on.
-/// `holds` turns a panic into an error. A test that misses the bug runs once more, so that the feedback has
-/// what it prints.
+/// A test that misses the bug runs once more, so that the feedback has what it prints.
 fn catches(test: fn(), bug: &'static str) -> Verdict {
     let passes = || {
         test();
