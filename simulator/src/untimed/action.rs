@@ -173,6 +173,7 @@ impl<N: Node> Action<N> {
             Place::Client(id) => Place::Client(client(id)),
             Place::Network => Place::Network,
         };
+
         let mut renamed = self.clone();
         match &mut renamed {
             Action::Deliver(address) | Action::Drop(address) => {
@@ -198,6 +199,8 @@ impl<N: Node> Action<N> {
 /// `RequestVote n1 → n2`, `n1 crashes and loses 1 record`.
 impl<N: Node> fmt::Display for Action<N> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let suffix = |arrives: bool| if arrives { "" } else { " (in flight)" };
+
         match self {
             Action::Deliver(Address { from, to, kind, older, again, .. }) => {
                 write!(f, "{kind} {} → {}", from.name(), to.name())?;
@@ -221,12 +224,10 @@ impl<N: Node> fmt::Display for Action<N> {
             Action::Choose { node, values } => write!(f, "{node} will choose {values:?}"),
             Action::ChooseAtStart { node, values } => write!(f, "{node} chose {values:?} in its first boot"),
             Action::Request { client, via, request, arrives } => {
-                let suffix = if *arrives { "" } else { " (in flight)" };
-                write!(f, "{client} asks {via}: {}{suffix}", synod_protocol::readable(request))
+                write!(f, "{client} asks {via}: {}{}", synod_protocol::readable(request), suffix(*arrives))
             }
             Action::Retry { client, via, arrives } => {
-                let suffix = if *arrives { "" } else { " (in flight)" };
-                write!(f, "{client} tries again at {via}{suffix}")
+                write!(f, "{client} tries again at {via}{}", suffix(*arrives))
             }
         }
     }

@@ -178,12 +178,14 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     ) -> Self {
         let nodes_and_twins = liars.nodes_and_twins(nodes);
         install_panic_hook();
+
         let mut down = Vec::new();
         let mut hosts = Vec::new();
         for _ in 0..nodes_and_twins {
             down.push(None);
             hosts.push(NodeHost::empty(0));
         }
+
         let mut cluster = UntimedCluster {
             reconnect_notice: N::reconnected(&config),
             config,
@@ -214,6 +216,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             effect_kinds: None,
         };
         cluster.effects.set_liars(liars);
+
         // The trace begins with one step for each planned Byzantine fault.
         for event in liars.faults().into_iter().map(FaultEvent::Byzantine) {
             let what = StepKind::Fault { what: compat::fault_text(&event).into() };
@@ -239,6 +242,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             self.random_choices.after_action();
             return false;
         }
+
         let before = self.now;
         self.now = self.now.after(self.action_duration);
         match action {
@@ -283,6 +287,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             }
             Action::Retry { client, via, arrives } => self.send_attempt(*client, *via, *arrives),
         }
+
         self.random_choices.after_action();
         true
     }
@@ -295,11 +300,13 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     #[doc(hidden)]
     pub fn act_at(&mut self, action: &Action<N>, at: Time) -> bool {
         let (now, action_duration) = (self.now, self.action_duration);
+
         // The first call follows no response, and so keeps its exact time.
         let is_first_call = self.calls.is_empty() && matches!(action, Action::Request { .. });
         self.action_duration = if is_first_call { Duration::ZERO } else { Duration::from_nanos(1) };
         self.wait_until(at.before(self.action_duration));
         let has_happened = self.act(action);
+
         self.action_duration = action_duration;
         if !has_happened {
             self.now = now;
@@ -311,6 +318,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     pub(super) fn is_enabled(&self, action: &Action<N>) -> bool {
         let is_up = |id: NodeId| self.nodes.get(node_index(id)).is_some_and(Option::is_some);
         let exists = |id: NodeId| (1..=self.nodes.len()).contains(&(id.0 as usize));
+
         match action {
             Action::Deliver(address) => match (address.to, self.flights.index.find(address)) {
                 (Place::Node(to), Some(_)) => is_up(to),
@@ -340,14 +348,14 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     /// Returns whether a crash of this node respects `max_down`. The process of an old disk counts neither as
     /// healthy nor in `size`.
     fn may_go_down(&self, victim: NodeId) -> bool {
-        self.max_down.is_none_or(|max| {
-            let healthy = self
-                .nodes()
-                .without_old_disk()
-                .iter()
-                .filter(|(id, node)| *id != victim && (self.has_rejoined)(node));
-            self.nodes().old_disk() == Some(victim) || self.size() - healthy.count() <= max as usize
-        })
+        let Some(max) = self.max_down else { return true };
+        if self.nodes().old_disk() == Some(victim) {
+            return true;
+        }
+
+        let nodes = self.nodes().without_old_disk();
+        let healthy = nodes.iter().filter(|(id, node)| *id != victim && (self.has_rejoined)(node));
+        self.size() - healthy.count() <= max as usize
     }
 
     /// Returns whether a client awaits this result for its open call. Redirects are ignored, because the list
@@ -379,6 +387,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             let input = Input::<N>::Timer(timer);
             possible.push((Action::Fire { node, timer }, describe_input(&self.observer, &input)));
         }
+
         for (address, content) in self.flights.to(node) {
             let Content::Input(input) = content else { continue };
             possible.push((Action::Deliver(address), describe_input(&self.observer, input)));

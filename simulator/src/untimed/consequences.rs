@@ -17,6 +17,7 @@ pub(super) fn remove_with_consequences(
     if actions.len() > MAX_LENGTH_FOR_SINGLES || shrinker.is_budget_spent() {
         return;
     }
+
     let mut causal_sets = consequences(shrinker, cluster_size, actions);
     let mut next = 0;
     while next < causal_sets.len() {
@@ -26,17 +27,23 @@ pub(super) fn remove_with_consequences(
             next += 1;
         }
     }
+
     if actions.len() > MAX_LENGTH_FOR_PAIRS {
         return;
     }
     let mut next_pair = (0, 1);
-    while next_pair.0 < causal_sets.len() && !shrinker.is_budget_spent() {
+    loop {
         let (one, other) = next_pair;
+        if one >= causal_sets.len() || shrinker.is_budget_spent() {
+            break;
+        }
+
         next_pair = if other + 1 < causal_sets.len() { (one, other + 1) } else { (one + 1, one + 2) };
         // If one action causes the other, their union is the first set, which was already tried.
         if other >= causal_sets.len() || causal_sets[one].contains(&(other as u32)) {
             continue;
         }
+
         let both = &causal_sets[one] | &causal_sets[other];
         if try_without(shrinker, cluster_size, actions, &both) {
             causal_sets = consequences(shrinker, cluster_size, actions);
@@ -69,8 +76,7 @@ fn consequences(
     actions: &[InternedAction],
 ) -> Vec<BTreeSet<u32>> {
     let mut causal_sets: Vec<BTreeSet<u32>> = Vec::new();
-    // `senders` replays the actions, and gives for each delivery the index of the action that sent its
-    // packet.
+    // Only a replay shows which action has sent the packet of each delivery.
     for (index, sending_action) in (0..).zip(shrinker.runner.senders(cluster_size, actions)) {
         if let Some(sending_action) = sending_action {
             for set in causal_sets.iter_mut().filter(|set| set.contains(&sending_action)) {

@@ -1,7 +1,6 @@
 //! [`ErasedCluster`] is an untimed cluster without the types of its algorithm, so that the generators of
 //! random runs are compiled only once. [`ActionRecorder`] implements it, and records the actions that
-//! happened. A ticket is a packet's number in the order of sending. The cluster's `flights` are the packets
-//! that have not arrived, and an `Address` selects one by its link and kind.
+//! happened.
 //!
 //! Some nodes count ticks: they derive their timeouts from a periodic tick timer, and process their inputs
 //! when a flush timer fires. The cluster's `tick_and_flush` has these two timers, and is `None` for other
@@ -89,7 +88,7 @@ pub(super) struct ActionRecorder<'a, N: Node, O> {
     cluster: &'a mut UntimedCluster<N, O>,
     options: &'a WalkOptions<'a, N>,
     /// This function copies an earlier response, such as a lock's token, into a new request.
-    repeats: Option<ReuseResponse<N>>,
+    reuse_response: Option<ReuseResponse<N>>,
     /// The algorithm's rules for when a node may lose its disk. With `None`, no node may.
     lost_disks: Option<&'a LostDisks<'a, N>>,
     /// The first ticket that `newly_sent` has not returned.
@@ -101,12 +100,12 @@ impl<'a, N: Node, O: Observer<N>> ActionRecorder<'a, N, O> {
     pub(super) fn new(
         cluster: &'a mut UntimedCluster<N, O>,
         options: &'a WalkOptions<'a, N>,
-        repeats: Option<ReuseResponse<N>>,
+        reuse_response: Option<ReuseResponse<N>>,
         lost_disks: Option<&'a LostDisks<'a, N>>,
     ) -> Self {
         // The list begins with the random choices of the nodes' first boots.
         let executed = cluster.first_choices();
-        ActionRecorder { cluster, options, repeats, lost_disks, first_unseen_ticket: 0, executed }
+        ActionRecorder { cluster, options, reuse_response, lost_disks, first_unseen_ticket: 0, executed }
     }
 
     pub(super) fn into_actions(self) -> Vec<Action<N>> {
@@ -129,7 +128,9 @@ impl<'a, N: Node, O: Observer<N>> ActionRecorder<'a, N, O> {
         let was_enabled = self.cluster.act_and_record(action, &mut self.executed);
         // Seven in eight inputs are flushed at once, so that the run makes progress. The others are batched
         // with a later input. The hash of the step count serves as a repeatable random number.
-        if let Some(node) = node.filter(|_| !digest(&self.cluster.steps()).is_multiple_of(8)) {
+        if let Some(node) = node
+            && !digest(&self.cluster.steps()).is_multiple_of(8)
+        {
             self.cluster.act_and_record(Action::Fire { node, timer: flush }, &mut self.executed);
         }
         was_enabled
@@ -156,8 +157,8 @@ impl<N: Node, O: Observer<N>> ErasedCluster for ActionRecorder<'_, N, O> {
     }
 
     fn preferred_targets(&self) -> Vec<NodeId> {
-        let nodes = self.nodes().iter();
-        nodes.filter(|(_, node)| (self.options.is_favourite)(node)).map(|(id, _)| id).collect()
+        let is_fault_target = self.options.is_favourite;
+        self.nodes().iter().filter(|(_, node)| is_fault_target(node)).map(|(id, _)| id).collect()
     }
 
     fn any_client(&self, draws: &mut Draws) -> ClientId {
@@ -179,14 +180,16 @@ impl<N: Node, O: Observer<N>> ErasedCluster for ActionRecorder<'_, N, O> {
     }
 
     fn has_joined(&self, node: NodeId) -> bool {
-        self.nodes().get(node).is_some_and(|node| self.lost_disks.is_none_or(|it| (it.has_joined)(node)))
+        self.nodes()
+            .get(node)
+            .is_some_and(|node| self.lost_disks.is_none_or(|rules| (rules.has_joined)(node)))
     }
 
     fn may_wipe(&self, node: NodeId) -> bool {
         // Once a replaced disk has booted again as an extra process (`old_disk`), no further disk may be
         // lost.
         self.nodes().old_disk().is_none()
-            && self.lost_disks.is_some_and(|it| (it.may_wipe)(self.nodes(), node))
+            && self.lost_disks.is_some_and(|rules| (rules.may_wipe)(self.nodes(), node))
     }
 
     fn has_failed(&self) -> bool {
@@ -245,7 +248,11 @@ impl<N: Node, O: Observer<N>> ErasedCluster for ActionRecorder<'_, N, O> {
             if chosen(erase_timer(index, &timer)) {
                 // No timeout takes more than `MAX_TICKS` ticks. An ordinary timer fires only once, because it
                 // is never idle.
-                (0..MAX_TICKS).all(|_| self.fire_and_check_idle(node, timer));
+                for _ in 0..MAX_TICKS {
+                    if !self.fire_and_check_idle(node, timer) {
+                        break;
+                    }
+                }
             }
         }
     }
@@ -267,12 +274,13 @@ impl<N: Node, O: Observer<N>> ErasedCluster for ActionRecorder<'_, N, O> {
             let arrives = true;
             return self.retry(client, via, arrives);
         }
+
         // A client that still waits for an answer abandons that call, and continues under a new id.
         let (caller_id, call_number) = self.cluster.next_call(client);
         let mut request = (self.options.request)(caller_id, call_number, draws);
-        if let Some(repeat) = self.repeats {
+        if let Some(reuse_response) = self.reuse_response {
             // The new request may reuse an earlier response, usually the client's latest one.
-            request = repeating(repeat, request, caller_id, self.cluster.calls(), draws);
+            request = repeating(reuse_response, request, caller_id, self.cluster.calls(), draws);
         }
         self.act(Action::Request { client, via, request, arrives: true });
     }
@@ -313,7 +321,7 @@ impl<N: Node, O: Observer<N>> ErasedCluster for ActionRecorder<'_, N, O> {
 
     fn disconnect(&mut self, node: NodeId, peer: NodeId) {
         if let Some(notice) =
-            self.cluster.notices_at(node).into_iter().find(|it| it.from == Place::Node(peer))
+            self.cluster.notices_at(node).into_iter().find(|notice| notice.from == Place::Node(peer))
         {
             self.act(Action::Deliver(notice));
         }

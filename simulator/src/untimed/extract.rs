@@ -72,10 +72,11 @@ impl<N: Node> ActionExtractor<N> {
     fn push_choices(&mut self, node: NodeId) {
         let Some(index) = self.pending_choices.iter().position(|(id, _)| *id == node) else { return };
         let (_, values) = self.pending_choices.remove(index);
-        self.actions.push(match self.has_booted.contains(&node) {
-            true => Action::Choose { node, values },
-            false => Action::ChooseAtStart { node, values },
-        });
+        if self.has_booted.contains(&node) {
+            self.actions.push(Action::Choose { node, values });
+        } else {
+            self.actions.push(Action::ChooseAtStart { node, values });
+        }
     }
 
     fn deliver(&mut self, packet: Option<PacketId>, from: Place, to: Place, kind: &'static str, digest: u64) {
@@ -113,10 +114,11 @@ impl<N: Node> ActionExtractor<N> {
         let is_retry = self.latest_call.insert(client, number) == Some(number);
         // The request does not arrive at once (`arrives: false`), because its delivery is an action of its
         // own.
-        self.actions.push(match is_retry {
-            true => Action::Retry { client, via, arrives: false },
-            false => Action::Request { client, via, request: request.clone(), arrives: false },
-        });
+        if is_retry {
+            self.actions.push(Action::Retry { client, via, arrives: false });
+        } else {
+            self.actions.push(Action::Request { client, via, request: request.clone(), arrives: false });
+        }
     }
 }
 
@@ -183,6 +185,7 @@ impl<N: Node> Observer<N> for ActionExtractor<N> {
             }
             _ => {}
         }
+
         if let Place::Node(id) = step.place {
             let records = step.what.effects().iter().filter(|effect| matches!(effect, Effect::Persist(_)));
             self.wrote(id, records.count() as u64);

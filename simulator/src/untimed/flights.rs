@@ -135,9 +135,10 @@ impl FlightIndex {
 
     /// Returns the address of the oldest flight of a link, by its age.
     pub(super) fn oldest(&self, link: Link) -> Option<Address> {
+        let (from, to) = link;
         let (first, newer) = self.on(link).split_first()?;
         let age = newer.iter().filter(|flight| flight.kind == first.kind).count() as u32;
-        Some(Address { older: age, ..Address::new(link.0, link.1, first.kind) })
+        Some(Address { older: age, ..Address::new(from, to, first.kind) })
     }
 
     /// Returns how many flights of its link are older than the one that the address names.
@@ -164,7 +165,7 @@ impl FlightIndex {
             && let Some(flight) = self
                 .on((address.from, address.to))
                 .iter()
-                .find(|it| it.digest == digest && it.kind == address.kind)
+                .find(|flight| flight.digest == digest && flight.kind == address.kind)
         {
             let early = || self.of_kind(address).rev().find(|other| other.is_early && other.digest == digest);
             return if flight.packet.is_some() { Some(flight) } else { early().or(Some(flight)) };
@@ -197,6 +198,7 @@ impl FlightIndex {
         if ticket >= self.next_ticket {
             return Vec::new();
         }
+
         let mut all = Vec::new();
         for (link, flights) in
             self.links.iter().filter(|(link, flights)| !flights.is_empty() && is_selected(*link))
@@ -204,6 +206,7 @@ impl FlightIndex {
             let newer = flights.iter().rev().take_while(|flight| flight.ticket >= ticket);
             all.extend(newer.map(|flight| (flight.ticket, *link, flight)));
         }
+
         all.sort_unstable_by_key(|(ticket, ..)| *ticket);
         all.into_iter().map(|(_, link, flight)| flight.address(link)).collect()
     }

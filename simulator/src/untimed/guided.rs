@@ -119,14 +119,17 @@ impl Guide {
         if self.searched.steps >= self.budget {
             return None;
         }
+
         let draws = &mut self.draws;
         if self.states.is_empty() || draws.chance(FROM_BOOT_SHARE) {
             return Some(Plan { start: Vec::new(), branches: vec![WalkSegment::drawn(draws)] });
         }
+
         let sample = (0..SAMPLE_SIZE).map(|_| draws.below(self.states.len() as u64) as usize);
         let rarest = sample.min_by_key(|index| self.states[*index].visits)?;
         let state = &mut self.states[rarest];
         state.visits += BRANCHES as u64;
+
         let last_style = state.walk.last()?.style;
         let branch = |_| {
             let style = if draws.chance(SAME_STYLE_CHANCE) { last_style } else { draws.bits() };
@@ -139,6 +142,7 @@ impl Guide {
     pub fn learn(&mut self, start: &[WalkSegment], branch: WalkSegment, walker: &Walker) -> bool {
         let states_before = self.states.len();
         let may_keep = start.len() < MAX_SEGMENTS;
+
         for &FeatureHit { moves, feature } in walker.features() {
             let walk = || start.iter().copied().chain([WalkSegment { moves, ..branch }]).collect();
             match self.state_by_feature.get(&feature) {

@@ -1,8 +1,5 @@
 //! The methods of `UntimedCluster` for the debugger: they list the enabled actions, inspect the packets in
 //! flight, and run the cluster unattended for a while.
-//!
-//! An `Address` selects a packet in flight by its link and its kind, and then by a hash of its content
-//! (`digest`) or by its age (`older`), which counts the newer packets of that link and kind.
 use std::collections::BTreeSet;
 
 use synod_protocol::{Answer, Caller, Input, Node, NodeId, Observer, Place};
@@ -16,7 +13,6 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     /// addressed by age, so the actions can be saved.
     pub fn enabled_actions(&self) -> Vec<Action<N>> {
         let mut deliverable = Vec::new();
-        // The closure selects the links, here all of them.
         for address in self.in_flight_on(&|_| true) {
             let older = self.age(&address).unwrap_or_default();
             let address = Address { older, digest: None, ..address };
@@ -25,13 +21,14 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
                 deliverable.push(address);
             }
         }
+
         let mut enabled: Vec<_> = deliverable.into_iter().map(Action::Deliver).collect();
         for node in self.ids() {
             enabled.extend(self.armed_timers(node).into_iter().map(|timer| Action::Fire { node, timer }));
             enabled.extend([Action::Crash { node, lose: 0 }, Action::Boot { node }]);
         }
-        // On links like TCP, only the oldest message of a connection is offered. `delivered_before` finds one
-        // that must arrive first.
+
+        // On links like TCP, only the oldest message of a connection is offered.
         let overtakes = |action: &Action<N>| self.delivered_before(action).is_some();
         enabled.retain(|action| self.is_enabled(action) && !overtakes(action));
         enabled
@@ -75,6 +72,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         let is_connected = |place| !matches!(place, Place::Node(id) if cut_off.contains(&id));
         let mut executed = Vec::new();
         let mut has_timer_fired = false;
+
         while executed.len() < max_actions && self.violation().is_none() {
             let enabled = self.enabled_actions();
             let delivery = enabled.iter().find(|action| match action {

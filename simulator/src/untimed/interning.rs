@@ -75,6 +75,7 @@ impl<N: Node> Interner<N> {
                 timers.insert(index, *timer);
             }
         }
+
         let number_of_timer = |timer: &N::Timer| timers.binary_search(timer).unwrap_or_default() as u32;
         let mut number_of_request = |request: &N::Request, reused_response: Option<usize>| {
             let digest = digest(request);
@@ -88,6 +89,7 @@ impl<N: Node> Interner<N> {
             }
             index as u32
         };
+
         let mut numbered = Vec::new();
         for (action, index) in actions.iter().zip(0..) {
             let reused_response = reused_response.get(index).copied().flatten();

@@ -112,9 +112,11 @@ pub fn play<N: Node, J: Judge<N>, O: Observer<N>>(
             break;
         }
     }
+
     let violation = judge.end(&mut cluster);
     drop(cluster);
-    (violation, observers.into_inner().0)
+    let (observer, _invariants) = observers.into_inner();
+    (violation, observer)
 }
 
 /// Finds and appends the action in which a node panicked. A step that panics is not recorded, so `actions`
@@ -130,14 +132,15 @@ pub(super) fn with_last_action<N: Node, J: Judge<N>>(
     else {
         return None;
     };
+
     let invariants = RefCell::new(judge.watch());
     let mut cluster = judge.world(nodes, &invariants, RandomChoices::of(actions));
-    actions.iter().for_each(|action| {
+    for action in actions {
         cluster.act(action);
-    });
-    // `enabled_at` lists each enabled action with a description of its input. Try first those that the node's
-    // `activity` at the panic names. The others may still fit, because a request's description has a client
-    // id, which can differ in this replay.
+    }
+
+    // Try first the actions whose input the panic names. The others may still fit, because a request's
+    // description has a client id, which can differ in this replay.
     let (named_in_panic, others): (Vec<_>, Vec<_>) =
         cluster.enabled_at(node).into_iter().partition(|(_, input)| activity.contains(input));
     named_in_panic.into_iter().chain(others).take(MAX_PANIC_CANDIDATES).find_map(|(action, _)| {

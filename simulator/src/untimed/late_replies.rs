@@ -19,9 +19,7 @@
 //! copy of it is delivered whenever the asker sends a request of the same
 //! [kind](synod_protocol::Message::kind) again, in this episode or a later one.
 //!
-//! Preferred targets are the nodes that the algorithm marks as important, such as leaders. An `Address` names
-//! a packet in flight, and with `again` its delivery leaves a copy. The probabilities only shape the search:
-//! every run that they produce is a legal one.
+//! The probabilities only shape the search: every run that they produce is a legal one.
 use std::{borrow::Cow, mem};
 
 use synod_protocol::{ClientId, Node, NodeId, Nodes, Observer, Place, majority};
@@ -73,10 +71,15 @@ fn run(cluster: &mut dyn ErasedCluster, seed: u64) {
     let mut generator =
         RunGenerator { cluster, draws, all_nodes, client, sent: Vec::new(), held: Vec::new() };
     generator.collect_sent();
+
     for _ in 0..episodes {
         // Some stimuli make an algorithm send nothing, or fewer rounds than were drawn, so an episode gets
         // four attempts. No attempt is made once the cluster has violated an invariant.
-        let _ = (0..4).any(|_| generator.cluster.has_failed() || generator.run_episode());
+        for _ in 0..4 {
+            if generator.cluster.has_failed() || generator.run_episode() {
+                break;
+            }
+        }
     }
 }
 
@@ -134,6 +137,7 @@ impl RunGenerator<'_> {
         if self.draws.chance(0.3) {
             self.make_calls(&all_nodes, &all_nodes, 4);
         }
+
         let stimuli = [Stimulus::Call, Stimulus::Timers, Stimulus::Timers, Stimulus::TimersEverywhere];
         let mut stimulus = self.one_of(&stimuli);
         if stimulus == Stimulus::Timers
@@ -145,6 +149,7 @@ impl RunGenerator<'_> {
         if self.draws.chance(0.12) {
             stimulus = Stimulus::Restart;
         }
+
         let chance_of_preferred = if stimulus == Stimulus::Call { 0.8 } else { 0.1 };
         let asker = self.pick_node(&all_nodes, chance_of_preferred);
         let call_seed = self.draws.bits();
@@ -165,6 +170,7 @@ impl RunGenerator<'_> {
             // it loses them.
             self.make_calls_in_majority(asker);
         }
+
         // Phase 2: nodes forget, and the cluster moves on. A node with a new disk has to join, so it is
         // rarely cut off.
         let is_cut_off = self.draws.chance(if loses_disk { 0.2 } else { 0.7 });
@@ -186,6 +192,7 @@ impl RunGenerator<'_> {
         if self.draws.chance(chance) {
             self.make_calls(&others, group, 6);
         }
+
         // Phase 3: the asker asks again, and receives the held replies.
         self.stimulate(&episode, if is_cut_off { std::slice::from_ref(&asker) } else { &all_nodes });
         self.ask_again(asker, &repliers);
@@ -205,22 +212,24 @@ impl RunGenerator<'_> {
         if stimulus == Stimulus::Call {
             return;
         }
+
         self.deliver_within(group);
         if stimulus == Stimulus::Restart {
             self.allow_redelivery();
             self.restart(asker, episode.loses_disk);
             // Some nodes ask only when they hear of a leader.
-            return self
-                .cluster
-                .preferred_targets()
-                .into_iter()
-                .for_each(|node| self.fire_earliest_timer(node));
+            for node in self.cluster.preferred_targets() {
+                self.fire_earliest_timer(node);
+            }
+            return;
         }
+
         if stimulus == Stimulus::TimersEverywhere {
             for other in without(&without(&self.all_nodes, &[asker]), &self.cluster.preferred_targets()) {
                 self.fire_earliest_timer(other);
             }
         }
+
         self.sent.clear();
         self.allow_redelivery();
         // The first timer may only arm the one that sends, as a follower's does when it gives its leader up.
@@ -234,10 +243,12 @@ impl RunGenerator<'_> {
     fn intercept_round(&mut self, episode: &Episode) -> (Vec<Address>, Vec<NodeId>) {
         let all_nodes = self.all_nodes.clone();
         let asker = episode.asker;
-        let is_request =
-            |it: &Address| it.from == Place::Node(asker) && matches!(it.to, Place::Node(to) if to != asker);
+        let is_request = |address: &Address| {
+            address.from == Place::Node(asker) && matches!(address.to, Place::Node(to) if to != asker)
+        };
         let mut rounds_to_skip =
             self.one_of(if episode.loses_disk { &[0, 0, 1, 1, 2] } else { &[0, 0, 0, 1, 2] });
+
         for _ in 0..MAX_HOPS {
             if self.sent.iter().any(is_request) {
                 if rounds_to_skip == 0 {
@@ -247,17 +258,20 @@ impl RunGenerator<'_> {
             }
             self.deliver_one_hop(&all_nodes);
         }
+
         let mut requests = mem::take(&mut self.sent);
         requests.retain(is_request);
+
         let mut repliers = all_nodes;
         repliers.retain(|id| requests.iter().any(|request| request.to == Place::Node(*id)));
         self.draws.shuffle(&mut repliers);
         let random_count = 1 + self.draws.below(repliers.len() as u64) as usize;
         // The cluster can replace disks only while a majority has not heard the request, unless that is a
         // request to recover.
-        let usual_count =
+        let likely_count =
             if episode.loses_disk && episode.stimulus != Stimulus::Restart { 1 } else { usize::MAX };
-        repliers.truncate(self.one_of(&[usual_count, usual_count, 1, random_count]));
+        repliers.truncate(self.one_of(&[likely_count, likely_count, 1, random_count]));
+
         requests.retain(|request| is_among(request.to, &repliers));
         self.hold_replies(asker, &requests, &repliers);
         (requests, repliers)
@@ -301,6 +315,7 @@ impl RunGenerator<'_> {
         if must_never_crash {
             return false;
         }
+
         let is_wiped = loses_disk && self.cluster.may_wipe(node);
         let max_lost_records = if self.draws.chance(0.5) { 0 } else { 1 + self.draws.below(8) };
         self.cluster.crash(node, max_lost_records);
@@ -322,6 +337,7 @@ impl RunGenerator<'_> {
             }
             self.deliver_one_hop(&all_nodes);
         }
+
         let mut askers_side = without(&without(&all_nodes, repliers), &[asker]);
         self.draws.shuffle(&mut askers_side);
         // With this many fresh replies, the asker has a majority only if it counts the held ones too.
@@ -330,6 +346,7 @@ impl RunGenerator<'_> {
         askers_side.truncate(if self.draws.chance(0.7) { fresh_replies } else { random_count as usize });
         askers_side.push(asker);
         self.deliver_within(&askers_side);
+
         let rest = without(&all_nodes, &askers_side);
         if self.draws.chance(0.7) {
             self.expire_timeouts(&rest);
@@ -383,7 +400,10 @@ impl RunGenerator<'_> {
     /// Makes up to `max` client calls, one after the other, each at one of the nodes `at`. Only messages
     /// within `group` are delivered.
     fn make_calls(&mut self, at: &[NodeId], group: &[NodeId], max: u64) {
-        for _ in 0..if at.is_empty() { 0 } else { 1 + self.draws.below(max) } {
+        if at.is_empty() {
+            return;
+        }
+        for _ in 0..1 + self.draws.below(max) {
             let via = self.pick_node(at, 0.8);
             let client =
                 if self.draws.chance(0.8) { self.client } else { self.cluster.any_client(&mut self.draws) };
@@ -423,7 +443,9 @@ impl RunGenerator<'_> {
 impl RunGenerator<'_> {
     /// Delivers messages within the group, including those that they cause, for `MAX_HOPS` hops.
     fn deliver_within(&mut self, group: &[NodeId]) {
-        (0..MAX_HOPS).for_each(|_| self.deliver_one_hop(group));
+        for _ in 0..MAX_HOPS {
+            self.deliver_one_hop(group);
+        }
     }
 
     /// Delivers what the nodes of the group have sent to each other and to clients. The rest is lost.
@@ -445,11 +467,17 @@ impl RunGenerator<'_> {
         let new = self.cluster.newly_sent();
         let mut due = Vec::new();
         for held in self.held.iter_mut().filter(|held| !held.is_delivered) {
-            held.is_delivered = new.iter().any(|it| it.from == held.reply.to && it.kind == held.request_kind);
-            due.extend(held.is_delivered.then(|| Address { again: true, ..held.reply.clone() }));
+            held.is_delivered =
+                new.iter().any(|sent| sent.from == held.reply.to && sent.kind == held.request_kind);
+            if held.is_delivered {
+                due.push(Address { again: true, ..held.reply.clone() });
+            }
         }
+
         self.sent.extend(new);
-        due.into_iter().for_each(|reply| self.deliver(reply));
+        for reply in due {
+            self.deliver(reply);
+        }
     }
 
     fn hold(&mut self, reply: Address, request_kind: Cow<'static, str>) {
@@ -461,7 +489,9 @@ impl RunGenerator<'_> {
     }
 
     fn allow_redelivery(&mut self) {
-        self.held.iter_mut().for_each(|held| held.is_delivered = false);
+        for held in &mut self.held {
+            held.is_delivered = false;
+        }
     }
 }
 

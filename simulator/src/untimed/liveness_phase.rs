@@ -58,6 +58,7 @@ pub fn run_fault_free<N: Node, O: Observer<N>>(
     // The nodes' random choices restart from a fixed seed, so that this phase is the same after the original
     // run and after its replay.
     cluster.random_choices = RandomChoices::seeded(1);
+
     // The lists are indexed by client id, which starts at 1.
     let clients = check.clients as usize + 1;
     let all_are_healthy = !cluster.leaves_nodes_down;
@@ -95,20 +96,9 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
     ///
     /// The verdict lists the healed nodes as its `core`. A run that ends in a violation is `NotJudged`.
     fn run(&mut self) -> Liveness {
-        let mut healed = self.cluster.ids();
-        // An id beyond the cluster's size is an old disk: a replaced one that has booted again. That is a
-        // fault too, so it is switched off.
-        for node in healed.split_off(self.cluster.size()) {
-            let lost_records = 0;
-            self.act(Action::Crash { node, lose: lost_records });
-        }
-        if self.cluster.leaves_nodes_down {
-            healed.retain(|node| self.is_up(*node));
-        }
+        let healed = self.heal();
+
         let within = self.check.within;
-        for &node in &healed {
-            self.act(Action::Boot { node });
-        }
         let began = self.cluster.now();
         let mut next_attempt_at = began;
         let mut deadline = began.after(within);
@@ -118,13 +108,15 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
             _ => default_overtime(within),
         };
         let mut extended_deadline = None;
+
         loop {
             self.deliver_all();
             if self.cluster.violation().is_some() {
                 return Liveness::NotJudged;
             }
+
             let waiting = self.waiting_clients();
-            // `correct` leaves out Byzantine nodes.
+            // Byzantine nodes need neither finish their work nor converge.
             let nodes = self.cluster.nodes().correct();
             let unfinished = nodes.iter().find_map(|(who, node)| Some((who, self.unfinished_work(node)?)));
             let divergence = self.check.disagreement.and_then(|disagreement| disagreement(nodes));
@@ -132,6 +124,7 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
                 let after = self.cluster.now() - began;
                 return Liveness::Live { core: healed, first_commit_after: after, all_after: after };
             }
+
             // Each timer's expiry is drawn from its range, which an algorithm may need to break ties.
             let next_timer = self.cluster.next_due_timer(&|_| true, Due::WithJitter);
             let is_late = self.cluster.now() > deadline;
@@ -140,10 +133,12 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
                 // remaining work.
                 extended_deadline = Some(self.cluster.now().after(within));
             }
-            let is_out_of_time = match waiting.is_empty() {
-                true => next_timer.is_none() || self.cluster.now() > extended_deadline.unwrap_or(deadline),
-                false => self.cluster.now() > deadline.after(overtime),
+            let is_out_of_time = if waiting.is_empty() {
+                next_timer.is_none() || self.cluster.now() > extended_deadline.unwrap_or(deadline)
+            } else {
+                self.cluster.now() > deadline.after(overtime)
             };
+
             if is_out_of_time {
                 if !waiting.is_empty() {
                     let wanted = u64::from(self.check.clients);
@@ -157,32 +152,55 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
                 self.cluster.fail(Violation::new(CONVERGENCE, message));
                 return Liveness::NotJudged;
             }
-            match next_timer.filter(|(at, ..)| waiting.is_empty() || *at < next_attempt_at) {
-                Some((at, node, timer)) => {
-                    self.cluster.wait_until(at);
-                    self.act(Action::Fire { node, timer });
-                }
-                None => {
-                    self.cluster.wait_until(next_attempt_at);
-                    let pause = ATTEMPT_TIMEOUT * SMALL_CLUSTER / SMALL_CLUSTER.max(healed.len() as u32);
-                    next_attempt_at =
-                        next_attempt_at.after(if is_late { pause * OVERTIME_TIMEOUT_FACTOR } else { pause });
-                    let mut retrying_clients = waiting;
-                    if self.awaits_every_call && !self.has_new_call.contains(&true) {
-                        // A new call could hide a lost message that no node sends again. So the calls from
-                        // before the phase must be answered first, and the new ones then get a deadline of
-                        // their own.
-                        let is_open = |client: &ClientId| self.cluster.node_of_open_call(*client).is_some();
-                        if retrying_clients.iter().any(is_open) {
-                            retrying_clients.retain(is_open);
-                        } else {
-                            deadline = self.cluster.now().after(within);
-                        }
-                    }
-                    retrying_clients.into_iter().for_each(|client| self.retry_or_call(client));
+
+            // Time passes until the next timer or the clients' next attempt, whichever comes first.
+            if let Some((at, node, timer)) = next_timer
+                && (waiting.is_empty() || at < next_attempt_at)
+            {
+                self.cluster.wait_until(at);
+                self.act(Action::Fire { node, timer });
+                continue;
+            }
+            self.cluster.wait_until(next_attempt_at);
+            let pause = ATTEMPT_TIMEOUT * SMALL_CLUSTER / SMALL_CLUSTER.max(healed.len() as u32);
+            next_attempt_at =
+                next_attempt_at.after(if is_late { pause * OVERTIME_TIMEOUT_FACTOR } else { pause });
+
+            let mut retrying_clients = waiting;
+            if self.awaits_every_call && !self.has_new_call.contains(&true) {
+                // A new call could hide a lost message that no node sends again. So the calls from
+                // before the phase must be answered first, and the new ones then get a deadline of
+                // their own.
+                let is_open = |client: &ClientId| self.cluster.node_of_open_call(*client).is_some();
+                if retrying_clients.iter().any(is_open) {
+                    retrying_clients.retain(is_open);
+                } else {
+                    deadline = self.cluster.now().after(within);
                 }
             }
+            for client in retrying_clients {
+                self.retry_or_call(client);
+            }
         }
+    }
+
+    /// Ends the faults of the run, and returns the nodes that take part in this phase.
+    fn heal(&mut self) -> Vec<NodeId> {
+        let mut healed = self.cluster.ids();
+        // An id beyond the cluster's size is an old disk: a replaced one that has booted again. That is a
+        // fault too, so it is switched off.
+        for node in healed.split_off(self.cluster.size()) {
+            let lost_records = 0;
+            self.act(Action::Crash { node, lose: lost_records });
+        }
+
+        if self.cluster.leaves_nodes_down {
+            healed.retain(|node| self.is_up(*node));
+        }
+        for &node in &healed {
+            self.act(Action::Boot { node });
+        }
+        healed
     }
 
     /// Describes the work that a node has yet to finish, which includes rejoining after a restart.
@@ -191,7 +209,8 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
     fn unfinished_work(&self, node: &N) -> Option<String> {
         let limits_nodes_down = self.cluster.max_down.is_some();
         let is_recovering = limits_nodes_down && !(self.cluster.has_rejoined)(node);
-        (self.check.unsettled)(node).or_else(|| is_recovering.then(|| "has not rejoined".to_owned()))
+        let pending_work = self.check.unsettled;
+        pending_work(node).or_else(|| is_recovering.then(|| "has not rejoined".to_owned()))
     }
 
     fn is_up(&self, node: NodeId) -> bool {
@@ -230,7 +249,9 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
                 if !self.act(Action::Deliver(address.clone())) && matches!(address.to, Place::Client(_)) {
                     let retry = self.retry_after_redirect(&address);
                     self.cluster.act(&Action::Drop(address));
-                    retry.map(|retry| self.act(retry));
+                    if let Some(retry) = retry {
+                        self.act(retry);
+                    }
                 }
             }
         }
@@ -240,18 +261,22 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
     /// each other, so a client follows each node only once in a try. If the option `follows_redirects` is
     /// off, clients wait for their next attempt instead.
     fn retry_after_redirect(&mut self, address: &Address) -> Option<Action<N>> {
+        if !self.cluster.follows_redirects {
+            return None;
+        }
         let (Place::Client(client), Content::Answer(caller, Answer::Elsewhere(suggested_node))) =
-            (address.to, self.cluster.content(address).filter(|_| self.cluster.follows_redirects)?)
+            (address.to, self.cluster.content(address)?)
         else {
             return None;
         };
-        let redirectors = self
-            .redirected_by
-            .get_mut(client.0 as usize)
-            .filter(|redirectors| !redirectors.contains(&caller.via))?;
-        // `caller.via` is the node that the client had asked. Its redirect is stale if the client has tried
-        // another node since.
-        redirectors.push(self.cluster.node_of_open_call(client).filter(|via| *via == caller.via)?);
+
+        // The redirect is stale if the client has tried another node since.
+        let redirectors = self.redirected_by.get_mut(client.0 as usize)?;
+        if redirectors.contains(&caller.via) || self.cluster.node_of_open_call(client) != Some(caller.via) {
+            return None;
+        }
+        redirectors.push(caller.via);
+
         let next = NodeId(caller.via.0 % self.cluster.size() as u32 + 1);
         Some(Action::Retry { client, via: suggested_node.unwrap_or(next), arrives: true })
     }
@@ -262,6 +287,7 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
         let nodes = self.cluster.size() as u32;
         let attempts = &mut self.attempts[client.0 as usize];
         *attempts += 1;
+
         // Continue after the node at which the last try began, and not where its redirects ended. Otherwise
         // every try might be redirected to the same silent node.
         let first_redirector = self.redirected_by[client.0 as usize].drain(..).next();
@@ -272,6 +298,7 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
             self.act(Action::Retry { client, via: self.node_after(via.0), arrives: true });
             return;
         }
+
         *attempts = 0;
         self.has_new_call[client.0 as usize] = true;
         // A client that gives up an open call goes on under a new id.

@@ -59,9 +59,8 @@ pub fn minimise<N: Node, J: Judge<N>>(
     // The nodes' random choices become actions of their own, so that removing other actions does not change
     // them.
     let actions = &with_choices_pinned(judge, failing.nodes, RandomChoices::of(&actions), actions);
+
     let reused = reused_responses(judge, failing.nodes, actions);
-    // `repeats` is the algorithm's function, if any, that copies an earlier response, such as a lock's token,
-    // into a request.
     let (interner, actions) = Interner::intern(actions, judge.repeats(), &reused);
     // The runner executes the candidate lists, and fills its two cells from the original list.
     let runner =
@@ -69,9 +68,11 @@ pub fn minimise<N: Node, J: Judge<N>>(
     let mut shrinker = Shrinker::new(&runner, wanted, budget);
     let (nodes, actions) = run_passes(&mut shrinker, failing.nodes, &actions)?;
     let is_cut_short = shrinker.is_budget_spent();
+
     // Run the result once more, because the violation's message may have changed.
     let violation = shrinker.final_failure(nodes, &actions)?.into_violation();
     let Shrinker { tries, carried_out, .. } = shrinker;
+
     // During shrinking, an unpinned choice had the same value in every step. A replay must get those values,
     // so they are pinned too.
     let actions = with_choices_pinned(
@@ -94,6 +95,7 @@ fn reused_responses<N: Node, J: Judge<N>>(
     let Some(insert_response) = judge.repeats() else { return Vec::new() };
     let observer = RefCell::new(judge.watch());
     let mut cluster = judge.world(nodes, &observer, RandomChoices::of(actions));
+
     let mut reused = Vec::new();
     for action in actions {
         reused.push(match action {
@@ -126,6 +128,7 @@ fn made_explicit<N: Node, J: Judge<N>>(judge: &J, nodes: u32, actions: Vec<Actio
         if cluster.violation().is_some() && !explicit.is_empty() {
             break;
         }
+
         if let Action::Fire { node, timer } = &mut action {
             *timer = cluster.find_armed_timer(*node, timer).unwrap_or(*timer);
         }
@@ -146,10 +149,10 @@ fn run_passes(
     let mut actions = shrinker.reproduce(nodes, actions)?;
     // A violation of the clients' history is only found after the last action, so the list may have a
     // needless end. Any other violation stops the run, so only the beginning can be needless.
-    shrinker.shorten(nodes, &mut actions, &|list, trial| match trial.needs_final_checks() {
-        true => shortest_prefix(list, trial),
-        false => shortest_suffix(list, trial),
+    shrinker.shorten(nodes, &mut actions, &|list, trial| {
+        if trial.needs_final_checks() { shortest_prefix(list, trial) } else { shortest_suffix(list, trial) }
     });
+
     // A request that arrives at once needs no separate delivery.
     simplify::merge_all_request_deliveries(shrinker, nodes, &mut actions);
     // Shrink the cluster first: a long run may contain the actions that a smaller cluster needs, and a shrunk
@@ -157,12 +160,14 @@ fn run_passes(
     simplify::smaller_cluster(shrinker, &mut nodes, &mut actions);
     // This pass removes whole groups of actions, such as all those of one node or one timer.
     shrinker.remove_groups(nodes, &mut actions);
+
     loop {
         let before = (nodes, actions.len());
         shrinker.shorten(nodes, &mut actions, &|list, trial| remove_chunks(list, trial));
         simplify::merge_each_request_delivery(shrinker, nodes, &mut actions);
         // A request and its retry become one request.
         simplify::merge_retries(shrinker, nodes, &mut actions);
+
         // Name packets by their position on the link instead of their content, as replay files do.
         shrinker.runner.address_by_age(nodes, &mut actions);
         simplify::smaller_cluster(shrinker, &mut nodes, &mut actions);
@@ -177,15 +182,18 @@ fn run_passes(
         if actions.len() <= PAIRS_UP_TO {
             shrinker.shorten(nodes, &mut actions, &|list, trial| remove_pairs(list, trial));
         }
+
         // For nodes that count ticks, this pass treats all ticks of a timeout as one action.
         shrink_as_timeouts(shrinker, nodes, &mut actions);
         // A message or a timer can often stand in for a crash and its restart.
         simplify::replace_crashes(shrinker, nodes, &mut actions);
         simplify::simplify_actions(shrinker, nodes, &mut actions);
+
         // For easier reading, deliveries move close to their sends, and nodes and clients are numbered as
         // they first appear.
         simplify::deliver_early(shrinker, nodes, &mut actions);
         simplify::renumber(shrinker, nodes, &mut actions);
+
         if before == (nodes, actions.len()) || shrinker.is_budget_spent() {
             return Some((nodes, actions));
         }

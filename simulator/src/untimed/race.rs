@@ -51,6 +51,7 @@ fn run(cluster: &mut dyn ErasedCluster, seed: u64) {
     let mut rival = rivals[0];
     let mut race = Race { cluster, draws, rivals, voters, held: Vec::new() };
     race.collect_sent();
+
     for turn in 0..TURNS {
         if race.cluster.has_failed() {
             break;
@@ -58,6 +59,7 @@ fn run(cluster: &mut dyn ErasedCluster, seed: u64) {
         if race.draws.chance(0.8) {
             rival = race.other_rival(rival);
         }
+
         let requests = race.next_requests(rival);
         // A rival that overhears a request learns of unfinished work. It may then take that work over, so
         // that both compete for one decision.
@@ -69,6 +71,7 @@ fn run(cluster: &mut dyn ErasedCluster, seed: u64) {
                 race.deliver(reply);
             }
         }
+
         if race.draws.chance(restart_chance) {
             race.restart_voters();
         }
@@ -81,7 +84,7 @@ struct Race<'a> {
     rivals: Vec<NodeId>,
     voters: Vec<NodeId>,
     /// These messages wait for their sender's turn, oldest first. A voter has no turn, so only its replies
-    /// arrive. An `Address` identifies one message in flight, by its link, kind and age.
+    /// arrive.
     held: Vec<Address>,
 }
 
@@ -99,9 +102,10 @@ impl Race<'_> {
         if !requests.is_empty() && self.draws.chance(0.9) {
             return requests;
         }
+
         // Calls are rare, because a timer retries the contested decision, whereas a call starts another one.
         match self.draws.pick(&self.cluster.timers(rival)) {
-            Some(timer) if self.draws.chance(0.9) => self.cluster.fire(rival, &|it| it == *timer),
+            Some(timer) if self.draws.chance(0.9) => self.cluster.fire(rival, &|armed| armed == *timer),
             _ => {
                 let client = self.cluster.idle_client(&mut self.draws);
                 self.cluster.start_call(client, rival, &mut self.draws);
@@ -112,7 +116,7 @@ impl Race<'_> {
     }
 
     fn take_messages_of(&mut self, sender: NodeId) -> Vec<Address> {
-        self.held.extract_if(.., |it| it.from == Place::Node(sender)).collect()
+        self.held.extract_if(.., |message| message.from == Place::Node(sender)).collect()
     }
 
     /// Delivers the requests that go to these receivers, and returns their replies. The other requests are
@@ -129,7 +133,7 @@ impl Race<'_> {
                 self.deliver(request);
             }
         }
-        self.held.extract_if(first_new.., |it| it.to == Place::Node(rival)).collect()
+        self.held.extract_if(first_new.., |message| message.to == Place::Node(rival)).collect()
     }
 
     /// Restarts the voters one after the other, so that at most one is down. A spared node is one that must

@@ -81,11 +81,14 @@ impl RandomChoices {
     /// Returns the seed and the pinned values for a step of this node.
     pub(super) fn of_step(&self, node: NodeId) -> (u64, &[u32]) {
         let key = if self.is_same_in_every_step { 0 } else { node.0.into() };
-        // `Draws` derives an independent random stream from the seed, a purpose (`Site`) and two keys. The
-        // second key is unused here.
+        // The second key of the stream is unused.
         let initial_seed = || Draws::new(self.seed, Site::Choice, key, 0).bits();
         let seed = self.seeds.iter().find(|(id, _)| *id == node).map_or_else(initial_seed, |(_, seed)| *seed);
-        (seed, self.pinned.as_ref().filter(|(id, _)| *id == node).map_or(&[], |(_, values)| values))
+        let pinned: &[u32] = match &self.pinned {
+            Some((id, values)) if *id == node => values,
+            _ => &[],
+        };
+        (seed, pinned)
     }
 
     /// Records the choices of a step, and the seed that is left after them.
@@ -112,6 +115,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             self.act_and_record(earlier, list);
             self.random_choices.pinned = pinned;
         }
+
         let was_executed = self.act(&action);
         if was_executed {
             if let Some((node, values)) = self.random_choices.last_choices.take() {

@@ -64,6 +64,7 @@ pub(crate) fn remove_chunks(mut list: Vec<u32>, trial: &mut dyn Trial) -> Vec<u3
                 None => at = end,
             }
         }
+
         if size > 1 {
             size /= 2;
         } else if list.len() == before {

@@ -8,9 +8,6 @@
 //! before:  call x, call y    n1 – n2: Append, Reply, Append, Reply    n1 – n3: Append, Reply, Append, Reply
 //! after:   call y            n1 – n2: Append, Reply                   n1 – n3: Append, Reply
 //! ```
-//!
-//! An `Address` names a message by its sender, receiver and kind. The `Trial` replays each candidate list,
-//! within the shrinker's budget.
 use std::collections::BTreeMap;
 
 use super::Address;
@@ -37,6 +34,7 @@ pub(super) fn remove_rounds<'a>(
             at += 1;
             continue;
         }
+
         let rounds = first_round_of_each_burst(&list, role_of, call);
         let mut shorter_run = None;
         for chosen in burst_subsets(rounds.len()) {
@@ -52,6 +50,7 @@ pub(super) fn remove_rounds<'a>(
             // If the run still fails, the trial returns the actions that it executed.
             shorter_run = trial.fails(&candidate);
         }
+
         match shorter_run {
             Some(executed) => list = executed,
             None => at += 1,
@@ -74,22 +73,27 @@ fn first_round_of_each_burst<'a>(
             deliveries_by_ends.entry(ends).or_default().push((index, address));
         }
     }
+
     let is_same = |one: &Address, other: &Address| one.from == other.from && one.kind == other.kind;
     let mut found = Vec::new();
     for deliveries in deliveries_by_ends.values() {
         let mut at = 0;
         while at + 3 < deliveries.len() {
-            let request = deliveries[at].1;
-            let reply = deliveries[at + 1].1;
-            let burst: Vec<[u32; 2]> = deliveries[at..]
-                .chunks_exact(2)
-                .take_while(|round| is_same(round[0].1, request) && is_same(round[1].1, reply))
-                .map(|round| [round[0].0, round[1].0])
-                .collect();
+            let (_, request) = deliveries[at];
+            let (_, reply) = deliveries[at + 1];
+            let mut burst = Vec::new();
+            for round in deliveries[at..].chunks_exact(2) {
+                let [(first_index, first), (second_index, second)] = [round[0], round[1]];
+                if !is_same(first, request) || !is_same(second, reply) {
+                    break;
+                }
+                burst.push([first_index, second_index]);
+            }
             if request.from == reply.from || burst.len() < 2 {
                 at += 1;
                 continue;
             }
+
             at += 2 * burst.len();
             found.extend(burst.into_iter().find(|round| call.is_none_or(|call| round[0] > call)));
         }
@@ -132,6 +136,7 @@ mod tests {
         let address = |from, to, kind| Address::new(Place::Node(NodeId(from)), Place::Node(NodeId(to)), kind);
         let [append_to_n2, reply_of_n2] = [address(1, 2, "Append"), address(2, 1, "Reply")];
         let [append_to_n3, reply_of_n3] = [address(2, 3, "Append"), address(3, 2, "Reply")];
+
         // 0 to 11: call, there, back, four times over; 12 to 19: there and back.
         let role_of = |index: u32| match (index, index % 3, index % 2) {
             (..12, 0, _) => ActionRole::Call,
@@ -140,6 +145,7 @@ mod tests {
             (_, _, 0) => ActionRole::Delivery(&append_to_n3),
             _ => ActionRole::Delivery(&reply_of_n3),
         };
+
         let mut trial = |list: &[u32]| {
             let count = |is: &dyn Fn(u32) -> bool| list.iter().filter(|index| is(**index)).count();
             let calls = count(&|index| index < 12 && index % 3 == 0);
@@ -151,6 +157,7 @@ mod tests {
             ];
             (calls > 0 && deliveries == [calls; 4]).then(|| list.to_vec())
         };
+
         let all: Vec<u32> = (0..20).collect();
         assert_eq!(remove_pairs(remove_chunks(all.clone(), &mut trial), &mut trial).len(), 20);
         assert_eq!(remove_rounds(all, &role_of, &mut trial).len(), 5);

@@ -16,7 +16,7 @@ use crate::DynObserver;
 
 pub(super) trait Runner {
     /// Returns the smallest size to which the cluster may be shrunk.
-    fn least_nodes(&self) -> u32;
+    fn min_nodes(&self) -> u32;
 
     /// Returns the interned tick timer and flush timer, each if the list fires it. Some nodes measure time by
     /// counting periodic ticks, and send their queued outputs only when a second timer, the flush, fires.
@@ -73,6 +73,7 @@ impl<N: Node, J: Judge<N>> TypedRunner<'_, N, J> {
         if !self.judge.asks_in_order() {
             return true;
         }
+
         let mut clients = Vec::new();
         let mut requests_by_client = Vec::<Vec<N::Request>>::new();
         for call in calls {
@@ -83,6 +84,7 @@ impl<N: Node, J: Judge<N>> TypedRunner<'_, N, J> {
             }
             requests_by_client[index].push(self.normalize_request(&call.request, calls));
         }
+
         let original = self.original_requests.get_or_init(|| requests_by_client.clone());
         requests_by_client
             .iter()
@@ -93,7 +95,6 @@ impl<N: Node, J: Judge<N>> TypedRunner<'_, N, J> {
 impl<N: Node, J: Judge<N>> TypedRunner<'_, N, J> {
     /// Replaces a reused response by a fixed one, so that requests which differ only in it are equal.
     fn normalize_request(&self, request: &N::Request, calls: &[ClientCall<N>]) -> N::Request {
-        // `insert_response` inserts an earlier call's response into a request, such as a lock's token.
         let Some(insert_response) = self.judge.repeats() else { return request.clone() };
         let reused_call = self.reused_call.get_or_init(|| {
             let is_reused = |earlier: &&ClientCall<N>| {
@@ -142,7 +143,7 @@ impl<N: Node, J: Judge<N>> TypedRunner<'_, N, J> {
 }
 
 impl<N: Node, J: Judge<N>> Runner for TypedRunner<'_, N, J> {
-    fn least_nodes(&self) -> u32 {
+    fn min_nodes(&self) -> u32 {
         self.judge.least_nodes()
     }
 
@@ -162,6 +163,7 @@ impl<N: Node, J: Judge<N>> Runner for TypedRunner<'_, N, J> {
         let observer = RefCell::new(self.judge.watch());
         let (mut executed, indices) = split_off_boot_choices(actions, indices);
         let mut cluster = self.cluster(nodes, first_boot_choices(actions, &executed), &observer);
+
         // An `Action::Choose` fixes the random choices of the next action, and counts as executed only if a
         // node chooses in that action.
         let mut pending_choice = None;
@@ -171,7 +173,9 @@ impl<N: Node, J: Judge<N>> Runner for TypedRunner<'_, N, J> {
                 // `next_ticket`.
                 (&Action::Fire { node, timer: TIMEOUT }, Some(timers)) => (0..MAX_TICKS).any(|_| {
                     let sent_before = cluster.flights().next_ticket;
-                    timers.into_iter().for_each(|timer| _ = cluster.act(&Action::Fire { node, timer }));
+                    for timer in timers {
+                        cluster.act(&Action::Fire { node, timer });
+                    }
                     cluster.flights().next_ticket != sent_before || cluster.violation().is_some()
                 }),
                 // The loss of a disk is skipped unless the algorithm has to survive it in this state.
@@ -183,10 +187,15 @@ impl<N: Node, J: Judge<N>> Runner for TypedRunner<'_, N, J> {
                     .action_after_calls(action, cluster.calls())
                     .is_some_and(|action| cluster.act(&action)),
             };
+
             if let Action::Choose { .. } = actions[index as usize] {
                 pending_choice = Some(index);
             } else if was_executed {
-                executed.extend(pending_choice.take().filter(|_| cluster.has_chosen()));
+                if let Some(choice) = pending_choice.take()
+                    && cluster.has_chosen()
+                {
+                    executed.push(choice);
+                }
                 executed.push(index);
             } else {
                 pending_choice = None;
@@ -197,6 +206,7 @@ impl<N: Node, J: Judge<N>> Runner for TypedRunner<'_, N, J> {
                 break;
             }
         }
+
         // `judge.end` may run the cluster on with further calls, which are in no list, so check the order
         // before it.
         let keeps_request_order = self.keeps_request_order(cluster.calls());
@@ -205,7 +215,7 @@ impl<N: Node, J: Judge<N>> Runner for TypedRunner<'_, N, J> {
         } else {
             cluster.failure().cloned()
         };
-        Run { executed, failure: failure.filter(|_| keeps_request_order) }
+        Run { executed, failure: if keeps_request_order { failure } else { None } }
     }
 
     fn address_by_age(&self, nodes: u32, actions: &mut [InternedAction]) {
@@ -236,9 +246,10 @@ impl<N: Node, J: Judge<N>> Runner for TypedRunner<'_, N, J> {
     fn enabled_after(&self, nodes: u32, actions: &[InternedAction]) -> Vec<InternedAction> {
         let no_observer = RefCell::new(());
         let mut cluster = self.cluster(nodes, RandomChoices::of(actions), &no_observer);
-        self.resolve_actions(nodes, actions).iter().for_each(|action| {
+        for action in &self.resolve_actions(nodes, actions) {
             cluster.act(action);
-        });
+        }
+
         let possible = cluster.enabled_actions().into_iter().filter_map(|action| match action {
             Action::Deliver(address) => Some(Action::Deliver(address)),
             Action::Fire { node, timer } => {

@@ -2,8 +2,7 @@
 //!
 //! Each pass of the shrinker proposes candidate lists. `Shrinker` replays one in a fresh cluster of `nodes`
 //! nodes, and keeps it if it still ends in the same violation. A replay skips actions that are no longer
-//! possible. In an `InternedAction`, numbers stand for the algorithm's own values, so that this code is not
-//! generic.
+//! possible.
 use std::collections::BTreeSet;
 use std::mem::discriminant;
 
@@ -121,11 +120,15 @@ impl<'a> Shrinker<'a> {
         if self.is_budget_spent() {
             return None;
         }
+
         self.tries += 1;
         let Run { executed, failure } = self.runner.run(nodes, actions, indices, self.needs_final_checks);
         self.carried_out += executed.len() as u64;
         let failure = failure.filter(|failure| failure.is_same(&self.target_failure));
-        self.length = failure.as_ref().map(|_| executed.len()).or(self.length);
+        if failure.is_some() {
+            self.length = Some(executed.len());
+        }
+
         // The caller's progress monitor may stop the search.
         if self.length.is_some_and(|length| !report_progress(Progress { tries: self.tries, length })) {
             self.budget = 0;
@@ -156,9 +159,11 @@ impl<'a> Shrinker<'a> {
                 action.client().is_some_and(|client| removed.contains(&client))
             });
         }
+
         for id in (1..=nodes).map(synod_protocol::NodeId) {
             self.remove_all(nodes, actions, &|action| action.nodes().any(|node| node == id));
         }
+
         let timer_of = |action: &InternedAction| match action {
             Action::Fire { timer, .. } => Some(*timer),
             _ => None,
@@ -167,6 +172,7 @@ impl<'a> Shrinker<'a> {
         for timer in timers {
             self.remove_all(nodes, actions, &|action| timer_of(action) == Some(timer));
         }
+
         let mut kinds = Vec::new();
         for kind in actions.iter().map(discriminant) {
             if !kinds.contains(&kind) {

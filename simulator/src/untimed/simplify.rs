@@ -4,10 +4,6 @@
 //! Each pass proposes candidate lists for a cluster of `nodes` nodes. `keep_if_failing` executes a candidate,
 //! skips the actions that cannot happen, and replaces `actions` if the same violation occurs.
 //! `keep_if_failing_unskipped` also requires that no action was skipped.
-//!
-//! An `InternedAction` has numbers in place of the algorithm's timers and requests. A `Deliver` selects its
-//! packet by an `Address`: link, kind and age. A `Request` or `Retry` goes to the node `via`, and needs a
-//! separate `Deliver` unless `arrives` is set.
 use std::collections::BTreeMap;
 
 use synod_protocol::{ClientId, NodeId, Place};
@@ -27,7 +23,9 @@ pub(super) fn merge_all_request_deliveries(
         Action::Deliver(address) => address.kind != Address::REQUEST,
         _ => true,
     });
-    at_once.iter_mut().for_each(set_arrives_at_once);
+    for action in &mut at_once {
+        set_arrives_at_once(action);
+    }
     shrinker.keep_if_failing(nodes, actions, at_once);
 }
 
@@ -107,6 +105,7 @@ fn replace_crash(
     let Some(boot) = actions[at..].iter().position(is_restart).map(|offset| at + offset) else {
         return false;
     };
+
     let mut without_crash = actions.clone();
     without_crash.remove(boot);
     without_crash.remove(at);
@@ -132,6 +131,7 @@ pub(super) fn merge_retries(shrinker: &mut Shrinker<'_>, nodes: u32, actions: &m
             |action| matches!(action, Action::Request { client, .. } if *client == retrying_client),
         );
         let Some(first) = first else { continue };
+
         let mut candidate = actions.clone();
         let mut request = candidate.remove(first);
         if let Action::Request { via: asked, arrives, .. } = &mut request {
@@ -153,8 +153,9 @@ pub(super) fn smaller_cluster(
     actions: &mut Vec<InternedAction>,
 ) {
     let mut subsets = NodeSet::smaller_than(*nodes);
-    subsets.retain(|subset| subset.size() >= shrinker.runner.least_nodes());
+    subsets.retain(|subset| subset.size() >= shrinker.runner.min_nodes());
     subsets.sort_by_key(|subset| subset.size());
+
     for subset in subsets {
         let size = subset.size();
         // The id of an old disk stays in every subset, and so still follows the last node.
@@ -163,6 +164,7 @@ pub(super) fn smaller_cluster(
         let candidate: Vec<_> = actions_of_subset
             .map(|action| action.renamed(|id| NodeId(subset.rank(id)), |client| client))
             .collect();
+
         if candidate.is_empty() {
             continue;
         }
@@ -275,7 +277,6 @@ fn simpler_forms(actions: &[InternedAction], index: usize) -> Vec<InternedAction
             forms.push(Action::Deliver(Address { older: 0, again: false, ..address.clone() }));
         }
         Action::Crash { node, lose } => {
-            // `lose` is the number of unsynced records that the crash loses.
             forms.extend((0..(*lose).min(4)).map(|lose| Action::Crash { node: *node, lose }));
         }
         Action::Request { via, request, .. } => {
@@ -324,10 +325,12 @@ pub(super) fn renumber(shrinker: &mut Shrinker<'_>, nodes: u32, actions: &mut Ve
             client_names.entry(client).or_insert(next);
         }
     }
+
     for id in (1..=nodes).map(NodeId) {
         let next = NodeId(node_names.len() as u32 + 1);
         node_names.entry(id).or_insert(next);
     }
+
     let node = |id: NodeId| node_names.get(&id).copied().unwrap_or(id);
     let client = |id: ClientId| client_names.get(&id).copied().unwrap_or(id);
     let candidate: Vec<_> = actions.iter().map(|action| action.renamed(node, client)).collect();

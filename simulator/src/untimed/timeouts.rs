@@ -25,15 +25,13 @@ pub(super) const MAX_TICKS: usize = 40;
 
 /// Replaces `actions` by a shorter list that still fails in a cluster of `nodes` nodes, if this pass finds
 /// one.
-///
-/// An interned action names its timer by a number. `keep_if_failing` replays a candidate, and adopts it as
-/// the list if it still fails.
 pub(super) fn shrink_as_timeouts(shrinker: &mut Shrinker<'_>, nodes: u32, actions: &mut Vec<InternedAction>) {
     let [Some(tick), flush] = shrinker.runner.tick_and_flush() else { return };
     let with_replacement = |list: &[InternedAction], index: usize, replacement: &[InternedAction]| {
         [&list[..index], replacement, &list[index + 1..]].concat()
     };
     let mut list = actions.clone();
+
     // Collapse: remove each tick, or turn it into a placeholder if the failure needs it.
     for index in (0..list.len()).rev() {
         if let Some(&Action::Fire { node, timer }) = list.get(index)
@@ -43,14 +41,20 @@ pub(super) fn shrink_as_timeouts(shrinker: &mut Shrinker<'_>, nodes: u32, action
                 with_replacement(&list, index, &[]),
                 with_replacement(&list, index, &[Action::Fire { node, timer: TIMEOUT }]),
             ];
-            candidates.into_iter().any(|candidate| shrinker.keep_if_failing(nodes, &mut list, candidate));
+            for candidate in candidates {
+                if shrinker.keep_if_failing(nodes, &mut list, candidate) {
+                    break;
+                }
+            }
         }
     }
+
     // Shrink: remove chunks of actions, and then pairs if the list is short enough to try them all.
     shrinker.shorten(nodes, &mut list, &|list, trial| remove_chunks(list, trial));
     if list.len() <= PAIRS_UP_TO {
         shrinker.shorten(nodes, &mut list, &|list, trial| remove_pairs(list, trial));
     }
+
     // Expand: replace each placeholder by the fewest ticks that keep the failure.
     while let Some(index) =
         list.iter().position(|action| matches!(action, Action::Fire { timer: TIMEOUT, .. }))
@@ -66,6 +70,7 @@ pub(super) fn shrink_as_timeouts(shrinker: &mut Shrinker<'_>, nodes: u32, action
             return;
         }
     }
+
     shrinker.shorten(nodes, &mut list, &|list, trial| remove_chunks(list, trial));
     if list.len() < actions.len() {
         *actions = list;

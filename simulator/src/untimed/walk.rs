@@ -94,17 +94,17 @@ impl Walker {
         Walker { features: Features::recorded(), ..Walker::default() }
     }
 
-    /// Walks up to the first violation, and returns the actions that happened. `repeats` lets a request reuse
-    /// an earlier response, and `lost_disks` says when a node may lose its disk.
+    /// Walks up to the first violation, and returns the actions that happened. `reuse_response` lets a
+    /// request reuse an earlier response, and `lost_disks` says when a node may lose its disk.
     pub fn walk<N: Node, O: Observer<N>>(
         &mut self,
         cluster: &mut UntimedCluster<N, O>,
         segments: &[WalkSegment],
         options: &WalkOptions<'_, N>,
-        repeats: Option<ReuseResponse<N>>,
+        reuse_response: Option<ReuseResponse<N>>,
         lost_disks: Option<&LostDisks<'_, N>>,
     ) -> Vec<Action<N>> {
-        let mut recorder = ActionRecorder::new(cluster, options, repeats, lost_disks);
+        let mut recorder = ActionRecorder::new(cluster, options, reuse_response, lost_disks);
         recorder.first_unseen_ticket = self.first_unseen_ticket;
         self.walk_in(&mut recorder, segments);
         self.first_unseen_ticket = recorder.first_unseen_ticket;
@@ -121,7 +121,8 @@ impl Walker {
         for segment in segments {
             let last_step = cluster.steps() + MAX_STEPS;
             self.features.begin_segment(cluster, &all_nodes);
-            // `Purpose` salts the seed, so that other users of the same seed get other random numbers.
+
+            // The walk has its own stream, so that other users of the same seed get other random numbers.
             let draws = Purpose::Walk.draws(segment.seed);
             let style = Style::of(segment.style);
             let mut walk = Walk {
@@ -159,18 +160,23 @@ impl Walk<'_> {
     fn make_move(&mut self) {
         // Each move gets a fresh budget of the crashes and stale replies that steps may trigger.
         self.pending = network::PendingFaults::of_a_move();
+
         // A burst repeats the last stimulus at the same node, if that was a call or fired timers. Bursts
         // build what single stimuli rarely do: a long tail of uncommitted entries, or a jump over several
         // terms.
-        let burst =
-            self.walker.last.filter(|(it, _)| it.comes_in_bursts() && self.draws.chance(self.style.burst));
+        let burst = self
+            .walker
+            .last
+            .filter(|(stimulus, _)| stimulus.comes_in_bursts() && self.draws.chance(self.style.burst));
         if self.walker.side.is_empty() || (burst.is_none() && self.draws.chance(self.style.repartition)) {
             self.repartition();
         }
+
         let Some((stimulus, node)) = burst.or_else(|| self.draw_stimulus()) else { return };
         let Some(node) = self.apply(stimulus, node).filter(|node| self.all_nodes.contains(node)) else {
             return;
         };
+
         self.walker.last = Some((stimulus, node));
         let ignores_partition = self.draws.chance(self.style.healed);
         let group = if ignores_partition { self.all_nodes.to_vec() } else { self.side_of(node) };
@@ -182,14 +188,14 @@ impl Walk<'_> {
         let mut side = self.all_nodes.to_vec();
         self.draws.shuffle(&mut side);
         if self.draws.chance(self.style.isolate_leader) {
-            // The algorithm names the nodes at which faults should aim (`preferred_targets`), which are
-            // usually its leaders.
+            // The preferred targets of faults are usually the leaders.
             let leader = self.draws.pick(&self.cluster.preferred_targets()).copied();
             side.sort_by_key(|id| Some(*id) == leader);
         }
         let any_size = 1 + self.draws.below(side.len() as u64) as usize;
         side.truncate(if self.draws.chance(0.1) { any_size } else { majority(side.len()) });
         let old = mem::replace(&mut self.walker.side, side.clone());
+
         // A connection like TCP either delivers its backlog when a partition heals, or it has broken and lost
         // it.
         for (index, one) in self.all_nodes.iter().enumerate() {
@@ -213,12 +219,14 @@ impl Walk<'_> {
         let delivers_pre_crash = self.walker.held.has_pre_crash() && self.draws.chance(0.25);
         let stimulus =
             if delivers_pre_crash { Stimulus::PreCrashMessage } else { self.style.stimulus(&mut self.draws) };
+
         let mut leaders = self.cluster.preferred_targets();
         let chance_of_leader = match stimulus {
             Stimulus::Call | Stimulus::Retry => 0.8,
             Stimulus::Timer => 0.2,
             _ => 0.0,
         };
+
         // An isolated leader's calls make entries that a later leader lacks, and reads that may be stale.
         if stimulus == Stimulus::Call && self.draws.chance(self.style.isolate_leader) {
             leaders.retain(|id| !self.walker.side.contains(id));
@@ -241,7 +249,7 @@ impl Walk<'_> {
                 let kinds = timers.iter().map(|timer| timer.kind);
                 // The choice is random, but each style favours some kinds of timer.
                 let timer = timers[self.style.choose(kinds, &mut self.draws)?];
-                self.cluster.fire(node, &|it| it == timer);
+                self.cluster.fire(node, &|armed| armed == timer);
                 self.after_step(node, &timer.kind);
             }
             Stimulus::Timeouts => self.time_out(node),
@@ -278,6 +286,7 @@ impl Walk<'_> {
         let mut others = self.side_of(node);
         others.retain(|id| *id != node);
         let timers: Vec<_> = others.iter().flat_map(|id| self.cluster.timers(*id)).collect();
+
         if self.draws.chance(0.5)
             && let Some(expired) = self.draws.pick(&timers)
         {
@@ -288,6 +297,7 @@ impl Walk<'_> {
             // All deliverable messages between nodes are held back, including those that these timers sent.
             self.hold_deliverable();
         }
+
         for _ in 0..=self.draws.below(2) {
             self.cluster.fire(node, &|_| true);
             self.after_step(node, &"timeouts");
@@ -308,8 +318,11 @@ impl Walk<'_> {
         let client = self.cluster.idle_client(&mut self.draws);
         self.cluster.start_call(client, node, &mut self.draws);
         self.after_step(node, &"call");
-        let answer = self.walker.deliverable.last().filter(|it| it.address.to == Place::Client(client));
-        let Some(hint) = answer.and_then(|it| self.cluster.redirect(&it.address)) else { return node };
+        let answer =
+            self.walker.deliverable.last().filter(|packet| packet.address.to == Place::Client(client));
+        let Some(hint) = answer.and_then(|packet| self.cluster.redirect(&packet.address)) else {
+            return node;
+        };
         let arrives_at_once = true;
         self.cluster.retry(client, hint, arrives_at_once);
         self.after_step(hint, &"call");
@@ -322,6 +335,7 @@ impl Walk<'_> {
         if must_never_crash {
             return;
         }
+
         let wipes = may_wipe && self.style.wipes && self.cluster.may_wipe(node);
         // The crash loses up to this many unsynced disk records, and the messages that wait for them.
         let lose = if wipes || self.draws.chance(0.4) { 0 } else { 1 + self.draws.below(8) };
@@ -329,6 +343,7 @@ impl Walk<'_> {
         if self.cluster.is_up(node) {
             return;
         }
+
         if wipes {
             self.cluster.wipe(node);
         }
@@ -349,6 +364,7 @@ impl Walk<'_> {
             self.side_of(node)
         };
         self.deliver_within(&group);
+
         for _ in 0..MAX_RECOVERY_TIMERS {
             // A node has joined once it is up, and has recovered the data of any lost disk.
             if !is_network_healthy || self.cluster.has_joined(node) {
@@ -357,6 +373,7 @@ impl Walk<'_> {
             self.fire_next(&group);
             self.deliver_within(&group);
         }
+
         self.pending = faults_of_move;
     }
 }

@@ -33,17 +33,17 @@ pub fn random_walk<N: Node, O: Observer<N>>(
 }
 
 /// Works like [`random_walk`], with clients that reuse earlier responses.
-/// The function `repeats` inserts an earlier call's response into a new request.
+/// The function `reuse_response` inserts an earlier call's response into a new request.
 pub fn random_walk_repeating<N: Node, O: Observer<N>>(
     cluster: &mut UntimedCluster<N, O>,
     seed: u64,
     options: &WalkOptions<'_, N>,
-    repeats: Option<ReuseResponse<N>>,
+    reuse_response: Option<ReuseResponse<N>>,
 ) -> Vec<Action<N>> {
     // Each segment is a stretch of the walk with its own probabilities for calls, timers and faults.
     // A blind walk gets no guidance from coverage: its segments depend only on the seed's random stream for
     // walks.
     let segments = WalkSegment::blind_walk(&mut Purpose::Walk.draws(seed));
     let lost_disks = None;
-    Walker::default().walk(cluster, &segments, options, repeats, lost_disks)
+    Walker::default().walk(cluster, &segments, options, reuse_response, lost_disks)
 }

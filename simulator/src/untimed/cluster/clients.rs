@@ -1,9 +1,7 @@
 //! The clients of an untimed cluster: their calls, tries and answers.
 //!
 //! Actions refer to a client by a fixed `name`, while nodes see its `id`, which changes whenever it abandons
-//! a call. `self.clients` is keyed by name, and `self.names` maps each id back to its name. A `Client` has
-//! the `number` of its latest call. While that call is unanswered, `open` has its index in `self.calls` and
-//! the node that was asked last.
+//! a call.
 use std::borrow::Cow;
 
 use synod_protocol::{
@@ -27,6 +25,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             Some(client) => client,
             None => self.new_client(name),
         };
+
         let Client { id, number, .. } = client;
         let open = Some((self.calls.len(), via));
         self.calls.push(ClientCall {
@@ -92,9 +91,11 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         *asked_last = via;
         let caller = Caller { client: *id, number: *number, via };
         let request = self.calls[*call].request.clone();
+
         let packet = self.new_packet();
         let what = StepKind::Called { packet, caller, request: Cow::Borrowed(&request) };
         self.emit(Place::Client(caller.client), what);
+
         let input = Input::Request(caller, request);
         let is_up = self.nodes[node_index(via)].is_some();
         if arrives_at_once && is_up {

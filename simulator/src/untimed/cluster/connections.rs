@@ -6,10 +6,8 @@
 //! - A break replaces all messages in both directions by a notice for each end. Delivering a notice that is
 //!   not in flight breaks the connection first, so a break needs no action of its own.
 //!
-//! A notice is the message that tells a node of a new connection to its peer. A flight is a message that has
-//! not arrived. It has no `packet` while it waits for its sender's disk records to be synced, which an early
-//! send need not do. `flights.index.on(link)` lists a link's flights, oldest first, and a flight's `ticket`
-//! is its id.
+//! A notice is the message that tells a node of a new connection to its peer. A message in flight has no
+//! packet id while it waits for its sender's disk records to be synced, which an early send need not do.
 use synod_protocol::{Input, Loss, Message, Node, NodeId, Observer, Place, StepKind};
 
 use super::UntimedCluster;
@@ -23,7 +21,9 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
 
     /// Returns the sender and the receiver, if the address is on a connection.
     pub(in crate::untimed) fn connection(&self, address: &Address) -> Option<(NodeId, NodeId)> {
-        self.reconnect_notice.as_ref()?;
+        if !self.has_connections() {
+            return None;
+        }
         let (Place::Node(from), Place::Node(to)) = (address.from, address.to) else { return None };
         let exists = |id: NodeId| (1..=self.nodes.len()).contains(&(id.0 as usize));
         (from != to && exists(from) && exists(to)).then_some((from, to))
@@ -54,7 +54,10 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         self.connection(address)?;
         let is_behind =
             self.failure.is_none() && self.is_enabled(action) && self.flights.index.ahead_of(address) > 0;
-        self.flights.index.oldest((address.from, address.to)).filter(|_| is_behind).map(Action::Deliver)
+        if !is_behind {
+            return None;
+        }
+        self.flights.index.oldest((address.from, address.to)).map(Action::Deliver)
     }
 
     /// Delivers all older messages of the connection, and then the one at this address.
@@ -64,12 +67,15 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         if self.is_notice(address) && !self.has_pending_notice(from, to) {
             self.disconnect(from, to);
         }
+
         let link = (address.from, address.to);
         let older_messages = self.flights.index.ahead_of(address);
         for deliveries_left in (0..=older_messages).rev() {
-            let Some(oldest) = self.flights.index.oldest(link).filter(|_| self.failure.is_none()) else {
+            if self.failure.is_some() {
                 return;
-            };
+            }
+            let Some(oldest) = self.flights.index.oldest(link) else { return };
+
             if !self.has_pending_notice(from, to) {
                 self.deliver(&oldest);
             } else if let Some((_, Content::Input(notice))) =
@@ -79,6 +85,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
                 let packet = None;
                 self.handle(to, packet, &notice);
             }
+
             if deliveries_left > 0 {
                 self.now = self.now.after(self.action_duration);
             }
@@ -103,7 +110,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     pub(super) fn reconnect(&mut self, node: NodeId) {
         for peer in self.peers(node) {
             self.disconnect(node, peer);
-            // Remove the notice that `disconnect` has just queued for the booting node.
+            // The break has queued a notice for the booting node too.
             self.truncate_link(peer, node, 0);
         }
     }
@@ -129,7 +136,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             let notices = usize::from(self.has_pending_notice(node, peer));
             let messages = &self.flights.index.on((Place::Node(node), Place::Node(peer)))[notices..];
             let is_broken = self.has_pending_notice(peer, node);
-            if let Some(kept) = if is_broken { Some(0) } else { messages.iter().position(is_lost) } {
+            let first_lost = if is_broken { Some(0) } else { messages.iter().position(is_lost) };
+            if let Some(kept) = first_lost {
                 self.truncate_link(node, peer, notices + kept);
             }
         }

@@ -1,10 +1,6 @@
 //! Runs the nodes of an `UntimedCluster`, which is driven by a list of actions (deliver, crash, boot) instead
 //! of a queue of timed events.
 //!
-//! `nodes` has the algorithm's state of each running node, and `hosts` has its disk, timers and unsent
-//! outputs. `flights` has the packets in flight, of which an `Address` selects one. `emit` reports a step to
-//! the observer, and returns its number.
-//!
 //! An output (message or reply) is in flight at once, but gets its packet id only when it leaves its node. It
 //! leaves after the disk records before it are synced, and the cluster syncs lazily, such as when the output
 //! is delivered. An early send waits for no record.
@@ -44,7 +40,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         let link = (address.from, address.to);
         let Some((flight, content)) = self.take_from_network(address) else { return };
         let Some(packet) = flight.packet else { return };
-        // `again` asks for a duplicate that stays in flight.
+
+        // A duplicate stays in flight.
         if address.again {
             let duplicate = self.new_packet();
             self.emit(Place::Network, StepKind::Duplicated { packet, twin: duplicate });
@@ -55,6 +52,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             }
             self.set_sender_disk(link, flight.disk);
         }
+
         match (address.to, content) {
             // If a replaced disk has booted again, two processes have the sender's id. The receiver may fence
             // one off by its disk number.
@@ -80,6 +78,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         self.prepare_choices(id);
         let Some(node) = &mut self.nodes[node_index(id)] else { return };
         let clock = self.hosts[node_index(id)].clock(id, self.now, N::clock_bound(&self.config));
+
         let effects = &mut self.effects;
         // All nodes share this buffer of effects, so it must be told whose step follows.
         effects.set_place(id);
@@ -88,12 +87,14 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             node.view()
         });
         self.report_choices(id);
+
         let view = match view {
             Ok(view) => view,
             Err(assertion) => {
                 return self.assertion_failed(id, Some(&describe_input(&self.observer, input)), &assertion);
             }
         };
+
         let mut effects = std::mem::take(&mut self.effects);
         let list = effects.as_slice().into();
         let what = StepKind::Handled { clock, packet, input: Cow::Borrowed(input), effects: list, view };
@@ -108,6 +109,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         // that no clock is stuck at zero.
         let max_clock_error = N::clock_bound(&self.config);
         self.now = self.now.max(synod_protocol::Time::ZERO.after(max_clock_error.unwrap_or_default()));
+
         let host = &mut self.hosts[node_index(id)];
         // Restart the clock with a new disk, as on a real node, so that an algorithm cannot use its reading
         // to tell the disks apart.
@@ -115,6 +117,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         if has_replaced_disk {
             host.clock_origin = self.now;
         }
+
         let records = host.synced;
         let durable = host.durable.clone();
         let effects = &mut self.effects;
@@ -128,11 +131,13 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             (node, view)
         });
         self.report_choices(id);
+
         let (node, view) = match booted {
             Ok(booted) => booted,
             Err(assertion) => return self.assertion_failed(id, None, &assertion),
         };
         self.nodes[node_index(id)] = Some(node);
+
         let mut effects = std::mem::take(&mut self.effects);
         let list = effects.as_slice().into();
         let what = StepKind::Booted { clock, records, effects: list, view, durable: Some(&durable) };
@@ -168,28 +173,13 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         if let Some(kinds) = &mut self.effect_kinds {
             *kinds |= effects.as_slice().iter().fold(0, |kinds, effect| kinds | kind_bit(effect));
         }
+
         let (effects, is_early) = effects.drain_with_early();
         for (effect, effect_index) in effects.zip(0..) {
             let host = &mut self.hosts[node_index(id)];
             match effect {
                 Effect::Send(to, message) => {
-                    let disk_number = host.wipes;
-                    let kind = message.kind();
-                    let to = Place::Node(to);
-                    let content = Content::Input(Input::Message(id, message));
-                    if is_early(effect_index) {
-                        let packet = self.new_packet();
-                        self.flights.add_early((Place::Node(id), to), kind, packet, content);
-                        self.emit(
-                            Place::Node(id),
-                            StepKind::Sent { packet, to, cause, effect: effect_index },
-                        );
-                    } else {
-                        self.queue_output(id, cause, effect_index, to, kind, content);
-                    }
-                    // The message may outlast its sender's disk, so it carries that disk's number for
-                    // fencing.
-                    self.set_sender_disk((Place::Node(id), to), disk_number);
+                    self.send_message(id, cause, effect_index, to, message, is_early(effect_index));
                 }
                 Effect::Reply(caller, answer) => {
                     // Actions refer to a client by a name that stays when the client gets a new id. A node
@@ -203,9 +193,9 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
                     // An action fires the timer at the start of its range. The fault-free end of a run needs
                     // jitter, and uses a pseudo-random delay that is derived from the numbers of the step and
                     // the effect.
-                    let drawn = Draws::new(0, Site::Timer, cause, effect_index.into()).within(&after);
+                    let delay = Draws::new(0, Site::Timer, cause, effect_index.into()).within(&after);
                     let armed =
-                        ArmedTimer { earliest: self.now.after(after.start), drawn: self.now.after(drawn) };
+                        ArmedTimer { earliest: self.now.after(after.start), jittered: self.now.after(delay) };
                     host.timers.insert(timer, armed);
                 }
                 Effect::CancelTimer(timer) => {
@@ -214,6 +204,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
                 Effect::Event(_) => {}
             }
         }
+
         if self.has_connections() {
             // On links like TCP, the node may have sent on a connection that broke without its knowledge.
             self.lose_sent_on_broken(id);
@@ -221,6 +212,33 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         // Outputs that wait for no record leave now.
         let synced = self.hosts[node_index(id)].synced;
         self.release_outputs(id, &|waiting| waiting.after_records <= synced);
+    }
+
+    /// Puts a message in flight. `effect` is its index among the effects of step `cause`.
+    fn send_message(
+        &mut self,
+        id: NodeId,
+        cause: u64,
+        effect: u32,
+        to: NodeId,
+        message: N::Message,
+        is_early: bool,
+    ) {
+        let disk_number = self.hosts[node_index(id)].wipes;
+        let kind = message.kind();
+        let to = Place::Node(to);
+        let content = Content::Input(Input::Message(id, message));
+
+        if is_early {
+            let packet = self.new_packet();
+            self.flights.add_early((Place::Node(id), to), kind, packet, content);
+            self.emit(Place::Node(id), StepKind::Sent { packet, to, cause, effect });
+        } else {
+            self.queue_output(id, cause, effect, to, kind, content);
+        }
+
+        // The message may outlast its sender's disk, so it carries that disk's number for fencing.
+        self.set_sender_disk((Place::Node(id), to), disk_number);
     }
 
     /// Adds an output that leaves once all records written so far are durable. `effect` is its index among
@@ -293,6 +311,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             // A connection has no gaps, so the early sends behind an unsent message are lost with it.
             self.lose_sent_at_crash(id);
         }
+
         let host = &mut self.hosts[node_index(id)];
         host.unsynced.clear();
         host.timers.clear();
@@ -313,6 +332,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
                 self.release_outputs(other, &|_| true);
             }
         }
+
         let host = &mut self.hosts[node_index(id)];
         let empty = NodeHost::empty(host.wipes + 1);
         // The old disk is kept, because a later action may boot it again.

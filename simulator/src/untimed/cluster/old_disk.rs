@@ -38,10 +38,10 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         // Byzantine twins are also two processes with one id, so their routing is reused.
         self.effects.set_liars(&Liars::with_twins(self.nodes.len() as u32, &[id]));
         self.old_disk_of = Some(id);
-        // `nodes` has the algorithm's state of each process that is up, and `hosts` has each machine with its
-        // disk.
+
         self.nodes.push(None);
         self.hosts.push(old_machine);
+
         let event = FaultEvent::Began(InjectedFault::new(FaultKind::OldDisk, &[id]));
         let what = StepKind::Fault { what: compat::fault_text(&event).into() };
         self.emit_with(Place::Network, what, Some(&event));

@@ -15,7 +15,7 @@ pub(super) struct ArmedTimer {
     pub(super) earliest: Time,
     /// A moment that is drawn from the range, for the fault-free end of a run: an algorithm may rely on this
     /// jitter.
-    pub(super) drawn: Time,
+    pub(super) jittered: Time,
 }
 
 /// Says where in its range a timer counts as due.
@@ -54,7 +54,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             for (timer, armed) in host.timers.as_slice() {
                 let due = match when {
                     Due::Earliest => armed.earliest,
-                    Due::WithJitter => armed.drawn,
+                    Due::WithJitter => armed.jittered,
                 };
                 if first.is_none_or(|(other, ..)| due < other) && is_included(id) {
                     first = Some((due, id, *timer));

@@ -63,6 +63,7 @@ impl<N: Node> ActionExtractor<N> {
             }
             _ => {}
         }
+
         if let Place::Node(id) = place {
             self.wrote(id, records_written);
         }

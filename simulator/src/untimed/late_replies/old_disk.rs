@@ -8,10 +8,6 @@
 //!    seem to have a quorum. Clients call both sides. The sides change a few times.
 //!
 //! A random walk may follow, in which the messages of both processes mix.
-//!
-//! `RunGenerator` drives the cluster. Its `collect_sent` queues the new messages for delivery. A method that
-//! takes a group of nodes, such as `fire_timers`, delivers only the messages within that group. The others
-//! are lost.
 use synod_protocol::{Node, NodeId, Observer, majority};
 
 use super::{LostDisks, RunGenerator, without};
@@ -20,16 +16,17 @@ use crate::untimed::erased::{ActionRecorder, ErasedCluster};
 use crate::untimed::seeds::Purpose;
 use crate::untimed::{Action, UntimedCluster, WalkOptions, WalkSegment, Walker};
 
-/// Draws a run with an old disk, up to its first violation, and returns the actions that happened. `repeats`
-/// lets a request reuse an earlier response, and `lost_disks` says when a node may lose its disk.
+/// Draws a run with an old disk, up to its first violation, and returns the actions that happened.
+/// `reuse_response` lets a request reuse an earlier response, and `lost_disks` says when a node may lose its
+/// disk.
 pub fn with_old_disk<N: Node, O: Observer<N>>(
     cluster: &mut UntimedCluster<N, O>,
     seed: u64,
     options: &WalkOptions<'_, N>,
-    repeats: Option<ReuseResponse<N>>,
+    reuse_response: Option<ReuseResponse<N>>,
     lost_disks: Option<&LostDisks<'_, N>>,
 ) -> Vec<Action<N>> {
-    let mut recorder = ActionRecorder::new(cluster, options, repeats, lost_disks);
+    let mut recorder = ActionRecorder::new(cluster, options, reuse_response, lost_disks);
     run(&mut recorder, seed);
     recorder.into_actions()
 }
@@ -41,16 +38,19 @@ fn run(cluster: &mut dyn ErasedCluster, seed: u64) {
     let mut generator =
         RunGenerator { cluster, draws, all_nodes, client, sent: Vec::new(), held: Vec::new() };
     generator.collect_sent();
+
     let Some(mut new_process) = generator.replace_a_disk(None) else { return };
     // The disk that returns need not be its node's first.
     if generator.draws.chance(0.2) {
         new_process = generator.replace_a_disk(Some(new_process)).unwrap_or(new_process);
     }
+
     generator.cluster.boot(old_process);
     if !generator.cluster.is_up(old_process) {
         return;
     }
     generator.collect_sent();
+
     for _ in 0..generator.one_of(&[0, 1, 2, 3, 4]) {
         generator.split(old_process, new_process);
     }
@@ -70,18 +70,20 @@ impl RunGenerator<'_> {
         self.fire_timers(&all_nodes, timers_per_node * all_nodes.len() as u32);
         let max_calls = 3;
         self.make_calls(&all_nodes, &all_nodes, max_calls);
+
         let mut victims = wanted.map_or(all_nodes.clone(), |node| vec![node]);
-        // A spared node must never crash. `may_wipe` says whether the algorithm must survive the loss of this
-        // disk now.
+        // A spared node must never crash, and the algorithm need not survive the loss of every disk.
         victims.retain(|node| !self.cluster.is_spared(*node) && self.cluster.may_wipe(*node));
         if victims.is_empty() {
             return None;
         }
+
         // The algorithm names preferred targets for faults, such as its leader.
         let chance_of_preferred_target = 0.3;
         let victim = self.pick_node(&victims, chance_of_preferred_target);
         let wipes = true;
         self.restart(victim, wipes);
+
         let mut connected = without(&all_nodes, &[victim]);
         self.draws.shuffle(&mut connected);
         connected.truncate(self.one_of(&[majority(all_nodes.len()), all_nodes.len()]));
@@ -97,7 +99,9 @@ impl RunGenerator<'_> {
             for _ in 0..self.draws.below(8) {
                 self.cluster.fire_next(&connected);
                 self.collect_sent();
-                (0..self.draws.below(5)).for_each(|_| self.deliver_one_hop(&connected));
+                for _ in 0..self.draws.below(5) {
+                    self.deliver_one_hop(&connected);
+                }
             }
         }
         Some(victim)
@@ -115,6 +119,7 @@ impl RunGenerator<'_> {
             [&others[others.len() - peer_count..], &[old_process]].concat(),
         ];
         self.draws.shuffle(&mut sides);
+
         for side in &sides {
             if self.draws.chance(0.2) {
                 let node = self.one_of(side);
@@ -125,6 +130,7 @@ impl RunGenerator<'_> {
                 // The side hears nothing for so long that all its timers fire, and then recovers.
                 self.expire_timeouts(side);
             }
+
             let timers_per_node = self.one_of(&[0, 2, 4]);
             self.fire_timers(side, timers_per_node * side.len() as u32);
             // Clients call nodes of this side, and messages are delivered only within it.

@@ -98,8 +98,7 @@ impl Features {
         }
         if let Some(recorded) = &mut self.recorded {
             recorded.clear();
-            // `take_effect_kinds` makes the cluster collect the kinds of the nodes' effects, and discards
-            // those from before the segment.
+            // This turns the collection of effect kinds on, and discards those from before the segment.
             cluster.take_effect_kinds();
         }
         self.moves = 0;
@@ -133,8 +132,8 @@ impl Features {
             history.has_old_role = history.past_roles & bit != 0;
             history.past_roles |= bit;
         }
+
         if let Some(recorded) = &mut self.recorded {
-            // `a.numbers_below(b)` has a bit for each number that is lower in `a` than in `b`.
             let fell = history.view.numbers_below(&before);
             if !mem::take(&mut history.is_booting) {
                 history.fallen |= fell;
@@ -160,6 +159,7 @@ impl Features {
     pub(super) fn end_move(&mut self) {
         self.moves += 1;
         let Some(recorded) = &mut self.recorded else { return };
+
         let highest =
             self.histories.iter().fold(ViewSummary::default(), |highest, history| highest.max(&history.view));
         let nodes = self

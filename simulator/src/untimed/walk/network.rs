@@ -78,7 +78,7 @@ impl HeldMessages {
     }
 
     fn of_kind(&self, kind: u64) -> &[Packet] {
-        self.kinds.iter().find(|(it, _)| *it == kind).map_or(&[], |(_, packets)| packets)
+        self.kinds.iter().find(|(other, _)| *other == kind).map_or(&[], |(_, packets)| packets)
     }
 
     fn add(&mut self, packet: Packet, draws: &mut Draws) {
@@ -125,17 +125,18 @@ impl Walk<'_> {
     /// Collects the messages of a node's step, and draws the faults that the step triggers. `cause`
     /// identifies its input for coverage.
     pub(super) fn after_step(&mut self, node: NodeId, cause: &impl Hash) {
-        // `features` follows each node's changes of role and disk, and records coverage for a guided search.
         let has_new_role = self.walker.features.after_step(self.cluster, node, cause);
         let first_new = self.walker.deliverable.len();
         self.collect_sent();
         let Some(sent) = self.walker.deliverable.get(first_new..).filter(|sent| !sent.is_empty()) else {
             return;
         };
+
         if self.style.stale_replies > 0.0 {
             self.pending.requests.extend(sent.iter().map(|packet| (node, packet.kind)));
             self.pending.requests.dedup();
         }
+
         let crashes = has_new_role && self.draws.chance(self.style.crash_after_new_role);
         if crashes || self.draws.chance(self.style.crash_after_send) {
             self.pending.crash = Some((node, self.cluster.steps()));
@@ -177,22 +178,28 @@ impl Walk<'_> {
         if peers.len() < 2 {
             return;
         }
+
         let peers_for_majority = majority(self.all_nodes.len()) - 1;
         let is_paused = self.draws.chance(pause_probability);
-        let reached_peers = match is_paused {
-            true if self.draws.chance(HOLD_WHOLE_BROADCAST) => 0,
-            true => self.draws.below(peers_for_majority as u64) as usize,
-            false if self.draws.chance(self.style.bare_majority) => peers_for_majority,
-            false => return,
+        let reached_peers = if is_paused {
+            if self.draws.chance(HOLD_WHOLE_BROADCAST) {
+                0
+            } else {
+                self.draws.below(peers_for_majority as u64) as usize
+            }
+        } else if self.draws.chance(self.style.bare_majority) {
+            peers_for_majority
+        } else {
+            return;
         };
+
         self.draws.shuffle(&mut peers);
         let missed = peers.get(reached_peers..).unwrap_or_default();
         let is_missed = |packet: &mut Packet| packet.receiver().is_some_and(|id| missed.contains(&id));
         for packet in self.walker.deliverable.extract_if(first_new.., is_missed) {
             // A broadcast that has reached its majority needs no resuming.
-            self.walker
-                .held
-                .add(Packet { step: packet.step.filter(|_| is_paused), ..packet }, &mut self.draws);
+            let step = if is_paused { packet.step } else { None };
+            self.walker.held.add(Packet { step, ..packet }, &mut self.draws);
         }
     }
 
@@ -204,8 +211,9 @@ impl Walk<'_> {
             self.pending.crashes_left -= 1;
             let mut set_aside = mem::take(&mut self.walker.deliverable);
             if self.draws.chance(self.style.hold_pre_crash) {
-                for packet in set_aside.extract_if(.., |it| it.step == Some(step) && it.receiver().is_some())
-                {
+                let is_from_last_step =
+                    |packet: &mut Packet| packet.step == Some(step) && packet.receiver().is_some();
+                for packet in set_aside.extract_if(.., is_from_last_step) {
                     self.walker.held.pre_crash.push(packet.clone());
                     self.hold(packet);
                 }
@@ -216,6 +224,7 @@ impl Walk<'_> {
             self.restart(node, may_wipe);
             self.walker.deliverable.extend(set_aside);
         }
+
         while let Some((node, request_kind)) = self.pending.requests.pop() {
             if self.pending.stale_replies_left > 0 && self.draws.chance(self.style.stale_replies) {
                 self.deliver_stale_replies(node, request_kind);
@@ -226,12 +235,15 @@ impl Walk<'_> {
     /// Answers a node's new request with the held replies to its earlier requests of this kind.
     fn deliver_stale_replies(&mut self, node: NodeId, request_kind: u64) {
         let held = &self.walker.held;
-        let kinds = held.reply_kinds.iter().filter(|(it, _)| *it == request_kind);
+        let kinds = held.reply_kinds.iter().filter(|(kind, _)| *kind == request_kind);
         let replies = kinds.flat_map(|(_, reply)| held.of_kind(*reply));
-        let mut replies: Vec<_> = replies.filter(|it| it.receiver() == Some(node)).cloned().collect();
+        let mut replies: Vec<_> = replies.filter(|reply| reply.receiver() == Some(node)).cloned().collect();
+
         self.pending.stale_replies_left -= u32::from(!replies.is_empty());
         self.draws.shuffle(&mut replies);
-        replies.iter().take(MAX_STALE_REPLIES).for_each(|reply| self.deliver_keeping_copy(reply));
+        for reply in replies.iter().take(MAX_STALE_REPLIES) {
+            self.deliver_keeping_copy(reply);
+        }
     }
 }
 
@@ -245,6 +257,7 @@ impl Walk<'_> {
         let mut deliveries = 0;
         let mut delayed_to_self = Vec::new();
         self.inject_pending_faults();
+
         for _ in 0..MAX_HOPS {
             if self.walker.deliverable.is_empty() || deliveries > MAX_DELIVERIES {
                 break;
@@ -267,6 +280,7 @@ impl Walk<'_> {
                 }
             }
         }
+
         self.hold_deliverable();
         self.walker.deliverable.extend(delayed_to_self);
     }
@@ -289,7 +303,8 @@ impl Walk<'_> {
     /// Holds the deliverable messages between nodes. A node's messages to itself stay deliverable, because it
     /// may not work without them.
     pub(super) fn hold_deliverable(&mut self) {
-        let is_between_nodes = |it: &mut Packet| it.receiver().is_some() && it.address.from != it.address.to;
+        let is_between_nodes =
+            |packet: &mut Packet| packet.receiver().is_some() && packet.address.from != packet.address.to;
         for packet in self.walker.deliverable.extract_if(.., is_between_nodes) {
             self.walker.held.add(packet, &mut self.draws);
         }
@@ -307,13 +322,16 @@ impl Walk<'_> {
             let leaves_copy = false;
             return self.deliver(&packet, leaves_copy);
         }
+
         let held = self.walker.held.of_kind(packet.kind).len() as f64;
         // Both the style of this walk and the fault model must allow duplicates.
         let may_duplicate = self.style.copies && self.cluster.can_duplicate();
         let leaves_copy = may_duplicate && self.draws.chance((ENOUGH_COPIES / (held + 1.0)).min(1.0));
         self.deliver(&packet, leaves_copy);
+
         if self.draws.chance(self.style.overtaking) {
-            let older = self.walker.held.of_kind(packet.kind).iter().rev().filter(|it| it.address.to == to);
+            let older =
+                self.walker.held.of_kind(packet.kind).iter().rev().filter(|older| older.address.to == to);
             if let Some(older) = older.take(1 + self.draws.below(3) as usize).last().cloned() {
                 self.deliver_keeping_copy(&older);
             }
@@ -337,13 +355,14 @@ impl Walk<'_> {
         let sender_changes_in_flight =
             features.changes(node_at(packet.address.from)).since(packet.sender_changes);
         let receiver_changes_in_flight = features.changes(Some(receiver)).since(packet.receiver_changes);
+
         let first_new = self.walker.deliverable.len();
         self.after_step(receiver, &(packet.kind, sender_changes_in_flight, receiver_changes_in_flight));
-        for reply in
-            self.walker.deliverable[first_new..].iter().filter(|it| it.address.to == packet.address.from)
-        {
-            if !self.walker.held.reply_kinds.contains(&(packet.kind, reply.kind)) {
-                self.walker.held.reply_kinds.push((packet.kind, reply.kind));
+
+        for reply in &self.walker.deliverable[first_new..] {
+            let kinds = (packet.kind, reply.kind);
+            if reply.address.to == packet.address.from && !self.walker.held.reply_kinds.contains(&kinds) {
+                self.walker.held.reply_kinds.push(kinds);
             }
         }
     }
@@ -357,6 +376,7 @@ impl Walk<'_> {
         let (_, packets) = &mut kinds[weighted_pick];
         let window_sizes = 8;
         let packet = packets.remove(draw_recent_index(packets.len(), window_sizes, &mut self.draws)?);
+
         let leaves_copy = self.cluster.can_duplicate() && self.draws.chance(0.3);
         self.deliver(&packet, leaves_copy);
         let receiver = packet.receiver();
@@ -383,10 +403,12 @@ impl Walk<'_> {
         steps.dedup();
         let window_sizes = 4;
         let step = Some(steps[draw_recent_index(steps.len(), window_sizes, &mut self.draws)?]);
+
         let first_new = self.walker.deliverable.len();
         for (_, packets) in &mut self.walker.held.kinds {
             self.walker.deliverable.extend(packets.extract_if(.., |packet| packet.step == step));
         }
+
         let Address { from, to, .. } = self.walker.deliverable[first_new].address;
         let sender = node_at(from).or(node_at(to))?;
         let pause_probability = 0.0;
