@@ -54,8 +54,10 @@ impl Engine<'_> {
         if let Some(max_error) = self.clock_bound {
             server.clock.synchronise(id, self.now, max_error);
         }
+
         let earlier_jumps_ns = server.clock_jumped;
         server.clock.jump(earlier_jumps_ns);
+
         if is_strobed {
             // A strobed clock alternates between too slow and too fast. It restarts slow, until the fault
             // next toggles it.

@@ -1,5 +1,5 @@
 //! A resettable deadline in the event queue. Each timer of a node has such an [`Alarm`], and so has each
-//! client. A `Ticket` is the handle by which a queued event is cancelled.
+//! client.
 use synod_protocol::Time;
 
 use crate::queue::{Queue, Ticket};
@@ -181,6 +181,7 @@ mod tests {
                         model_deadline = None;
                     }
                 }
+
                 now += pause;
                 match set_after {
                     Some(after) => {
@@ -192,6 +193,7 @@ mod tests {
                         alarm.cancel(&mut queue);
                     }
                 }
+
                 prop_assert_eq!(queue.iter().count(), usize::from(model_deadline.is_some()));
                 prop_assert_eq!(alarm.is_off(), model_deadline.is_none());
             }

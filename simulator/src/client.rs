@@ -123,7 +123,8 @@ impl Clients {
     /// Finds a client. Returns `None` if it gave up a call, and another client has taken its slot.
     fn find(&mut self, id: ClientId) -> Option<&mut Client> {
         let slot = *self.slot_of.get((id.0 as usize).checked_sub(1)?)?;
-        Some(&mut self.slots[slot as usize]).filter(|client| client.id == id)
+        let client = &mut self.slots[slot as usize];
+        (client.id == id).then_some(client)
     }
 
     /// Returns whether a client in one of the first `slots` has an open call. Later slots belong to a
@@ -139,7 +140,7 @@ impl Clients {
     /// Finds the call that was made under this number, if it is still open.
     fn open_call_of(&mut self, caller: Caller) -> Option<&mut OpenCall> {
         let client = self.find(caller.client)?;
-        client.open.as_mut().filter(|_| client.number == caller.number)
+        if client.number == caller.number { client.open.as_mut() } else { None }
     }
 }
 
@@ -161,11 +162,15 @@ impl Client {
 
 impl Engine<'_> {
     pub(crate) fn start_clients(&mut self) {
-        (0..self.config.clients).for_each(|slot| self.schedule_next_call(slot));
+        for slot in 0..self.config.clients {
+            self.schedule_next_call(slot);
+        }
+
         for (slot, call) in self.clients.scripted.clone().zip(self.extra.scripted_calls.clone()) {
             self.clients.slots[slot as usize].via = call.via;
             self.set_alarm(slot, call.at);
         }
+
         if let Some(arrivals) = &mut self.clients.arrivals {
             // Idle slots are popped from the end, and the lowest one should call first.
             arrivals.idle.reverse();
@@ -202,6 +207,7 @@ impl Engine<'_> {
         if self.clients.scripted.contains(&slot) {
             return;
         }
+
         let client = &mut self.clients.slots[slot as usize];
         client.draws = Draws::new(self.config.seed, Site::Client, client.id.0.into(), client.number + 1);
         if let Some(arrivals) = &mut self.clients.arrivals
@@ -211,6 +217,7 @@ impl Engine<'_> {
             // go on.
             return arrivals.idle.push(slot);
         }
+
         let think_time = client.draws.within(&self.config.client.think);
         match self.deviation_log {
             Some(_) => self.record_or_replay_next_call(slot, think_time),
@@ -228,14 +235,17 @@ impl Engine<'_> {
         };
         let id = client.id;
         let number = client.number + 1;
+
         if self.phase != Phase::Safety {
             // The think time is the first pause of a call, and back-offs are the later ones.
             let first_pause = DrawId::of_pause(id, number, 0);
             let think_time = deviation_log.pause(first_pause, &self.config.client.think, think_time);
             return self.set_alarm(slot, self.now.after(think_time));
         }
+
         let drawn = Call { client: id, number, at: self.now.after(think_time), via: client.via };
         let Some(Call { number, at, via, .. }) = deviation_log.call(drawn) else { return };
+
         // Shrinking may have removed earlier calls, so skip their numbers. Making the call adds the 1 again.
         client.number = number - 1;
         client.via = via;
@@ -254,6 +264,7 @@ impl Engine<'_> {
         if !client.alarm.ring(self.now, &mut self.queue, || Event::Client(slot)) {
             return;
         }
+
         let is_scripted = self.clients.scripted.contains(&slot);
         match &client.open {
             None if is_scripted && self.phase != Phase::Safety => {}
@@ -281,6 +292,7 @@ impl Engine<'_> {
             }
             self.clients.begun_in_safety += 1;
         }
+
         if !self.has_load_stopped() {
             self.begin_call(slot);
         }
@@ -293,13 +305,15 @@ impl Engine<'_> {
         let id = client.id;
         let number = client.number;
         let via = client.via;
+
         let call = self.clients.calls;
         let called = self.now;
         self.clients.calls += 1;
+
         let mut draws = Draws::new(self.config.seed, Site::Workload, id.0.into(), number);
         self.cluster.begin_call(id, number, called, &mut draws);
         let is_write = self.cluster.is_write(call);
-        // `availability` measures the outages that clients see.
+
         self.availability.call_began(called, is_write);
         client.open = Some(OpenCall {
             call,
@@ -312,18 +326,15 @@ impl Engine<'_> {
             in_flight: 0,
             reached: false,
         });
+
         self.send_attempt(slot, via);
     }
 
     /// Sends the request of the open call to a node.
     fn send_attempt(&mut self, slot: u32, via: NodeId) {
         let packet = self.new_packet();
-        // Overtime follows a missed deadline of the liveness phase: the load stops, and clients retry rarely.
-        // A client that may give up keeps its usual pace in overtime, because it has to find a working node
-        // before that.
-        let never_gives_up = || self.retries_for_ever_at(slot).is_some();
-        let overtime_timeout = self.overtime_timeout().filter(|_| never_gives_up());
-        let attempt_timeout = overtime_timeout.unwrap_or(self.config.client.try_for);
+        let attempt_timeout = self.attempt_timeout(slot);
+
         let client = &mut self.clients.slots[slot as usize];
         let Some(open) = &mut client.open else { return };
         client.via = via;
@@ -331,19 +342,34 @@ impl Engine<'_> {
         let caller = Caller { client: client.id, number: client.number, via };
         let alarm = self.now.after(attempt_timeout).min(open.give_up_at);
         let call = open.call;
+
         // The network model draws the packet's loss, delay and duplication.
         let mut delivery = self.links.model.delivery(&mut client.to_nodes);
         if let Some(deviation_log) = &mut self.deviation_log {
             delivery = deviation_log.request(client.id, client.number, delivery);
         }
+
         self.set_alarm(slot, alarm);
         self.counts.sent += 1;
         self.counts.tries += 1;
         let packet = self.cluster.request_packet(&mut self.stream, self.now, call, caller, packet);
+
         // The request never arrives if the link loses it, and arrives twice if the link duplicates it.
         let copies = self.schedule_arrivals(packet, delivery, || Event::Request(packet, caller));
         if let Some(open) = &mut self.clients.slots[slot as usize].open {
             open.in_flight += copies;
+        }
+    }
+
+    /// Returns how long the client waits for one node's answer.
+    ///
+    /// Overtime follows a missed deadline of the liveness phase: the load stops, and clients retry rarely. A
+    /// client that may give up keeps its usual pace in overtime, because it has to find a working node before
+    /// that.
+    fn attempt_timeout(&self, slot: u32) -> Duration {
+        match self.overtime_timeout() {
+            Some(timeout) if self.retries_for_ever_at(slot).is_some() => timeout,
+            _ => self.config.client.try_for,
         }
     }
 
@@ -375,12 +401,16 @@ impl Engine<'_> {
     pub(crate) fn answer_arrives(&mut self, packet: Packet, caller: Caller) {
         let slot = self.clients.slot_of.get(caller.client.0 as usize - 1).copied();
         let call = self.clients.find(caller.client).and_then(|client| {
-            let open = client.open.as_ref().filter(|_| client.number == caller.number)?;
+            if client.number != caller.number {
+                return None;
+            }
+            let open = client.open.as_ref()?;
             let asked_last = client.via == caller.via && open.awaits_answer;
             (asked_last || self.cluster.is_result(packet.payload)).then_some(open.call)
         });
         // A response that no client waits for is dropped as if its receiver were down.
         let Some((slot, call)) = slot.zip(call) else { return self.drop_packet(packet, Loss::Down) };
+
         self.counts.delivered += 1;
         match self.cluster.answer(&mut self.stream, self.now, call, caller, packet) {
             Answer::Done(response) => self.complete_call(slot, caller.via, response),
@@ -397,6 +427,7 @@ impl Engine<'_> {
         if response.ends_session {
             self.replace_client(slot);
         }
+
         self.counts.ok += 1;
         self.availability.call_ended(self.now, open.is_write, response.took_effect);
         if response.took_effect {
@@ -404,6 +435,7 @@ impl Engine<'_> {
             // on.
             self.activate_requirements();
         }
+
         self.count_ended_call();
         // The liveness phase counts this answer towards the progress that it requires.
         self.count_answer(open.called, response.took_effect);
@@ -414,24 +446,29 @@ impl Engine<'_> {
     /// tries the next node.
     fn follow_redirect(&mut self, slot: u32, hint: Option<NodeId>) {
         self.counts.redirects += 1;
-        let client = &mut self.clients.slots[slot as usize];
+        let via = self.clients.slots[slot as usize].via;
         match hint {
-            Some(hint) if hint != client.via && (1..=self.config.nodes).contains(&hint.0) => {
+            Some(hint) if hint != via && (1..=self.config.nodes).contains(&hint.0) => {
                 self.send_attempt(slot, hint)
             }
-            _ => {
-                let Some(open) = &mut client.open else { return };
-                open.awaits_answer = false;
-                let mut back_off_time = client.draws.within(&self.config.client.back_off);
-                if let Some(deviation_log) = &mut self.deviation_log {
-                    let pause_key = DrawId::of_pause(client.id, client.number, client.draws.count_drawn());
-                    back_off_time =
-                        deviation_log.pause(pause_key, &self.config.client.back_off, back_off_time);
-                }
-                let alarm = self.now.after(back_off_time).min(open.give_up_at);
-                self.set_alarm(slot, alarm);
-            }
+            _ => self.back_off(slot),
         }
+    }
+
+    /// Makes the client pause before its next attempt, but not beyond the deadline of its call.
+    fn back_off(&mut self, slot: u32) {
+        let client = &mut self.clients.slots[slot as usize];
+        let Some(open) = &mut client.open else { return };
+        open.awaits_answer = false;
+
+        let mut back_off_time = client.draws.within(&self.config.client.back_off);
+        if let Some(deviation_log) = &mut self.deviation_log {
+            let pause_key = DrawId::of_pause(client.id, client.number, client.draws.count_drawn());
+            back_off_time = deviation_log.pause(pause_key, &self.config.client.back_off, back_off_time);
+        }
+
+        let alarm = self.now.after(back_off_time).min(open.give_up_at);
+        self.set_alarm(slot, alarm);
     }
 
     /// Gives the slot to a client with a new id, and so with a new session.

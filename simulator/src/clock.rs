@@ -28,12 +28,17 @@ const TRUE_RATE: u64 = 1 << 32;
 
 impl Clock {
     pub(crate) fn new(seed: u64, config: &config::Clock, node: u32, incarnation: u64) -> Clock {
-        let (drift, offset) = Clock::drawn(seed, config, node, incarnation);
+        let (drift, offset) = Clock::draw_drift_and_offset(seed, config, node, incarnation);
         Clock::of(drift, offset)
     }
 
     /// Draws the node's drift in millionths, and its offset in nanoseconds for this incarnation.
-    pub(crate) fn drawn(seed: u64, config: &config::Clock, node: u32, incarnation: u64) -> (i64, u64) {
+    pub(crate) fn draw_drift_and_offset(
+        seed: u64,
+        config: &config::Clock,
+        node: u32,
+        incarnation: u64,
+    ) -> (i64, u64) {
         let bound = i64::from(config.drift_ppm);
         // The arguments after the seed select a stream of random numbers. The drift's stream is the same for
         // all incarnations.
@@ -53,7 +58,7 @@ impl Clock {
     pub(crate) fn synchronise(&mut self, node: NodeId, now: Time, bound: Duration) {
         let bound = nanos(bound).min(1 << 60) as i64;
         let offset = std::mem::take(&mut self.offset);
-        // `skewed` adds the offset for a node with an odd id, and subtracts it for one with an even id.
+        // The offset puts a node with an odd id ahead, and one with an even id behind.
         let reading = now.skewed(node, Duration::from_nanos(offset.min(bound) as u64));
         self.offset = reading.0 as i64 - self.read(now).0 as i64;
         self.error_bounds = Some((-bound, bound));

@@ -80,26 +80,31 @@ impl Ends {
         if end.is_broken || cause < end.connected_in_step {
             return false;
         }
+
         match end.unhandled.binary_search_by_key(&position, |(position, _)| *position) {
             Ok(index) => end.unhandled[index].1 = packet,
             Err(index) => end.unhandled.insert(index, (position, packet)),
         }
-        self.routes.extend(packet.map(|packet| (packet, (from, to))));
+        if let Some(packet) = packet {
+            self.routes.insert(packet, (from, to));
+        }
         true
     }
 
     /// Returns the packet that the receiver may handle next.
     fn next(&mut self, from: NodeId, to: NodeId) -> Option<PacketId> {
-        let first = self.at(from, to).unhandled.front()?.1;
-        first.filter(|_| !self.at(to, from).is_broken)
+        let &(_, first) = self.at(from, to).unhandled.front()?;
+        if self.at(to, from).is_broken { None } else { first }
     }
 
     /// Breaks a connection, and returns the packets that are lost with it.
     fn disconnect(&mut self, one: NodeId, other: NodeId) -> Vec<PacketId> {
-        let was_broken = [self.at(one, other).is_broken, self.at(other, one).is_broken];
+        let was_one_broken = self.at(one, other).is_broken;
+        let was_other_broken = self.at(other, one).is_broken;
+
         let mut lost = Vec::new();
-        for (node, peer, [was_node_broken, was_peer_broken]) in
-            [(one, other, was_broken), (other, one, [was_broken[1], was_broken[0]])]
+        for (node, peer, was_node_broken, was_peer_broken) in
+            [(one, other, was_one_broken, was_other_broken), (other, one, was_other_broken, was_one_broken)]
         {
             let end = self.at(node, peer);
             // The peer was already notified of the previous break, and this end was not.
@@ -107,6 +112,7 @@ impl Ends {
             end.is_broken = true;
             lost.extend(end.unhandled.drain(..).filter_map(|(_, packet)| packet));
         }
+
         for packet in &lost {
             self.routes.remove(packet);
         }
@@ -158,6 +164,7 @@ impl Engine<'_> {
             // The stream of steps keeps the violation, which ends the run.
             self.stream.fail(Violation::new("Only the harness reports a reconnection", message));
         }
+
         let is_open = connections.ends.enqueue(from, to, position, Some(packet.id));
         if !is_open {
             self.drop_packet(packet, Loss::Partitioned);
@@ -188,6 +195,7 @@ impl Engine<'_> {
         if from == to {
             return true;
         }
+
         if !connections.ends.routes.contains_key(&packet.id) {
             self.drop_packet(packet, Loss::Lost);
             return false;
@@ -196,6 +204,7 @@ impl Engine<'_> {
             connections.held.insert(packet.id, packet.payload);
             return false;
         }
+
         connections.ends.routes.remove(&packet.id);
         connections.ends.at(from, to).unhandled.pop_front();
         self.release_next(from, to);
@@ -215,7 +224,9 @@ impl Engine<'_> {
     /// Breaks the connection of a packet that was lost, if the packet belongs to a current one.
     #[cold]
     pub(crate) fn break_connection_of(&mut self, packet: PacketId) {
-        if let Some(&(from, to)) = self.connections.as_ref().and_then(|it| it.ends.routes.get(&packet)) {
+        if let Some(connections) = &self.connections
+            && let Some(&(from, to)) = connections.ends.routes.get(&packet)
+        {
             self.break_connection(from, to);
         }
     }
@@ -247,12 +258,16 @@ impl Engine<'_> {
         let lost = connections.ends.disconnect(one, other).into_iter();
         let lost: Vec<_> =
             lost.filter_map(|id| Some(Packet { id, payload: connections.held.remove(&id)? })).collect();
+
         for (node, peer) in [(one, other), (other, one)] {
             if !std::mem::replace(&mut connections.ends.at(node, peer).is_connect_queued, true) {
                 self.queue.push(self.now.after(RETRIES_AFTER), Event::Connect(node, peer));
             }
         }
-        lost.into_iter().for_each(|packet| self.drop_packet(packet, Loss::Lost));
+
+        for packet in lost {
+            self.drop_packet(packet, Loss::Lost);
+        }
     }
 
     /// Notifies a node that it has a new connection to its peer, or tries again later.
@@ -262,6 +277,7 @@ impl Engine<'_> {
         if self.stalls.is_any() && self.must_queue(node) {
             return self.hold(node, Event::Connect(node, peer));
         }
+
         let Some(connections) = &mut self.connections else { return };
         let cuts = &self.links.cuts;
         let is_reachable = [(node, peer), (peer, node)]
@@ -273,6 +289,7 @@ impl Engine<'_> {
             self.queue.push(self.now.after(RETRIES_AFTER), Event::Connect(node, peer));
             return;
         }
+
         end.is_connect_queued = false;
         if end.is_broken {
             let next_step = self.stream.number();

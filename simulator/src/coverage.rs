@@ -1,8 +1,7 @@
 //! Coverage goals: states that some runs should reach. A property that holds in a thousand runs proves little
 //! if none of them exercised it.
 //!
-//! Faults are injected in the first phase of a run, the safety phase. A `FaultEvent::Phase` announces a later
-//! phase, and `Outages` keeps the faults that have begun and not ended.
+//! Goals count only in the first phase of a run, the safety phase, in which faults are injected.
 use std::collections::BTreeMap;
 use std::ops::AddAssign;
 
@@ -82,9 +81,10 @@ impl Tally {
 
     /// Counts one more time that this coverage goal was reached.
     pub fn reach(&mut self, name: &str) {
-        match self.counts.get_mut(name) {
-            Some(count) => *count += 1,
-            None => drop(self.counts.insert(name.to_owned(), 1)),
+        if let Some(count) = self.counts.get_mut(name) {
+            *count += 1;
+        } else {
+            self.counts.insert(name.to_owned(), 1);
         }
     }
 
@@ -158,7 +158,9 @@ mod tests {
         let mut sum = Tally::of(&["a", "b", "c"]);
         for reached in [&["a", "a"][..], &["b", "a"]] {
             let mut run = Tally::of(&["a", "b", "c"]);
-            reached.iter().for_each(|name| run.reach(name));
+            for name in reached {
+                run.reach(name);
+            }
             sum += &run;
         }
         assert_eq!(sum.reached().collect::<Vec<_>>(), [("a", 3), ("b", 1)]);

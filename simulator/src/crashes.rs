@@ -96,7 +96,6 @@ impl Engine<'_> {
     /// that crash had planned.
     pub(crate) fn take_down(&mut self, id: NodeId) {
         let pending = self.servers[node_index(id)].pending_crash.take();
-        // `crash` only stops the node. A restart is scheduled separately, by `stay_down`.
         self.crash(id);
         // A node that is down is not paused or slow, so the events that waited for it are released.
         self.resume(id);
@@ -107,7 +106,10 @@ impl Engine<'_> {
     /// one stays unsent.
     pub(crate) fn outputs_before_crash_in_release(&mut self, id: NodeId) -> Option<u64> {
         let server = &self.servers[node_index(id)];
-        server.pending_crash.filter(|crash| crash.point == CrashPoint::InARelease)?;
+        if server.pending_crash?.point != CrashPoint::InARelease {
+            return None;
+        }
+
         // An output is ready to leave once the records that were written before it are synced.
         let outputs =
             server.outputs.iter().filter(|output| output.after_records <= server.disk.synced).count();
@@ -151,25 +153,31 @@ impl Engine<'_> {
         if self.phase != Phase::Safety {
             return;
         }
+
         if !self.is_up(id) && !self.is_kept_down(id) {
             self.boot(id);
-            let server = &mut self.servers[node_index(id)];
-            // A crash that was decided on while the node was down belongs to this incarnation.
-            let pending = server.pending_crash.map(|_| CRASHES_WITHIN);
-            // A node in a crash loop has a random stream, which draws its uptimes and downtimes.
-            let crash_loop = server.crash_loop.as_mut();
-            let until_next_crash =
-                crash_loop.map(|draws| draws.within(&self.config.process.loop_up)).or(pending);
-            if let Some(until_next_crash) = until_next_crash {
-                self.queue.push(self.now.after(until_next_crash), Event::Crash(id, server.incarnation));
-            }
+            self.schedule_next_crash(id);
         }
-        // `count_restart` returns whether all victims of the fault have now restarted.
+
         if let Some(source) = source
             && self.nemesis.count_restart(source)
         {
             self.schedule_next_fault(source);
         }
+    }
+
+    /// Queues the crash of a node that has just booted, if it is in a crash loop or a crash is pending.
+    fn schedule_next_crash(&mut self, id: NodeId) {
+        let server = &mut self.servers[node_index(id)];
+        let uptime = if let Some(draws) = &mut server.crash_loop {
+            draws.within(&self.config.process.loop_up)
+        } else if server.pending_crash.is_some() {
+            // A crash that was decided on while the node was down belongs to this incarnation.
+            CRASHES_WITHIN
+        } else {
+            return;
+        };
+        self.queue.push(self.now.after(uptime), Event::Crash(id, server.incarnation));
     }
 
     /// Crashes a node that is in a crash loop, the fault in which it goes down again soon after each restart.

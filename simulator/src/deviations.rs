@@ -161,13 +161,16 @@ fn nominal_config(config: &Config) -> Config {
     network.duplication = 0.0;
     network.bandwidth = None;
     network.priorities = None;
-    network.delay = Delay::Uniform(network.delay.usual_range());
+    network.delay = Delay::Uniform(network.delay.fault_free_range());
     nominal.clock.drift_ppm = 0;
     nominal.clock.offset = Duration::ZERO;
+
     // The injected faults are deviations now, so nothing else may schedule any.
     nominal.clear_schedules();
     // The scenario's heal time is not a deviation, so it stays.
-    nominal.scenario.iter_mut().for_each(|scenario| scenario.rules.clear());
+    if let Some(scenario) = &mut nominal.scenario {
+        scenario.rules.clear();
+    }
     nominal.scenario = nominal.scenario.filter(|scenario| scenario.heal_at.is_some());
     nominal
 }
@@ -244,12 +247,13 @@ impl Deviation {
     }
 
     /// Returns the deviation after one call was given to another client, or another number.
-    fn with_call_renamed(&self, (client, number): (ClientId, u64), to: (ClientId, u64)) -> Deviation {
+    fn with_call_renamed(&self, old: (ClientId, u64), new: (ClientId, u64)) -> Deviation {
         match self {
-            Deviation::Call(call) if (call.client, call.number) == (client, number) => {
-                Deviation::Call(Call { client: to.0, number: to.1, ..*call })
+            Deviation::Call(call) if (call.client, call.number) == old => {
+                let (client, number) = new;
+                Deviation::Call(Call { client, number, ..*call })
             }
-            Deviation::Draw(draw) => Deviation::Draw(draw.with_call_renamed((client, number), to)),
+            Deviation::Draw(draw) => Deviation::Draw(draw.with_call_renamed(old, new)),
             other => other.clone(),
         }
     }

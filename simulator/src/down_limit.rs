@@ -17,6 +17,7 @@ impl Engine<'_> {
         let ids = (1..=self.config.nodes).map(NodeId);
         let mut down: BTreeSet<NodeId> =
             ids.filter(|id| self.is_recovering(*id) || self.is_about_to_fail(*id)).collect();
+
         let mut hit = Vec::new();
         let mut admit = |victim: &NodeId| {
             let fits = down.iter().filter(|id| *id != victim).count() < max as usize;
@@ -26,6 +27,7 @@ impl Engine<'_> {
             }
             fits
         };
+
         match &mut injection {
             Injection::Crash { victims, announcement } => {
                 let planned = victims.len();
@@ -35,8 +37,6 @@ impl Engine<'_> {
                     *announcement = Some(InjectedFault::new(FaultKind::Crash, &hit));
                 }
             }
-            // `CrashSoon` waits for a chosen step of its victim, and `Wipe` is a crash that also erases the
-            // disk.
             Injection::CrashSoon { victims, .. } => victims.retain(admit),
             Injection::Wipe { victim, .. } => *victim = victim.filter(admit),
             Injection::Fault { action, victims, .. } if action.takes_down() => victims.retain(admit),

@@ -215,7 +215,7 @@ impl DrawRange {
 
     /// Returns the value at the draw `k` of the key, which is not computed for an empty range.
     #[inline]
-    pub(crate) fn drawn(self, key: DrawKey, k: u64) -> u64 {
+    pub(crate) fn draw(self, key: DrawKey, k: u64) -> u64 {
         if self.length == 0 { self.start } else { self.at(key.bits(k)) }
     }
 }
@@ -279,7 +279,8 @@ mod tests {
     fn chances_come_as_often_as_they_say() {
         for probability in [0.0, 0.001, 0.1, 0.5, 1.0] {
             let mut draws = Draws::new(1, Site::Workload, 0, 0);
-            let hits = (0..100_000).filter(|_| draws.chance(probability)).count() as f64;
+            let hits = (0..100_000).map(|_| u32::from(draws.chance(probability))).sum::<u32>();
+            let hits = f64::from(hits);
             assert!((hits - probability * 1e5).abs() < 600.0, "{probability}: {hits}");
         }
     }

@@ -159,6 +159,14 @@ impl<C> State<C> {
         deviation_log: Option<Box<DeviationLog>>,
         cluster: C,
     ) -> Self {
+        // The traffic model logs the delay of each message, so a run that is recorded or replayed always
+        // needs one.
+        let traffic = if deviation_log.is_some() {
+            Some(Traffic::new_unconditionally(&config))
+        } else {
+            Traffic::new(&config)
+        };
+
         State {
             now: Time::ZERO,
             events_at_this_time: 0,
@@ -177,13 +185,7 @@ impl<C> State<C> {
             clock_bound: None,
             timer_limit: crate::steps::MIN_TIMER_LIMIT,
             links: Links::new(&config),
-            // The traffic model logs the delay of each message, so a run that is recorded or replayed always
-            // needs one.
-            traffic: if deviation_log.is_some() {
-                Some(Traffic::new_unconditionally(&config))
-            } else {
-                Traffic::new(&config)
-            },
+            traffic,
             connections: None,
             clients: Clients::new(&config, &extra),
             nemesis: Nemesis::new(&extra),
@@ -206,20 +208,22 @@ impl Engine<'_> {
         self.clock_bound = clock_bound;
         self.connections =
             reconnect_kind.map(|reconnect_kind| Connections::new(reconnect_kind, self.config.nodes));
+
         // The trace begins with the Byzantine faults that are not tied to a time.
         for fault in self.config.liars.plan.untimed().faults() {
             self.announce(FaultEvent::Byzantine(fault));
         }
+
         for id in (1..=self.config.nodes).map(NodeId) {
             self.queue.push(Time::ZERO, Event::Boot(id, None));
         }
-        self.queue.push(Time(nanos(self.config.safety)), Event::SafetyEnds);
+        self.queue.push(Time(nanos(self.config.fault_phase())), Event::SafetyEnds);
         self.start_clients();
         self.start_nemesis();
     }
 
-    /// Moves all events to another implementation of the queue. The timer (`alarm`) of a client or node keeps
-    /// a handle (`ticket`) to cancel its event, so it gets the new handle.
+    /// Moves all events to another implementation of the queue. The alarm of a client or timer needs a ticket
+    /// to cancel its event, so it gets the new one.
     pub(crate) fn move_to(&mut self, kind: QueueKind) {
         let queue = std::mem::replace(&mut self.queue, Queue::new(QueueKind::Tree));
         self.queue = queue.moved_to(kind, |event, ticket| {
@@ -228,7 +232,9 @@ impl Engine<'_> {
                 Event::Timer(id, timer) => self.servers[node_index(id)].timers.alarm(timer),
                 _ => None,
             };
-            alarm.into_iter().for_each(|alarm| alarm.moved(ticket));
+            if let Some(alarm) = alarm {
+                alarm.moved(ticket);
+            }
         });
     }
 
@@ -242,9 +248,11 @@ impl Engine<'_> {
         if self.stream.has_failed() || matches!(self.phase, Phase::Over) {
             return false;
         }
+
         let (at, Some(event)) = self.queue.pop() else { return false };
         self.events_at_this_time = if at == self.now { self.events_at_this_time + 1 } else { 0 };
         self.now = at;
+
         // A resumed node handles its whole backlog at one time, so the number of events `released` from
         // backlogs raises the limit.
         if self.events_at_this_time > MAX_EVENTS_AT_ONE_TIME
@@ -253,11 +261,13 @@ impl Engine<'_> {
             self.report_standstill(event);
             return false;
         }
+
         // The event may end an outage that has become too long, so the requirements are checked before it as
         // well as after it.
         if self.requirements.is_some() {
             self.check_requirements();
         }
+
         // Most events are messages. The functions for all others are not inlined, so that a message needs no
         // large stack frame.
         match event {
@@ -281,6 +291,7 @@ impl Engine<'_> {
             Event::Connect(id, peer) => self.connect(id, peer),
             Event::OpenLoopCall => self.make_open_loop_call(),
         }
+
         if self.requirements.is_some() {
             self.check_requirements();
         }
@@ -288,6 +299,7 @@ impl Engine<'_> {
         if self.nemesis.waiting_rules > 0 {
             self.check_predicates();
         }
+
         if self.step_limit.is_exceeded(self.stream.number(), &self.counts, self.now) {
             self.phase = Phase::Over;
         }
@@ -303,6 +315,7 @@ impl Engine<'_> {
             }
             _ => "an event outside the nodes".to_owned(),
         };
+
         let at = self.now;
         let message = format!(
             "{MAX_EVENTS_AT_ONE_TIME} events in a row happened at {at}, and this one comes next: {next}"
@@ -325,12 +338,12 @@ impl Engine<'_> {
     /// `payloads` is the number of message bodies that the cluster still stores, which shows a leak.
     pub(crate) fn finish(&mut self, payloads: usize) -> Vec<usize> {
         let in_flight = self.packets_in_flight();
-        // A server's `outputs` are the messages and responses that wait for an fsync.
         let waiting: usize = self.servers.iter().map(|server| server.outputs.len()).sum();
         debug_assert!(
             self.stream.has_failed() || payloads == in_flight + waiting,
             "each payload is in a packet or waits for a disk"
         );
+
         (self.counts.in_flight, self.counts.steps) = (in_flight as u64, self.stream.number());
         self.count_open_calls();
         self.nemesis.idle_rules(self.config.scenario.as_ref().map_or(0, |scenario| scenario.rules.len()))

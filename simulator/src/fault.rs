@@ -222,14 +222,18 @@ impl Config {
     /// operations a minute.
     #[must_use]
     pub fn with_faults(mut self, faults: &[Fault]) -> Config {
-        faults.iter().for_each(|&fault| self.set_intensity(fault, Some(0.5)));
+        for &fault in faults {
+            self.set_intensity(fault, Some(0.5));
+        }
         self
     }
 
     /// Switches these classes off.
     #[must_use]
     pub fn without_faults(mut self, faults: &[Fault]) -> Config {
-        faults.iter().for_each(|&fault| self.set_intensity(fault, None));
+        for &fault in faults {
+            self.set_intensity(fault, None);
+        }
         self
     }
 
@@ -262,6 +266,7 @@ impl Config {
         if kind == FaultKind::OldDisk {
             return Some((names::OLD_DISK_SHARE.to_owned(), "100%".to_owned()));
         }
+
         let Strikes { pause, lasts } = default_schedule(kind, 0.5);
         let span =
             |range: Range<Duration>| format!("{}ms..{}ms", range.start.as_millis(), range.end.as_millis());
@@ -274,11 +279,12 @@ impl Config {
     pub(crate) fn set_intensity(&mut self, fault: Fault, intensity: Option<f64>) {
         let level =
             |mildest: f64, hardest: f64| intensity.map_or(0.0, |x| log_interpolate(mildest, hardest, x));
+
         match fault {
             Fault::Loss => self.network.loss = level(0.002, 0.2),
             Fault::Duplication => self.network.duplication = level(0.002, 0.2),
             Fault::Delay => {
-                let near = self.network.delay.usual_range();
+                let near = self.network.delay.fault_free_range();
                 self.network.delay = match intensity {
                     None => Delay::Uniform(near),
                     Some(_) => Delay::Bimodal {

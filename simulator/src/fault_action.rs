@@ -1,9 +1,6 @@
 //! Applies faults to links, disks, clocks and processes. A [`FaultAction`] says what a fault does, and an
 //! [`OngoingFault`] keeps what the engine needs to toggle and end it. The module `nemesis` has chosen its
 //! time and victims.
-//!
-//! The engine keeps each node's disk, clock and timers in `servers`, and `announce` tells the run's observers
-//! about a fault.
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -244,61 +241,68 @@ impl Engine<'_> {
         if action.is_damage() {
             victims.retain(|&victim| self.has_data_to_damage(victim, &action) && self.reserve_damage(victim));
         }
+
         if let FaultAction::Cut(cut) | FaultAction::Flap { cut, .. } = &action {
             action.count(&mut self.counts);
             self.links.cuts.cut(&cut.links);
             self.announce(FaultEvent::Began(action.to_injected_fault(&[])));
         }
-        // A filter that names no kind of message draws one of those that were sent so far. `traffic` is the
-        // optional part of the network model that tracks these kinds, and applies filters and clogs.
+
+        // A filter that names no kind of message draws one of those that were sent so far.
         if let (FaultAction::Filter(kind @ None), Some(traffic)) = (&mut action, &self.traffic) {
             *kind = draws.pick(&traffic.kinds).map(|&kind| kind.to_owned());
         }
+
         for &victim in &victims {
-            // Marking the fault as active is enough to pause or slow the node, or to make its disk slow or
-            // full.
-            self.add_fault(victim, action.kind(), until);
-            // No message was sent yet, so there is no kind to filter.
-            if matches!(action, FaultAction::Filter(None)) {
-                continue;
+            self.begin_fault_at(victim, &action, until, &mut draws);
+        }
+        OngoingFault { action, victims, until, draws }
+    }
+
+    /// Applies a fault to one node, and tells the observers.
+    fn begin_fault_at(&mut self, victim: NodeId, action: &FaultAction, until: Time, draws: &mut Draws) {
+        // Marking the fault as active is enough to pause or slow the node, or to make its disk slow or full.
+        self.add_fault(victim, action.kind(), until);
+        // No message was sent yet, so there is no kind to filter.
+        if matches!(action, FaultAction::Filter(None)) {
+            return;
+        }
+        action.count(&mut self.counts);
+
+        let disk = &mut self.servers[node_index(victim)].disk;
+        disk.fails_next_sync |= *action == FaultAction::FailedSync;
+        if let Some(store) = &mut disk.store {
+            action.damage(store, draws);
+        }
+
+        let mut fault = action.to_injected_fault(&[victim]);
+        match action {
+            FaultAction::Clog if let Some(traffic) = &mut self.traffic => traffic.clog(victim, until),
+            FaultAction::Filter(Some(kind)) if let Some(traffic) = &mut self.traffic => {
+                traffic.filter(Filter { kind: kind.clone(), node: victim });
             }
-            action.count(&mut self.counts);
-            let disk = &mut self.servers[node_index(victim)].disk;
-            disk.fails_next_sync |= action == FaultAction::FailedSync;
-            // `store` holds the bytes of the records, in runs whose faults can damage them.
-            if let Some(store) = &mut disk.store {
-                action.damage(store, &mut draws);
+            FaultAction::ClockJump => {
+                let by = draws.within(&(Duration::ZERO..self.config.clock.jump));
+                self.jump_clock(victim, nanos(by));
+                fault.amount_ms = Some(by.as_millis() as u64);
             }
-            let mut fault = action.to_injected_fault(&[victim]);
-            match &action {
-                FaultAction::Clog => {
-                    self.traffic.iter_mut().for_each(|traffic| traffic.clog(victim, until));
-                }
-                FaultAction::Filter(Some(kind)) => {
-                    let filter = Filter { kind: kind.clone(), node: victim };
-                    self.traffic.iter_mut().for_each(|traffic| traffic.filter(filter.clone()));
-                }
-                FaultAction::ClockJump => {
-                    let by = draws.within(&(Duration::ZERO..self.config.clock.jump));
-                    self.jump_clock(victim, nanos(by));
-                    fault.amount_ms = Some(by.as_millis() as u64);
-                }
-                FaultAction::ClockStrobe { is_fast } => {
-                    self.set_clock(victim, &|clock, now| clock.strobe(now, *is_fast));
-                }
-                _ => {}
+            FaultAction::ClockStrobe { is_fast } => {
+                self.set_clock(victim, &|clock, now| clock.strobe(now, *is_fast));
             }
-            self.announce(FaultEvent::Began(fault));
-            if action == FaultAction::Disconnect {
-                self.disconnect(victim);
-            }
-            if action == FaultAction::CrashLoop {
+            _ => {}
+        }
+        self.announce(FaultEvent::Began(fault));
+
+        // These faults cause steps of their own, which must follow the announcement.
+        match action {
+            FaultAction::Disconnect => self.disconnect(victim),
+            FaultAction::CrashLoop => {
                 self.servers[node_index(victim)].crash_loop = Some(draws.clone());
                 // The loop begins with a crash.
                 self.crash_again(victim);
             }
+            _ => {}
         }
-        OngoingFault { action, victims, until, draws }
     }
 
     /// Toggles an intermittent fault.
@@ -326,42 +330,46 @@ impl Engine<'_> {
             }
             self.announce(FaultEvent::Ended(action.to_injected_fault(&[])));
         }
+
         for victim in victims {
-            // Recompute the node's state from the faults that are still active. Another one of this kind may
-            // outlast this one.
-            self.refresh_fault_effects(victim);
-            if action.is_lasting_at_node() && self.has_fault(victim, action.kind()) {
-                continue;
+            self.end_fault_at(victim, &action);
+        }
+    }
+
+    /// Reverts a fault at one node, unless another one of its kind is still active there.
+    fn end_fault_at(&mut self, victim: NodeId, action: &FaultAction) {
+        self.refresh_fault_effects(victim);
+        if action.is_lasting_at_node() && self.has_fault(victim, action.kind()) {
+            return;
+        }
+
+        match action {
+            // The messages that the clog has held are sent now, unless another clog holds them.
+            FaultAction::Clog => self.release_held(),
+            FaultAction::Filter(Some(kind)) if let Some(traffic) = &mut self.traffic => {
+                traffic.unfilter(&Filter { kind: kind.clone(), node: victim });
             }
-            match &action {
-                // The messages that the clog has held are sent now, unless another clog holds them.
-                FaultAction::Clog => self.release_held(),
-                FaultAction::Filter(Some(kind)) => {
-                    let filter = Filter { kind: kind.clone(), node: victim };
-                    self.traffic.iter_mut().for_each(|traffic| traffic.unfilter(&filter));
-                }
-                FaultAction::CrashLoop => self.servers[node_index(victim)].crash_loop = None,
-                FaultAction::ClockStrobe { .. } => {
-                    self.set_clock(victim, &|clock, now| clock.end_strobe(now))
-                }
-                FaultAction::BitRot | FaultAction::LatentError | FaultAction::Misdirection => {
-                    // A node notices damage only when it reads its disk at boot, so crash it and schedule its
-                    // boot. The boot has no `fault_source`, because no rule or schedule of crashes has caused
-                    // it.
-                    self.take_down(victim);
-                    let fault_source = None;
-                    self.stay_down(victim, nanos(RESTARTS_AFTER), fault_source);
-                }
-                _ => {}
-            }
-            if action.is_lasting_at_node() || matches!(action, FaultAction::Filter(Some(_))) {
-                self.announce(FaultEvent::Ended(action.to_injected_fault(&[victim])));
-            }
-            // The pause may have delayed the node's boot.
-            if action == FaultAction::Pause && !self.is_up(victim) {
+            FaultAction::CrashLoop => self.servers[node_index(victim)].crash_loop = None,
+            FaultAction::ClockStrobe { .. } => self.set_clock(victim, &|clock, now| clock.end_strobe(now)),
+            FaultAction::BitRot | FaultAction::LatentError | FaultAction::Misdirection => {
+                // A node notices damage only when it reads its disk at boot, so crash it and schedule its
+                // boot. The boot has no `fault_source`, because no rule or schedule of crashes has caused
+                // it.
+                self.take_down(victim);
                 let fault_source = None;
-                self.queue.push(self.now, Event::Boot(victim, fault_source));
+                self.stay_down(victim, nanos(RESTARTS_AFTER), fault_source);
             }
+            _ => {}
+        }
+
+        if action.is_lasting_at_node() || matches!(action, FaultAction::Filter(Some(_))) {
+            self.announce(FaultEvent::Ended(action.to_injected_fault(&[victim])));
+        }
+
+        // The pause may have delayed the node's boot.
+        if *action == FaultAction::Pause && !self.is_up(victim) {
+            let fault_source = None;
+            self.queue.push(self.now, Event::Boot(victim, fault_source));
         }
     }
 
@@ -403,6 +411,7 @@ impl Engine<'_> {
         if (self.always_restarts)(id) {
             return false;
         }
+
         let max = self.config.max_damaged_disks();
         // Each group of replicas must keep enough disks, unless the run sets its own limit to exceed what the
         // algorithm tolerates.

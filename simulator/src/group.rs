@@ -56,12 +56,13 @@ pub(crate) fn choose_healed_nodes(
     lost: &[NodeId],
 ) -> (Vec<NodeId>, Vec<NodeId>) {
     let mut nodes: Vec<NodeId> = (1..=config.nodes).map(NodeId).collect();
-    // `Site::Core` is the random stream for this choice, so the order depends only on the seed.
+    // This choice has its own random stream, so the order depends only on the seed.
     Draws::new(config.seed, Site::Core, 0, 0).shuffle(&mut nodes);
     let is_byzantine = |id: &NodeId| config.liars.plan.is_liar(*id);
     let is_always_healed =
         |id: &NodeId| (config.tolerance.spared.contains(id) || always_restarts(*id)) && !is_byzantine(id);
     nodes.sort_by_key(|id| (!is_always_healed(id), lost.contains(id), is_byzantine(id)));
+
     let mut healed = Vec::new();
     let mut others = Vec::new();
     for id in nodes {
@@ -71,6 +72,7 @@ pub(crate) fn choose_healed_nodes(
             others.push(id);
         }
     }
+
     // The cluster as a whole needs a quorum too, which is a majority by default.
     let missing = config.nodes_needed().saturating_sub(healed.len());
     healed.extend(others.drain(..missing));

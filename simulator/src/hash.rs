@@ -116,6 +116,7 @@ impl TraceHash {
         if !matches!(what, UntypedStep::Sent { .. }) {
             hash.word(at.0);
         }
+
         match what {
             UntypedStep::Sent { packet, to, cause: sending_step, effect: effect_index } => {
                 hash.word(step_tag::SENT | u64::from(effect_index) << 34 | place_bits(to));

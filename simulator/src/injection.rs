@@ -18,15 +18,21 @@ impl Engine<'_> {
     /// Queues the first fault of each source, and the end of all faults if the scenario gives a time for
     /// that.
     pub(crate) fn start_nemesis(&mut self) {
-        FaultKind::scheduled().for_each(|fault| self.schedule_next_fault(FaultSource::Random(fault)));
+        for fault in FaultKind::scheduled() {
+            self.schedule_next_fault(FaultSource::Random(fault));
+        }
+
         if let Some(scenario) = &self.config.scenario {
             let rules = scenario.rules.len() as u16;
             let heal_at = scenario.heal_at;
-            (0..rules).for_each(|rule| self.schedule_next_fault(FaultSource::Rule(rule)));
+            for rule in 0..rules {
+                self.schedule_next_fault(FaultSource::Rule(rule));
+            }
             if let Some(moment) = heal_at {
-                self.queue.push(Time::ZERO.after(moment.of(self.config.safety)), Event::Heal);
+                self.queue.push(Time::ZERO.after(moment.of(self.config.fault_phase())), Event::Heal);
             }
         }
+
         let Some(log) = &self.deviation_log else { return };
         let recorded_faults = log.strikes();
         for (fault, number) in recorded_faults.iter().zip(0..) {
@@ -47,6 +53,7 @@ impl Engine<'_> {
         if self.phase != Phase::Safety || self.nemesis.is_over() {
             return;
         }
+
         let injection = match source {
             FaultSource::Random(fault) => {
                 let preferred_targets = self.cluster.preferred_targets();
@@ -90,11 +97,10 @@ impl Engine<'_> {
             // apply from now on.
             self.activate_requirements();
         }
+
         match injection {
             None => {}
             Some(Injection::NoVictim) => self.schedule_next_fault(source),
-            // `took_down` tells the scheduler how many restarts to wait for, and `announce` adds the fault to
-            // the trace.
             Some(Injection::Crash { victims, announcement }) => {
                 self.nemesis.took_down(source, victims.len());
                 if let Some(announcement) = announcement {
@@ -155,6 +161,7 @@ impl Engine<'_> {
             return;
         }
         let Some(scenario) = &self.config.scenario else { return };
+
         let mut due = Vec::new();
         for (rule, number) in scenario.rules.iter().zip(0..) {
             let When::Holds { predicate, .. } = &rule.when else { continue };
@@ -165,7 +172,8 @@ impl Engine<'_> {
             // The lookup returns a node that satisfies the predicate, or fails with the valid names if this
             // one is unknown.
             match self.cluster.predicate(predicate) {
-                Ok(matching_node) => due.extend(matching_node.map(|matching_node| (number, matching_node))),
+                Ok(Some(matching_node)) => due.push((number, matching_node)),
+                Ok(None) => {}
                 Err(known) => {
                     let known = known.join(", ");
                     let message =
@@ -174,6 +182,7 @@ impl Engine<'_> {
                 }
             }
         }
+
         for (rule, matching_node) in due {
             self.begin_fault_of_rule(rule, Some(matching_node));
         }
@@ -184,18 +193,22 @@ impl Engine<'_> {
         if self.phase != Phase::Safety {
             return;
         }
+
         self.announce(FaultEvent::AllEnded);
         // The faults end now, and not at the times that were drawn for their ends.
-        self.servers.iter_mut().for_each(|server| server.active_faults = ActiveFaults::default());
+        for server in &mut self.servers {
+            server.active_faults = ActiveFaults::default();
+        }
         for fault in self.nemesis.end() {
             self.end_fault(fault);
         }
+
         // Links stop losing, duplicating and delaying packets, and release the messages that they hold.
         self.links.model = LinkModel::fault_free(&self.config);
         self.end_traffic_shaping();
+
         for id in (1..=self.config.nodes).map(NodeId) {
-            // `recover` ends the node's own faults, and cancels a pending crash. A node that is down still
-            // needs the boot.
+            // Ending a node's faults does not boot it.
             self.recover(id);
             let crashed_by = None;
             self.queue.push(self.now, Event::Boot(id, crashed_by));

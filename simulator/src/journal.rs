@@ -49,15 +49,18 @@ impl Journal {
         let mut simulation = make(&recording)?;
         let mut entries = Vec::new();
         let mut hash = 0;
+
         loop {
             // The simulator handles one event of its queue, which may add several steps to the recording.
             let should_continue = simulation.step();
+
             let mut digest = Digest::new(hash);
             digest.word(simulation.trace_hash());
             // A node that is down is hashed as `None`.
             let node_states = simulation.nodes_with_gaps();
             node_states.hash(&mut digest);
             hash = digest.finish();
+
             let steps = recording.take().into_steps();
             let lines: Vec<String> =
                 steps.iter().map(|step| format!("{} {:?} {:?}", step.at, step.place, step.what)).collect();
@@ -81,14 +84,17 @@ impl Journal {
         if hash(self, differs.checked_sub(1)?) == hash(other, differs - 1) {
             return None;
         }
+
         // The runs agree before event `same`, and differ at `differs - 1`.
         while same < differs - 1 {
             let middle = same.midpoint(differs - 1);
-            match hash(self, middle) == hash(other, middle) {
-                true => same = middle + 1,
-                false => differs = middle + 1,
+            if hash(self, middle) == hash(other, middle) {
+                same = middle + 1;
+            } else {
+                differs = middle + 1;
             }
         }
+
         let describe = |journal: &Journal| journal.0.get(same).map(|entry| entry.told.clone());
         Some(Divergence { event: same, one: describe(self), other: describe(other) })
     }
@@ -96,8 +102,8 @@ impl Journal {
     /// Reads what [`Journal`] prints: one event per line. Other lines are ignored.
     pub fn read(text: &str) -> Journal {
         let entry = |line: &str| {
-            let (hash, told) = line.split_once(' ')?;
-            Some(Entry { hash: u64::from_str_radix(hash, 16).ok()?, told: told.to_owned() })
+            let (hash, steps) = line.split_once(' ')?;
+            Some(Entry { hash: u64::from_str_radix(hash, 16).ok()?, told: steps.to_owned() })
         };
         Journal(text.lines().filter_map(entry).collect())
     }
@@ -105,6 +111,9 @@ impl Journal {
 
 impl fmt::Display for Journal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.iter().try_for_each(|Entry { hash, told }| writeln!(f, "{hash:016x} {told}"))
+        for Entry { hash, told: steps } in &self.0 {
+            writeln!(f, "{hash:016x} {steps}")?;
+        }
+        Ok(())
     }
 }

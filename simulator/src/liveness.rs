@@ -138,6 +138,7 @@ impl Engine<'_> {
             progress.succeeded += 1;
             progress.first_success.get_or_insert(self.now);
         }
+
         // A refusal of a call made in overtime is no progress, or a cluster that refuses everything would run
         // for ever.
         if let Some(stuck_at) = &mut progress.stuck_at
@@ -145,6 +146,7 @@ impl Engine<'_> {
         {
             *stuck_at = self.now.after(progress.overtime);
         }
+
         let required_successes = self.config.liveness.operations;
         let client_count = self.config.clients;
         if progress.succeeded < required_successes
@@ -152,6 +154,7 @@ impl Engine<'_> {
         {
             return;
         }
+
         let healed = std::mem::take(&mut progress.healed);
         self.liveness = Liveness::Live {
             core: healed.clone(),
@@ -168,6 +171,7 @@ impl Engine<'_> {
             LivenessPromise::UnderLoad => Duration::ZERO,
             _ => progress.overtime,
         };
+
         let is_first_tick = progress.stuck_at.is_none();
         if self.now >= *progress.stuck_at.get_or_insert(self.now.after(overtime)) {
             self.liveness = Liveness::Stuck {
@@ -179,6 +183,7 @@ impl Engine<'_> {
             self.phase = Phase::Over;
             return;
         }
+
         if is_first_tick {
             self.time_out_open_calls();
         } else if !self.clients.any_waits(self.config.clients) {

@@ -137,15 +137,17 @@ impl Nemesis {
         if self.is_over {
             return None;
         }
+
         let state = self.state_of(source);
         state.planned += 1;
         let is_first = state.planned == 1;
         // `Site::Strike` keeps the random numbers of faults apart from all others of the run.
         let mut draws = Draws::new(config.seed, Site::Strike, source.draw_key(), state.planned);
+
         let at = match when {
             When::Every(pause) => Some(now.after(draws.within(&pause))),
-            // A moment may be a share of the phase with faults, whose length is `config.safety`.
-            When::At(moment) if is_first => Some(Time::ZERO.after(moment.of(config.safety))),
+            // A moment may be a share of the phase with faults.
+            When::At(moment) if is_first => Some(Time::ZERO.after(moment.of(config.fault_phase()))),
             When::At(_) => return None,
             When::Holds { pause, .. } => {
                 let pause = draws.within(&pause);
@@ -153,6 +155,7 @@ impl Nemesis {
                 None
             }
         };
+
         state.draws = Some(draws);
         self.waiting_rules += usize::from(at.is_none());
         at
@@ -234,14 +237,16 @@ impl Nemesis {
         let durations = &self.schedules.get(&kind)?.lasts.clone();
         let mut draws = self.take_draws(FaultSource::Random(kind))?;
         let until = now.after(draws.within(durations));
+
         let is_aimed = draws.chance(config.nemesis.at_favourite);
-        let aimed_at = draws.pick(preferred_victims).copied().filter(|_| is_aimed);
+        // The target is drawn even if the fault is not aimed. Seeds depend on that.
+        let preferred = draws.pick(preferred_victims).copied();
+        let aimed_at = if is_aimed { preferred } else { None };
         // Spared nodes never fail, but their links may. So cuts use `aimed_at`, and faults of nodes use
         // `aimed_victim`.
         let aimed_victim = aimed_at.filter(|id| !config.tolerance.spared.contains(id));
         let any_victim = |draws: &mut Draws| draws.pick(&config.nodes_that_may_fail()).copied();
-        // A cut is a set of failed links. `two_way` and `one_way` draw one of a random shape around the node
-        // `aimed_at`.
+
         let cut = match kind {
             FaultKind::Crash => return Some(draw_crash(config, aimed_victim, durations, draws)),
             FaultKind::PowerFailure => {
@@ -262,11 +267,10 @@ impl Nemesis {
             FaultKind::OneWay => partition::one_way(config.nodes, aimed_at, &mut draws),
             _ => None,
         };
+
         let action = FaultAction::new(kind, cut)?;
-        let victims = match action.is_cut() {
-            true => Vec::new(),
-            false => vec![aimed_victim.or_else(|| any_victim(&mut draws))?],
-        };
+        let victims =
+            if action.is_cut() { Vec::new() } else { vec![aimed_victim.or_else(|| any_victim(&mut draws))?] };
         Some(Injection::Fault { action, victims, until, draws })
     }
 }
@@ -280,6 +284,7 @@ fn draw_crash(
 ) -> Injection {
     let mut nodes = config.nodes_that_may_fail();
     draws.shuffle(&mut nodes);
+
     // A crash that is not aimed hits all nodes in one case of four, a minority in another, and otherwise one
     // node.
     let size_choice = draws.below(4);
@@ -287,10 +292,11 @@ fn draw_crash(
     let victims = match (aimed_victim, size_choice) {
         (Some(aimed_victim), _) => vec![aimed_victim],
         (None, 0) => nodes,
-        // Crash the nodes beyond a majority. `min` is for an empty list, whose majority is 1.
+        // Crash the nodes beyond a majority. The list may be empty, and its majority is then 1.
         (None, 1) => nodes.split_off(majority(nodes.len()).min(nodes.len())),
         (None, _) => nodes.split_off(nodes.len().saturating_sub(1)),
     };
+
     if victims.is_empty() {
         return Injection::NoVictim;
     }
@@ -300,6 +306,7 @@ fn draw_crash(
         let point = if draws.chance(0.5) { CrashPoint::InAStep } else { CrashPoint::InARelease };
         return Injection::CrashSoon { victims, down_for, point };
     }
+
     let kind =
         if victims.len() == config.nodes as usize { FaultKind::PowerFailure } else { FaultKind::Crash };
     crash_together(kind, victims, durations, draws)
@@ -334,6 +341,7 @@ impl Nemesis {
         let alternatives = &config.scenario.as_ref()?.rules.get(usize::from(rule))?.pick;
         let &(action, nth) = draws.pick(&Vec::from_iter(alternatives.iter().zip(1..)))?;
         let until = now.after(draws.within(&action.lasts));
+
         let injection = match self.targets.get(&(usize::from(rule) + 1, nth)) {
             Some(target) => {
                 let fault = action.does;
@@ -368,6 +376,7 @@ fn injection_of_action(
     let aimed_at = (action.who != Who::Any || target.is_some()).then_some(first);
     // Several victims, but not all nodes, can form one side of a partition.
     let is_a_side = (2..nodes as usize).contains(&victims.len());
+
     let cut = match (fault.kind(), action.shape) {
         (FaultKind::Crash, _) => {
             let announcement = Some(InjectedFault::new(FaultKind::Crash, &victims));
@@ -396,6 +405,7 @@ fn injection_of_action(
         (FaultKind::Partition | FaultKind::Flapping, None) => partition::two_way(nodes, aimed_at, &mut draws),
         _ => None,
     };
+
     let action = match fault.kind() {
         // A filter drops the messages of one kind.
         FaultKind::Filter => FaultAction::Filter(action.kind.clone()),
@@ -415,11 +425,13 @@ fn draw_victims(
     draws: &mut Draws,
 ) -> Vec<NodeId> {
     let fault = action.does;
-    let mut nodes = match fault.is_of_links() {
-        true => (1..=config.nodes).map(NodeId).collect(),
-        false => config.nodes_that_may_fail(),
+    let mut nodes = if fault.is_of_links() {
+        (1..=config.nodes).map(NodeId).collect()
+    } else {
+        config.nodes_that_may_fail()
     };
     draws.shuffle(&mut nodes);
+
     let count = match action.who {
         Who::Any => 1,
         Who::Minority => nodes.len().saturating_sub(majority(nodes.len())),
@@ -429,12 +441,12 @@ fn draw_victims(
             let wanted = match action.who {
                 Who::Favourite => draws.pick(preferred_victims).copied(),
                 Who::Node(id) => Some(id),
-                // `Who::It` is the node for which the rule's predicate holds.
                 _ => matching_node,
             };
             return wanted.into_iter().filter(|node| nodes.contains(node)).collect();
         }
     };
+
     nodes.truncate(count);
     nodes.sort_unstable();
     nodes

@@ -4,8 +4,6 @@
 //! Each direction of a link has its own random streams (`DrawKey`), of which `bits(n)` returns the nth
 //! number. The draws for a packet thus depend only on the seed, its link and its position on that link, and
 //! not on the traffic elsewhere.
-//! A `Site` names the purpose of a stream. `Probability::hits` turns random bits into yes or no, and
-//! `DrawRange::at` into a value in range.
 use std::ops::Range;
 use std::time::Duration;
 
@@ -124,7 +122,7 @@ impl LinkModel {
         LinkModel {
             loss: Probability::NEVER,
             duplication: Probability::NEVER,
-            delay: DelaySampler::Uniform(DrawRange::new(&config.network.delay.usual_range())),
+            delay: DelaySampler::Uniform(DrawRange::new(&config.network.delay.fault_free_range())),
         }
     }
 
@@ -136,6 +134,7 @@ impl LinkModel {
         if self.loss.is_possible() && self.loss.hits(lane.loss.bits(packet)) {
             return Delivery::Lost;
         }
+
         let is_duplicated =
             self.duplication.is_possible() && self.duplication.hits(lane.duplication.bits(packet));
         let duplicate_after = is_duplicated.then(|| self.duplicate_after(lane, packet));
@@ -173,12 +172,12 @@ impl DelaySampler {
 impl Delay {
     /// Returns the range of a round trip after the faults have ended.
     pub fn round_trip(&self) -> Range<Duration> {
-        let Range { start, end } = self.usual_range();
+        let Range { start, end } = self.fault_free_range();
         start.saturating_mul(2)..end.saturating_mul(2)
     }
 
     /// Returns the usual delays, without the few long ones.
-    pub(crate) fn usual_range(&self) -> Range<Duration> {
+    pub(crate) fn fault_free_range(&self) -> Range<Duration> {
         match self {
             Delay::Uniform(near) | Delay::Bimodal { near, .. } => near.clone(),
             Delay::Exponential { least, mean, .. } => *least..*least + *mean,
@@ -211,6 +210,7 @@ fn approximate_exponential(bits: u64) -> f64 {
     let exponent = bits.leading_zeros() + 1;
     let mantissa = (bits << (exponent - 1)) as f64 / (1u64 << 63) as f64;
     let (one_by_c, ln_c) = LOGARITHMS[(((mantissa - 1.0) * 64.0) as usize).min(63)];
+
     let r = mantissa * one_by_c - 1.0;
     let r_squared = r * r;
     let series = (r - r_squared * 0.5)

@@ -46,7 +46,9 @@ impl Outages {
     /// Records that a node has booted, or has gone down.
     pub fn set_up(&mut self, node: NodeId, is_up: bool) {
         self.down.retain(|down| *down != node);
-        self.down.extend((!is_up).then_some(node));
+        if !is_up {
+            self.down.push(node);
+        }
     }
 
     /// Returns whether a node is down or a fault is in effect.

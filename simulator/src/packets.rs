@@ -4,8 +4,7 @@
 //! among the effects of that step. Its content stays in `self.cluster`, and the packet has only a handle
 //! (`Payload`), which must be delivered or freed.
 //!
-//! `links.cuts` says which links are partitioned. `connections` is present only if the algorithm asks for
-//! links like TCP. `emit` shows a step to the run's observers. Delays (`after`) are in nanoseconds.
+//! Delays are in nanoseconds.
 use synod_protocol::{Caller, Loss, NodeId, PacketId, Place, Time};
 
 use crate::cluster::{Packet, Payload};
@@ -53,22 +52,25 @@ impl Engine<'_> {
         message: Payload,
     ) {
         let packet = self.emit_sent(from, cause, effect, Place::Node(to), message);
+
         if from == to {
             let at = self.now.after(self.config.network.to_self);
             self.queue.push_with(at, || Event::Message(packet, from, to));
             return;
         }
+
         // There is no link if the receiver is not a node of this cluster.
         let Some(link) = self.links.cuts.index_of(from, to) else {
             return self.drop_packet(packet, Loss::Down);
         };
-        // `enter_connection` drops the packet if its connection has broken.
+        // A packet on a broken connection is lost.
         if self.connections.is_some() && !self.enter_connection((from, to), (cause, effect), packet) {
             return;
         }
         if self.links.cuts.is_cut_at(link) {
             return self.drop_packet(packet, Loss::Partitioned);
         }
+
         // The network model draws the packet's loss, delay and duplication from the link's own random state,
         // its lane.
         let mut delivery = self.links.model.delivery(&mut self.links.lanes[link]);
@@ -76,7 +78,8 @@ impl Engine<'_> {
             // A connection never duplicates a packet, and may retransmit a lost one.
             delivery = self.delivery_on_connection(from, to, delivery);
         }
-        // `traffic` models bandwidth, blocked links, filters and priorities, in the runs that have any.
+
+        // Bandwidth, clogs, filters and priorities apply only in the runs that have any.
         if let Some(traffic) = &mut self.traffic {
             let is_carried = matches!(delivery, Delivery::Carried { .. });
             let interferes = is_carried && traffic.interferes(self.now, self.cluster.kind(message));

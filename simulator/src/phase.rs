@@ -44,6 +44,7 @@ impl Engine<'_> {
         if self.phase != Phase::Safety {
             return;
         }
+
         // If the run limits the length of outages, this checks that limit a last time.
         self.end_requirements();
         // The clients' outages are measured only up to here, because the liveness phase may itself cut off
@@ -54,17 +55,8 @@ impl Engine<'_> {
             self.phase = Phase::Over;
             return;
         }
-        // A node is lost if its disk has failed or may fail at the next boot, or if it has yet to get its
-        // state back from the others.
-        let has_lost_state = |id: &NodeId| {
-            let has_lost_disk =
-                self.servers[node_index(*id)].has_failed_for_good || self.nemesis.damaged.contains(id);
-            let has_yet_to_join = !self.has_its_state(*id);
-            // If the algorithm limits how many nodes may be down, a node must also recover its state after an
-            // ordinary crash.
-            has_lost_disk || has_yet_to_join || self.is_recovering(*id)
-        };
-        let lost: Vec<NodeId> = (1..=self.config.nodes).map(NodeId).filter(has_lost_state).collect();
+
+        let lost = self.nodes_without_state();
         // The choice avoids the lost nodes, and includes those that the algorithm assumes never to fail
         // permanently. Each of the `groups`, such as a shard, needs some of its own members.
         let (healed, mut others) =
@@ -75,16 +67,20 @@ impl Engine<'_> {
         if self.end_if_too_few_are_left(&healed) {
             return;
         }
+
         // The scenario's rules stop waiting for their triggers, so none injects another fault.
         self.nemesis.waiting_rules = 0;
-        // This call enters `Phase::Liveness`, and schedules its deadline.
         self.begin_liveness(healed.clone());
         self.links.model = LinkModel::fault_free(&self.config);
         // The network releases the messages that it has held back, as under a bandwidth limit.
         self.end_traffic_shaping();
         self.links.cuts = Cuts::isolating(&others, self.config.nodes);
         // Injected crashes that still wait for their moment are cancelled, and so are crash loops.
-        self.servers.iter_mut().for_each(|server| (server.pending_crash, server.crash_loop) = (None, None));
+        for server in &mut self.servers {
+            server.pending_crash = None;
+            server.crash_loop = None;
+        }
+
         self.heal_nodes(&healed, fault::Phase::liveness(healed.clone(), others, byzantine_active));
         // Check again, because a node that has just booted may have found its disk damaged.
         if !self.end_if_too_few_are_left(&healed) {
@@ -93,10 +89,26 @@ impl Engine<'_> {
         }
     }
 
+    /// Returns the nodes whose disks have failed or may fail at the next boot, and those that have yet to get
+    /// their state back from the others.
+    fn nodes_without_state(&self) -> Vec<NodeId> {
+        let has_lost_state = |id: &NodeId| {
+            let has_lost_disk =
+                self.servers[node_index(*id)].has_failed_for_good || self.nemesis.damaged.contains(id);
+            let has_yet_to_join = !self.has_its_state(*id);
+            // If the algorithm limits how many nodes may be down, a node must also recover its state after an
+            // ordinary crash.
+            has_lost_disk || has_yet_to_join || self.is_recovering(*id)
+        };
+        (1..=self.config.nodes).map(NodeId).filter(has_lost_state).collect()
+    }
+
     /// Ends all faults of these nodes, announces the new `phase` to the observers, and boots those that are
     /// down.
     fn heal_nodes(&mut self, ids: &[NodeId], phase: fault::Phase) {
-        ids.iter().for_each(|&id| self.recover(id));
+        for &id in ids {
+            self.recover(id);
+        }
         self.announce(FaultEvent::Phase(phase));
         for &id in ids {
             if !self.is_up(id) {
@@ -136,6 +148,7 @@ impl Engine<'_> {
         let Phase::Settling { healed, until } = &mut self.phase else {
             return self.check_convergence();
         };
+
         let unfinished = |id: &NodeId| Some((*id, self.cluster.unfinished_work(*id)?));
         if let Some((node, unfinished_work)) = healed.iter().find_map(unfinished) {
             if self.now < *until {

@@ -128,9 +128,11 @@ mod tests {
         model: &mut BTreeMap<(Time, u32), Ticket>,
         which: &prop::sample::Index,
     ) {
-        let event =
-            (!model.is_empty()).then(|| *model.keys().nth(which.index(model.len())).expect("it is there"));
-        if let Some(ticket) = event.and_then(|event| model.remove(&event)) {
+        if model.is_empty() {
+            return;
+        }
+        let event = *model.keys().nth(which.index(model.len())).expect("it is there");
+        if let Some(ticket) = model.remove(&event) {
             queue.cancel(ticket);
         }
     }
@@ -160,12 +162,16 @@ mod tests {
                     }
                     prop_assert_eq!(queue.iter().count(), model.len());
                 }
+
                 for kind in QueueKind::ALL {
                     queue = queue.moved_to(kind, |event, ticket| {
                         model.insert((ticket.at, *event), ticket);
                     });
                 }
-                cancelled_in_the_end.iter().for_each(|which| cancel(&mut queue, &mut model, which));
+                for which in &cancelled_in_the_end {
+                    cancel(&mut queue, &mut model, which);
+                }
+
                 for ((due, event), _) in model {
                     let (at, next) = queue.pop();
                     prop_assert_eq!((at, next), (due, Some(event)));

@@ -32,11 +32,19 @@ impl Rate {
                 None => (stage, Time::ZERO),
                 Some((before, _)) => {
                     let (rate, from) = stage.split_once(" at ")?;
-                    (rate, Some(Time::ZERO.after(parse_duration(from)?)).filter(|from| from > before)?)
+                    let from = Time::ZERO.after(parse_duration(from)?);
+                    if from <= *before {
+                        return None;
+                    }
+                    (rate, from)
                 }
             };
+
             let rate = rate.trim().replace('_', "").parse().ok()?;
-            stages.push((from, Some(rate).filter(|rate| (1..=MAX_PER_SECOND).contains(rate))?));
+            if !(1..=MAX_PER_SECOND).contains(&rate) {
+                return None;
+            }
+            stages.push((from, rate));
         }
         Some(Rate(stages))
     }

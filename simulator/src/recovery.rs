@@ -22,53 +22,47 @@ impl Engine<'_> {
         }
         let disk = &mut server.disk;
         let Some(store) = &mut disk.store else { return true };
-        // Detected damage stops only this node. An intact disk that does not decode to the written records is
-        // a bug, and fails the run.
-        match self.cluster.read_back(id, store, has_checksums) {
-            Ok(read) => {
-                self.counts.torn_records += u64::from(read.was_torn);
-                match read.records {
-                    Ok(records) => (disk.synced, disk.written) = (records, records),
-                    Err(violation) => {
-                        self.stream.fail(violation);
-                        return false;
-                    }
-                }
-                if !has_checksums {
-                    // A boot normally saves time by reusing the crashed node's memory. That would hide
-                    // corruption that no checksum catches.
-                    self.cluster.forget_crashed(id);
-                }
-                true
-            }
+
+        // Detected damage stops only this node.
+        let read = match self.cluster.read_back(id, store, has_checksums) {
+            Ok(read) => read,
             Err(damage) => {
                 self.fail_for_good(id, &damage);
-                false
+                return false;
+            }
+        };
+        self.counts.torn_records += u64::from(read.was_torn);
+
+        // An intact disk that does not decode to the written records is a bug, and fails the run.
+        match read.records {
+            Ok(records) => (disk.synced, disk.written) = (records, records),
+            Err(violation) => {
+                self.stream.fail(violation);
+                return false;
             }
         }
+
+        if !has_checksums {
+            // A boot normally saves time by reusing the crashed node's memory. That would hide
+            // corruption that no checksum catches.
+            self.cluster.forget_crashed(id);
+        }
+        true
     }
 
     /// Takes a node down and replaces its disk by an empty one. Nothing happens if the cluster or its group
     /// needs every disk, or if another node is down, damaged, or has not joined again: damage is only noticed
     /// when a disk is read.
     pub(crate) fn wipe(&mut self, source: FaultSource, victim: Option<NodeId>, down_for: u64) {
-        // `always_restarts` marks the nodes that no other node can replace.
-        let must_keep_disk = |id: &NodeId| {
-            self.config.nodes_needed() == self.servers.len()
-                || self.config.tolerance.keep_disks.contains(id)
-                || (self.always_restarts)(*id)
+        let Some(victim) = victim.filter(|id| self.can_lose_disk(*id)) else {
+            return self.schedule_next_fault(source);
         };
-        let victim =
-            victim.filter(|id| !must_keep_disk(id) && !self.servers[node_index(*id)].has_failed_for_good);
-        let victim = victim.filter(|id| self.nemesis.damaged.is_empty() && self.others_have_joined(*id));
-        // Each replica group, such as a shard, must keep enough of its own disks.
-        let victim = victim.filter(|id| self.nemesis.groups_can_spare(*id));
-        // Without a victim, skip this fault and schedule the source's next one.
-        let Some(victim) = victim else { return self.schedule_next_fault(source) };
+
         // A run that is recorded for shrinking lists each of its faults.
         if let Some(log) = &mut self.deviation_log {
             log.record_wipe(self.now, victim, down_for);
         }
+
         self.take_down(victim);
         let server = &mut self.servers[node_index(victim)];
         server.disk = Disk::empty(&self.config, victim);
@@ -77,10 +71,23 @@ impl Engine<'_> {
         server.wipes += 1;
         self.counts.wipes += 1;
         self.emit(Place::Node(victim), UntypedStep::Wiped);
-        // `stay_down` schedules the boot after `down_for` nanoseconds. The source plans its next fault when
-        // this one victim restarts.
+
+        // The source plans its next fault when this one victim restarts.
         self.nemesis.took_down(source, 1);
         self.stay_down(victim, down_for, Some(source));
+    }
+
+    fn can_lose_disk(&self, id: NodeId) -> bool {
+        // No other node can take the place of one that must always restart.
+        let must_keep_disk = self.config.nodes_needed() == self.servers.len()
+            || self.config.tolerance.keep_disks.contains(&id)
+            || (self.always_restarts)(id);
+        if must_keep_disk || self.servers[node_index(id)].has_failed_for_good {
+            return false;
+        }
+
+        // Each replica group, such as a shard, must also keep enough of its own disks.
+        self.nemesis.damaged.is_empty() && self.others_have_joined(id) && self.nemesis.groups_can_spare(id)
     }
 
     fn others_have_joined(&self, id: NodeId) -> bool {
@@ -113,6 +120,7 @@ impl Engine<'_> {
         self.cluster.forget_crashed(id);
         self.counts.ended += 1;
         self.emit(Place::Node(id), UntypedStep::Ended { why });
+
         // Release the events that waited while the node was paused or slow.
         self.resume(id);
         // The source of a pending crash plans its next fault only at the victim's restart. So the restart is

@@ -42,8 +42,11 @@ pub(crate) fn with_each_response<N: Node>(
 ) -> Vec<N::Request> {
     let mut variants = Vec::new();
     for call in recent_answered_calls(calls) {
-        let variant = reuse_response(request, call);
-        variants.extend(variant.filter(|variant| !variants.contains(variant)));
+        if let Some(variant) = reuse_response(request, call)
+            && !variants.contains(&variant)
+        {
+            variants.push(variant);
+        }
         if variants.len() == MAX_VARIANTS {
             break;
         }

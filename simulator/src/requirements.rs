@@ -4,9 +4,6 @@
 //!
 //! A cluster needs time to start, so both apply only from the first successful call or the first injected
 //! fault, whichever is earlier. If neither happens, the limit on outages applies to the whole phase.
-//!
-//! The engine's `availability` tracks the clients' outages, and its `stream` of steps keeps the violation
-//! that fails the run.
 use std::time::Duration;
 
 use synod_protocol::verdicts::{Verdict, Verdicts};
@@ -58,7 +55,9 @@ impl Engine<'_> {
     pub(crate) fn end_requirements(&mut self) {
         let Some(requirements) = &mut self.requirements else { return };
         requirements.apply_from.get_or_insert(Time::default());
-        if let Some(violation) = self.outage_violation().filter(|_| !self.stream.has_failed()) {
+        if let Some(violation) = self.outage_violation()
+            && !self.stream.has_failed()
+        {
             self.stream.fail(violation);
         }
     }
@@ -86,15 +85,17 @@ impl Engine<'_> {
     }
 
     fn leader_violation(&mut self) -> Option<Violation> {
-        let requirements = self
-            .requirements
-            .as_mut()
-            .filter(|it| it.stable_leader && it.has_leader && it.apply_from.is_some())?;
+        let requirements = self.requirements.as_mut()?;
+        if !requirements.stable_leader || !requirements.has_leader || requirements.apply_from.is_none() {
+            return None;
+        }
+
         let leaders = self.cluster.preferred_targets();
         if let [only] = leaders[..] {
             requirements.leader.get_or_insert(only);
         }
         let leader = requirements.leader?;
+
         let change = match leaders.iter().find(|other| **other != leader) {
             Some(other) => format!("{other} took over from {leader}"),
             None if leaders.is_empty() => format!("{leader} stopped leading"),
@@ -107,6 +108,7 @@ impl Engine<'_> {
     pub(crate) fn requirement_verdicts(&self) -> Verdicts {
         let mut verdicts = Verdicts::default();
         let Some(requirements) = &self.requirements else { return verdicts };
+
         if requirements.max_outage.is_some() {
             let no_calls = self.availability.longest(self.now).is_none().then_some("no client made a call");
             verdicts.set(AVAILABILITY, Verdict::holds_unless_unchecked(no_calls));
@@ -116,6 +118,7 @@ impl Engine<'_> {
             let undeclared = (!requirements.has_leader).then_some("the algorithm declares no leader");
             verdicts.set(STABLE_LEADER, Verdict::holds_unless_unchecked(undeclared.or(no_leader)));
         }
+
         verdicts
     }
 }

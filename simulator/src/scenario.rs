@@ -34,12 +34,12 @@
 //! pause = "5s..8s"
 //! pick = [{ do = "crash", who = "it", lasts = "1s..2s" }]
 //! # "#;
-//! # let vocabulary = synod_simulator::Vocabulary { predicates: &["leader_has_uncommitted_entries"], kinds: &[] };
+//! # let predicates = &["leader_has_uncommitted_entries"];
+//! # let vocabulary = synod_simulator::Vocabulary { predicates, kinds: &[] };
 //! # assert_eq!(Scenario::read(text, vocabulary), Ok(scenario));
 //! ```
 //!
-//! Rules apply during the safety phase, the part of a run in which faults are injected. A knob is a named
-//! setting of the simulator.
+//! Rules apply during the safety phase, the part of a run in which faults are injected.
 use std::fmt;
 use std::ops::Range;
 use std::sync::Arc;
@@ -225,60 +225,14 @@ impl Scenario {
     /// Fails if an action has no possible target, if a rule could fire endlessly at one instant, or if a run
     /// never reaches a moment.
     pub(crate) fn check(&self, config: &Config, extra: &ExtraSettings) -> Result<(), ConfigError> {
-        // A rule may also target a twin, which is the second copy of a Byzantine node.
-        let nodes = config.nodes_and_twins();
         for (name, value) in self.knobs.iter().filter(|(name, _)| !name.starts_with(NODE_PREFIX)) {
             Config::new(0).set_knob(name, value)?;
         }
-        self.check_moments(config.safety)?;
+        self.check_moments(config.fault_phase())?;
+
         for (rule, number) in self.rules.iter().zip(1..) {
-            let mut named = Vec::new();
-            for (action, nth) in rule.pick.iter().zip(1..) {
-                named.push((action, action.who));
-                // The setting `target.RULE.ACTION` may replace the action's `who`.
-                let Some(target) = extra.targets.get(&(number, nth)) else { continue };
-                // A target conflicts with an action that cannot apply to it, as a link does with a crash.
-                if let Some(why) = target.conflict(action) {
-                    return Err(ConfigError::other(format!(
-                        "rule {number} of the scenario targets {target}: {why}"
-                    )));
-                }
-                // Nodes that the target gives by number, such as `n3`, are checked like a `who`. Roles such
-                // as `leader` are not.
-                named.extend(target.numbered_nodes().map(|id| (action, Who::Node(id))));
-            }
-            for (action, who) in named {
-                match who {
-                    Who::Node(NodeId(node)) if !(1..=nodes).contains(&node) => {
-                        return Err(ConfigError::NoNode { rule: number, node, nodes });
-                    }
-                    // The algorithm assumes that a spared node never fails, although its links may.
-                    Who::Node(id) if !action.does.is_of_links() && config.tolerance.spared.contains(&id) => {
-                        return Err(ConfigError::NeverFails { rule: number, fault: action.does, node: id });
-                    }
-                    // `It` is the node that satisfies the predicate, so a rule without a predicate would have
-                    // no victim.
-                    Who::It if !matches!(rule.when, When::Holds { .. }) => {
-                        return Err(ConfigError::Nobody { rule: number });
-                    }
-                    _ => {}
-                }
-            }
-            // A rule can inject only the faults that strike at a moment, which `striking` lists, and no
-            // continuous one such as loss.
-            if let Some(action) =
-                rule.pick.iter().find(|action| !Fault::striking().any(|fault| fault == action.does))
-            {
-                return Err(ConfigError::NoStrike { fault: action.does });
-            }
-            if rule.pick.is_empty() {
-                return Err(ConfigError::Zero { knob: "the number of actions of a rule" });
-            }
-            if let When::Every(pause) | When::Holds { pause, .. } = &rule.when
-                && pause.start < Duration::from_micros(1)
-            {
-                return Err(ConfigError::TooShort { knob: "the pause of a rule" });
-            }
+            rule.check_victims(number, config, extra)?;
+            rule.check_actions_and_pause()?;
         }
         Ok(())
     }
@@ -289,6 +243,7 @@ impl Scenario {
         if let Some(at) = healed.filter(|at| *at >= end) {
             return Err(ConfigError::HealsTooLate { at, end });
         }
+
         for (rule, number) in self.rules.iter().zip(1..) {
             let When::At(moment) = rule.when else { continue };
             let at = moment.of(end);
@@ -303,6 +258,71 @@ impl Scenario {
     }
 }
 
+impl Rule {
+    /// Checks that the victims of each action exist and may be hit. `number` counts the rules from 1.
+    fn check_victims(
+        &self,
+        number: usize,
+        config: &Config,
+        extra: &ExtraSettings,
+    ) -> Result<(), ConfigError> {
+        let mut named = Vec::new();
+        for (action, nth) in self.pick.iter().zip(1..) {
+            named.push((action, action.who));
+            // The setting `target.RULE.ACTION` may replace the action's `who`.
+            let Some(target) = extra.targets.get(&(number, nth)) else { continue };
+            // A target conflicts with an action that cannot apply to it, as a link does with a crash.
+            if let Some(why) = target.conflict(action) {
+                return Err(ConfigError::other(format!(
+                    "rule {number} of the scenario targets {target}: {why}"
+                )));
+            }
+            // Nodes that the target gives by number, such as `n3`, are checked like a `who`. Roles such
+            // as `leader` are not.
+            named.extend(target.numbered_nodes().map(|id| (action, Who::Node(id))));
+        }
+
+        // A rule may also target a twin, which is the second copy of a Byzantine node.
+        let nodes = config.nodes_and_twins();
+        for (action, who) in named {
+            match who {
+                Who::Node(NodeId(node)) if !(1..=nodes).contains(&node) => {
+                    return Err(ConfigError::NoNode { rule: number, node, nodes });
+                }
+                // The algorithm assumes that a spared node never fails, although its links may.
+                Who::Node(id) if !action.does.is_of_links() && config.tolerance.spared.contains(&id) => {
+                    return Err(ConfigError::NeverFails { rule: number, fault: action.does, node: id });
+                }
+                // The victim is the node that satisfies the predicate, so the rule needs one.
+                Who::It if !matches!(self.when, When::Holds { .. }) => {
+                    return Err(ConfigError::Nobody { rule: number });
+                }
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+
+    fn check_actions_and_pause(&self) -> Result<(), ConfigError> {
+        // A rule can inject only the faults that strike at a moment, and no continuous one such as loss.
+        for action in &self.pick {
+            if !Fault::striking().any(|fault| fault == action.does) {
+                return Err(ConfigError::NoStrike { fault: action.does });
+            }
+        }
+        if self.pick.is_empty() {
+            return Err(ConfigError::Zero { knob: "the number of actions of a rule" });
+        }
+
+        if let When::Every(pause) | When::Holds { pause, .. } = &self.when
+            && pause.start < Duration::from_micros(1)
+        {
+            return Err(ConfigError::TooShort { knob: "the pause of a rule" });
+        }
+        Ok(())
+    }
+}
+
 impl Moment {
     /// Reads `80%`, or a time.
     pub(crate) fn parse(text: &str) -> Option<Moment> {
@@ -312,10 +332,10 @@ impl Moment {
     }
 
     /// Returns the time from the start of a safety phase of this length.
-    pub(crate) fn of(self, safety: Duration) -> Duration {
+    pub(crate) fn of(self, fault_phase: Duration) -> Duration {
         match self {
             Moment::After(time) => time,
-            Moment::Share(share) if share > 0.0 => safety.mul_f64(share.min(1.0)),
+            Moment::Share(share) if share > 0.0 => fault_phase.mul_f64(share.min(1.0)),
             // NaN counts as 0.
             Moment::Share(_) => Duration::ZERO,
         }
@@ -368,12 +388,12 @@ impl Action {
             Who::All => "all nodes",
             Who::Node(id) => &id.to_string(),
         };
+
         let who = target.unwrap_or(who);
-        format!(
-            "{does}{}{} of {who} for {lasts:?}",
-            if detail.is_some() { " " } else { "" },
-            detail.unwrap_or_default()
-        )
+        match detail {
+            Some(detail) => format!("{does} {detail} of {who} for {lasts:?}"),
+            None => format!("{does} of {who} for {lasts:?}"),
+        }
     }
 }
 
@@ -390,10 +410,10 @@ impl Config {
     }
 }
 
-type Holds<N> = Arc<dyn Fn(Nodes<'_, N>) -> Option<NodeId> + Send + Sync>;
+type Predicate<N> = Arc<dyn Fn(Nodes<'_, N>) -> Option<NodeId> + Send + Sync>;
 
 /// The predicates that scenarios may wait for, by name. A predicate returns the node for which it holds.
-pub struct Predicates<N>(Vec<(&'static str, Holds<N>)>);
+pub struct Predicates<N>(Vec<(&'static str, Predicate<N>)>);
 
 impl<N> Default for Predicates<N> {
     fn default() -> Self {
@@ -430,7 +450,7 @@ impl<N> Predicates<N> {
         self.0.iter().map(|(name, _)| *name).collect()
     }
 
-    pub(crate) fn get(&self, name: &str) -> Option<&Holds<N>> {
-        self.0.iter().find(|(known, _)| *known == name).map(|(_, holds)| holds)
+    pub(crate) fn get(&self, name: &str) -> Option<&Predicate<N>> {
+        self.0.iter().find(|(known, _)| *known == name).map(|(_, predicate)| predicate)
     }
 }

@@ -138,13 +138,19 @@ impl Server {
             store.crash(records);
         }
         cluster.crash(id, records);
+
         self.is_up = false;
         self.disk.synced = records;
         self.disk.written = records;
         self.disk.refused_records = 0;
         self.disk.syncing = None;
-        self.outputs.drain(..).for_each(|output| cluster.free(output.payload));
-        self.timers.iter_mut().for_each(|(_, alarm)| alarm.cancel(queue));
+
+        for output in self.outputs.drain(..) {
+            cluster.free(output.payload);
+        }
+        for (_, alarm) in self.timers.iter_mut() {
+            alarm.cancel(queue);
+        }
         self.pending_crash = None;
     }
 

@@ -73,18 +73,17 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         observer: O,
         deviation_log: Option<Box<DeviationLog>>,
     ) -> Result<Self, ConfigError> {
-        // `extra` has the settings that `Config` stores as text. Some override a size threshold of the node,
-        // which must have that name.
         let extra = config.extra();
         config.check_with(&extra)?;
         extra.check_thresholds(N::THRESHOLDS)?;
+
         // A twin, the second copy of a Byzantine node, counts as a node of its own from here on.
         config.nodes = config.nodes_and_twins();
         // This panic hook captures the message of a node's panic, which the run reports as a violation.
         install_hook();
+
         let cluster = TypedCluster::new(&config, &extra, node, workload, observer);
         let clock_bound = N::clock_bound(&cluster.config);
-        // If the nodes ask for links like TCP, `notice` is the message that announces a new connection.
         let reconnect_kind = cluster.notice.as_ref().map(Message::kind);
         let mut simulation = Simulation { state: State::new(config, extra, deviation_log, cluster) };
         simulation.engine().start(clock_bound, reconnect_kind);
@@ -311,11 +310,12 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         let idle_rules = self.engine().finish(payloads);
         // These verdicts are for the `require.*` settings, which limit outages and changes of leader.
         let requirements = self.engine().requirement_verdicts();
+
         let State { mut stream, liveness, counts, now, cluster, .. } = self.state;
-        // `stream` has hashed every step, and holds the violation. The final states of the nodes complete the
-        // hash.
+        // The final states of the nodes complete the hash of the steps.
         stream.hash().add(&cluster.observed.nodes.as_slice());
         let failure = stream.take_failure();
+
         let outcome = Outcome {
             violation: failure.as_ref().map(|failure| failure.violation().clone()),
             liveness,

@@ -66,6 +66,7 @@ impl Engine<'_> {
         if !self.is_up(id) || !is_paused && !is_slow {
             return self.resume(id);
         }
+
         let server = &mut self.servers[node_index(id)];
         let stall = server.stall.get_or_insert_with(|| {
             self.stalls.stalled_nodes += 1;
@@ -77,6 +78,7 @@ impl Engine<'_> {
             stall.slowdown = None;
             return;
         }
+
         let slowdown = stall.slowdown.get_or_insert_with(|| {
             self.stalls.slowdowns_begun += 1;
             let duration_seed = DrawKey::new(self.config.seed, Site::Pace, id.0.into(), server.incarnation);
@@ -90,6 +92,7 @@ impl Engine<'_> {
                 admits_next_event: false,
             }
         });
+
         if is_paused {
             slowdown.admits_next_event = false;
         } else if pause_has_ended && !slowdown.is_busy {
@@ -115,7 +118,11 @@ impl Engine<'_> {
     #[cold]
     pub(crate) fn must_queue(&mut self, id: NodeId) -> bool {
         let Some(stall) = &mut self.servers[node_index(id)].stall else { return false };
-        let Some(slowdown) = stall.slowdown.as_mut().filter(|_| !stall.is_paused) else { return true };
+        if stall.is_paused {
+            return true;
+        }
+        let Some(slowdown) = &mut stall.slowdown else { return true };
+
         if std::mem::take(&mut slowdown.admits_next_event) {
             return false;
         }
@@ -157,15 +164,17 @@ impl Engine<'_> {
         else {
             return;
         };
+
         let Some(event) = stall.inbox.pop_front_if(|_| !stall.is_paused) else {
             slowdown.is_busy = false;
             return;
         };
+
         let done_at = slowdown.begin_step(now);
         self.queue.push(done_at, Event::StepDone(id, slowdown_id));
         let is_queued = self.requeue(event);
-        if let Some(slowdown) =
-            self.servers[node_index(id)].stall.as_mut().and_then(|stall| stall.slowdown.as_mut())
+        if let Some(stall) = &mut self.servers[node_index(id)].stall
+            && let Some(slowdown) = &mut stall.slowdown
         {
             slowdown.admits_next_event = is_queued;
         }

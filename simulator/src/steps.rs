@@ -4,9 +4,7 @@
 //! sends.
 //!
 //! The event loop calls `message_arrives`, `request_arrives` and `timer_due`. If the node is paused or slow
-//! (`stalls`), they hold the event for later. Otherwise `handle` runs one step. `self.cluster` has the
-//! algorithm's nodes, `self.servers` their simulated disks, clocks and timers, and `self.stream` passes each
-//! step to the observers.
+//! (`stalls`), they hold the event for later. Otherwise `handle` runs one step.
 use std::ops::Range;
 use std::time::Duration;
 
@@ -34,6 +32,7 @@ impl<'a> Engine<'a> {
         if !self.is_up(to) {
             return self.drop_packet(packet, Loss::Down);
         }
+
         // On links like TCP, a packet is held back until all earlier ones were handled.
         if self.connections.is_none() || self.admit_in_order(packet, from, to) {
             self.counts.delivered += 1;
@@ -47,6 +46,7 @@ impl<'a> Engine<'a> {
         if self.stalls.is_any() && self.must_queue(to) {
             return self.hold(to, Event::Request(packet, caller));
         }
+
         // The client's open call has one request less in flight, and may take effect from now on if the node
         // is up.
         self.count_request_arrival(caller, self.is_up(to));
@@ -97,12 +97,14 @@ impl<'a> Engine<'a> {
         if !self.read_back(id) {
             return;
         }
+
         let server = &mut self.servers[node_index(id)];
         server.begin_incarnation(&self.config, id);
         self.counts.restarts += u64::from(server.incarnation > 1);
         // A run that is being shrunk records the clock's drift and offset, or replaces them in a replay.
         self.apply_logged_clock(id);
         self.apply_clock_faults(id);
+
         let server = &mut self.servers[node_index(id)];
         let clock = server.clock.read(self.now);
         let disk_replacements = server.wipes;
@@ -115,12 +117,14 @@ impl<'a> Engine<'a> {
         if has_panicked {
             return;
         }
+
         if self.connections.is_some() && incarnation > 1 {
             self.reconnect_at_boot(id);
         }
         self.servers[node_index(id)].is_up = true;
         // Faults that are still active, such as a slow disk, also apply to the new incarnation.
         self.refresh_fault_effects(id);
+
         let (cluster, context) = self.context(id, clock);
         // Only now do observers see the boot, and the node as up.
         let step_number = cluster.finish_boot(context);
@@ -134,6 +138,7 @@ impl<'a> Engine<'a> {
         // An output must wait behind an unsynced record or another waiting output. Those after a crash point
         // wait too, and the crash discards them.
         let mut waits = self.servers[node_index(id)].must_wait();
+
         let mut outputs = 0;
         let mut effect_index = 0;
         while let Some(effect) = self.cluster.next_effect(id, &mut self.stream) {
@@ -177,11 +182,11 @@ impl<'a> Engine<'a> {
                 Effect::CancelTimer(timer) => {
                     self.servers[node_index(id)].timers.cancel(timer, &mut self.queue)
                 }
-                // `Nothing` stands for an event, or for the cancellation of a timer that was never set.
                 Effect::Nothing => {}
             }
             effect_index += 1;
         }
+
         match crash_after_outputs {
             Some(_) => self.crash_in_step(id),
             None => self.begin_sync(id),
@@ -192,12 +197,13 @@ impl<'a> Engine<'a> {
     fn set_timer(&mut self, id: NodeId, clock: Time, timer: TimerId, after: &Range<Duration>) {
         let server = &mut self.servers[node_index(id)];
         let delay_seed = server.keys.timer;
-        let mut delay_ns = DrawRange::new(after).drawn(delay_seed, server.timers_set);
+        let mut delay_ns = DrawRange::new(after).draw(delay_seed, server.timers_set);
         // A run that is being shrunk records the drawn delay, or replaces it in a replay.
         if let Some(log) = &mut self.deviation_log {
             let draw_id = DrawId::of_node(id, server.incarnation, server.timers_set);
             delay_ns = log.timer(id, draw_id, after, delay_ns);
         }
+
         server.timers_set += 1;
         let due = server.clock.time_of_reading(Time(clock.0.saturating_add(delay_ns))).max(self.now);
         server.timers.arm(timer, due, &mut self.queue, || Event::Timer(id, timer));

@@ -126,6 +126,7 @@ impl ByteStore {
     fn write_frames(&mut self, records: u64) {
         let count = (records.saturating_sub(self.records) as usize).min(self.cached_frame_ends.len());
         let Some(length) = self.cached_frame_ends.drain(..count).next_back() else { return };
+
         if std::mem::take(&mut self.misdirects) {
             let mut draws = self.draws();
             let first = self.end / SECTOR;
@@ -139,8 +140,11 @@ impl ByteStore {
         } else {
             self.device.write(self.end, &self.cache[..length]);
         }
+
         self.cache.drain(..length);
-        self.cached_frame_ends.iter_mut().for_each(|end| *end -= length);
+        for end in &mut self.cached_frame_ends {
+            *end -= length;
+        }
         self.end += length;
         self.records = records;
     }
@@ -150,31 +154,41 @@ impl ByteStore {
         self.misdirects = false;
         let was_writing = !self.cached_frame_ends.is_empty();
         self.write_frames(records);
+
         let mut draws = self.draws();
         if was_writing && self.tear_probability.hits(draws.bits()) {
-            // The torn write is the next frame or, if all frames were written, the first mark.
-            let (at, whole) = match self.cached_frame_ends.front() {
-                Some(&next) => (self.end, self.cache[..next].to_vec()),
-                None => (0, Mark { records }.to_bytes().to_vec()),
-            };
-            let cut = 1 + draws.below(whole.len() as u64 - 1) as usize;
-            let mut part = whole[..cut].to_vec();
-            if draws.chance(0.25) {
-                // The rest of the last sector holds noise.
-                let rest = SECTOR - (at + cut) % SECTOR;
-                part.extend((0..rest).map(|_| draws.bits() as u8));
-            }
-            // The zeros or noise after the torn part may happen to equal the missing bytes. The write must
-            // stay lost, so corrupt a byte then.
-            let bytes_after_cut = part[cut..].iter().chain(std::iter::repeat(&0));
-            if whole[cut..].iter().zip(bytes_after_cut).all(|(lost, found)| lost == found) {
-                part.truncate(cut);
-                part.push(!whole[cut]);
-            }
-            self.device.write(at, &part);
+            self.tear_next_write(records, &mut draws);
         }
+
         self.cache.clear();
         self.cached_frame_ends.clear();
+    }
+
+    /// Leaves a part of the write that a crash has interrupted, after `records` records have reached the
+    /// disk.
+    fn tear_next_write(&mut self, records: u64, draws: &mut Draws) {
+        // The torn write is the next frame or, if all frames were written, the first mark.
+        let (at, whole) = match self.cached_frame_ends.front() {
+            Some(&next) => (self.end, self.cache[..next].to_vec()),
+            None => (0, Mark { records }.to_bytes().to_vec()),
+        };
+
+        let cut = 1 + draws.below(whole.len() as u64 - 1) as usize;
+        let mut part = whole[..cut].to_vec();
+        if draws.chance(0.25) {
+            // The rest of the last sector holds noise.
+            let rest = SECTOR - (at + cut) % SECTOR;
+            part.extend((0..rest).map(|_| draws.bits() as u8));
+        }
+
+        // The zeros or noise after the torn part may happen to equal the missing bytes. The write must
+        // stay lost, so corrupt a byte then.
+        let bytes_after_cut = part[cut..].iter().chain(std::iter::repeat(&0));
+        if whole[cut..].iter().zip(bytes_after_cut).all(|(lost, found)| lost == found) {
+            part.truncate(cut);
+            part.push(!whole[cut]);
+        }
+        self.device.write(at, &part);
     }
 
     /// Reads the records that the last boot has not decoded, or all of them if those may have changed, and
@@ -198,6 +212,7 @@ impl ByteStore {
             }
             _ => Position::first(0),
         };
+
         let mut records = Vec::new();
         let mut is_undecodable = false;
         let mut take = |payload: &[u8]| {
@@ -206,11 +221,14 @@ impl ByteStore {
                 .inspect_err(|_| is_undecodable = true)
         };
         let scanned = segment::recover(&mut self.device, from, verify_checksums, &mut take);
-        let segment::Scanned { end, was_torn } =
-            scanned.map_err(|damage| match verify_checksums && is_undecodable {
-                true => Failure::Undecodable(damage.what),
-                false => Failure::Damaged(damage.what),
-            })?;
+        let segment::Scanned { end, was_torn } = match scanned {
+            Ok(scanned) => scanned,
+            Err(damage) if verify_checksums && is_undecodable => {
+                return Err(Failure::Undecodable(damage.what));
+            }
+            Err(damage) => return Err(Failure::Damaged(damage.what)),
+        };
+
         self.end = end.offset;
         self.records = end.records;
         // Track writes to these bytes, so that `is_untouched` tells the next boot whether it can skip them.

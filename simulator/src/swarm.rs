@@ -24,13 +24,14 @@ impl Config {
             let intensity = is_on.then(|| draws.unit());
             self.set_intensity(fault, intensity);
         }
+
         // Some delays are exponential instead: most packets are a little late, instead of a few by much.
         let mut delay_draws = Draws::new(self.seed, Site::Swarm, DELAY_DISTRIBUTION_STREAM, 0);
-        if let Delay::Bimodal { near: usual_delay, far: long_delay, .. } = &self.network.delay
+        if let Delay::Bimodal { near: short_delay, far: long_delay, .. } = &self.network.delay
             && delay_draws.chance(0.3)
         {
             let mean = Duration::from_millis(log_uniform(2.0, 30.0, &mut delay_draws) as u64);
-            self.network.delay = Delay::Exponential { least: usual_delay.start, mean, most: long_delay.end };
+            self.network.delay = Delay::Exponential { least: short_delay.start, mean, most: long_delay.end };
         }
         self
     }
@@ -44,6 +45,7 @@ impl Config {
         let mut size_draws = draws(CLUSTER_SIZE_STREAM);
         let mut load_draws = draws(LOAD_STREAM);
         let mut order_draws = draws(DELIVERY_ORDER_STREAM);
+
         config.nodes = size_draws.pick(&[1, 2, 3, 3, 3, 4, 5, 5, 5, 5, 6, 7]).copied().unwrap_or(5);
         config.clients = log_uniform(1.0, 24.0, &mut load_draws).ceil() as u32;
         // The more clients there are, the longer each thinks, so that the load spans two orders of magnitude,
@@ -51,9 +53,9 @@ impl Config {
         let think_ms_per_client = log_uniform(5.0, 200.0, &mut load_draws);
         let max_think_ms = (think_ms_per_client * f64::from(config.clients)).min(2_000.0);
         config.client.think = Duration::ZERO..Duration::from_millis(max_think_ms as u64);
-        // As in PCT (Burckhardt et al. 2010), the link with the highest priority delivers next. A link drops
-        // to the lowest priority at `change_points` of the first `among` deliveries. `slot` is the time
-        // between two deliveries.
+
+        // As in PCT (Burckhardt et al. 2010), the link with the highest priority delivers next, and a few
+        // times in a run a link drops to the lowest priority.
         config.network.priorities = order_draws.chance(0.2).then(|| Priorities {
             change_points: order_draws.below(5) as u32,
             among: log_uniform(100.0, 20_000.0, &mut order_draws) as u64,

@@ -1,9 +1,6 @@
 //! Simulates a node's fsyncs, and decides which of its disk records survive a crash.
 //!
 //! A node's outputs (messages and replies) wait until the records written before them are fsynced.
-//!
-//! A `Disk` counts records from the start of the log: `written` in all, `synced` that are durable, and
-//! `syncing` that will be durable when the running fsync completes.
 use synod_protocol::{NodeId, Place, Time};
 
 use crate::compat::DrawId;
@@ -28,6 +25,7 @@ impl Engine<'_> {
         // The n-th fsync of a node takes the n-th number of its random stream.
         let random_bits = server.keys.sync.bits(server.disk.syncs);
         let mut duration_ns = duration_range.at(random_bits);
+
         // For shrinking, this log records the drawn duration, or replaces it in a replay.
         if let Some(log) = &mut self.deviation_log {
             let range =
@@ -35,6 +33,7 @@ impl Engine<'_> {
             duration_ns =
                 log.sync(DrawId::of_node(id, server.incarnation, server.disk.syncs), range, duration_ns);
         }
+
         let completes_at = Time(self.now.0 + duration_ns);
         server.disk.syncs += 1;
         server.disk.syncing = Some(server.disk.written);
@@ -48,6 +47,7 @@ impl Engine<'_> {
         if self.stalls.is_any() && self.must_queue(id) {
             return self.hold(id, Event::Synced(id, incarnation));
         }
+
         let server = &mut self.servers[node_index(id)];
         if server.incarnation != incarnation {
             return;
@@ -56,9 +56,11 @@ impl Engine<'_> {
         if server.disk.fails_next_sync {
             return self.sync_failed(id);
         }
+
         server.disk.synced(records);
         self.counts.syncs += 1;
         self.emit(Place::Node(id), UntypedStep::Synced { records });
+
         // The outputs that waited for these records leave now. If an injected crash waits for this moment,
         // only a drawn number of them do.
         let mut outputs_until_crash = self.outputs_before_crash_in_release(id);
@@ -68,6 +70,7 @@ impl Engine<'_> {
             outputs_until_crash = outputs_until_crash.map(|outputs| outputs - 1);
             self.send(id, output);
         }
+
         match outputs_until_crash {
             // The injected crash happens, and schedules the restart.
             Some(_) => self.take_down(id),
@@ -80,11 +83,13 @@ impl Engine<'_> {
         if !self.is_up(id) {
             return;
         }
+
         let Disk { synced, written, refused_records, .. } = self.servers[node_index(id)].disk;
         // The records that a full disk refused cannot survive.
         let unsynced = (written - refused_records).saturating_sub(synced);
         let surviving_unsynced = self.draw_for_crash(id, CrashDraw::Records, unsynced);
         let surviving = synced + surviving_unsynced;
+
         self.servers[node_index(id)].end_incarnation(id, surviving, &mut self.queue, &mut self.cluster);
         self.counts.crashes += 1;
         self.counts.records_lost += written - surviving;

@@ -133,8 +133,10 @@ fn brief<N: Node>(what: &StepKind<'_, N>) -> Brief {
 impl fmt::Display for Line {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "#{} {} {}: ", self.number, self.at, self.place.name())?;
-        let packet_suffix =
-            |packet: Option<PacketId>| packet.map(|it| format!(", packet {}", it.0)).unwrap_or_default();
+        let packet_suffix = |packet: Option<PacketId>| {
+            packet.map(|packet| format!(", packet {}", packet.0)).unwrap_or_default()
+        };
+
         match self.what {
             Brief::Booted { records } => write!(f, "boots with {records} records"),
             Brief::TookMessage { packet, from, kind } => {

@@ -53,9 +53,10 @@ impl<N: Node, O: Observer<N>> Replay<N, O> {
 impl<N: Node, O: Observer<N> + Clone> Steppable for Replay<N, O> {
     type Node = N;
     fn advance(&mut self) -> bool {
-        let Some(action) = self.actions.get(self.next).filter(|_| self.cluster.violation().is_none()) else {
+        if self.cluster.violation().is_some() {
             return false;
-        };
+        }
+        let Some(action) = self.actions.get(self.next) else { return false };
         self.cluster.act(action);
         self.next += 1;
         true
@@ -132,6 +133,7 @@ impl<M: Steppable> TimeTravel<M> {
             return false;
         }
         self.position += 1;
+
         if self.position == self.checkpoints.len() as u64 * self.interval {
             self.checkpoints.push(self.present.clone());
             if self.checkpoints.len() > MAX_CHECKPOINTS {

@@ -55,6 +55,7 @@ impl<T: Copy + Eq + Hash> Timers<T> {
         if self.list.len() >= self.cleanup_length {
             self.remove_unarmed();
         }
+
         let mut alarm = Alarm::OFF;
         alarm.set(due, queue, event);
         self.list.push((timer, alarm));
@@ -129,6 +130,7 @@ mod tests {
         ) {
             let (mut timers, mut model_deadlines) = (Timers::default(), BTreeMap::<u16, u64>::new());
             let mut queue = Queue::new(QueueKind::Wheel);
+
             for (now, (timer, set_after)) in (0u64..).zip(operations) {
                 while let (at, Some(timer)) = queue.pop() {
                     let alarm = timers.alarm(timer).expect("it has an event");
@@ -143,6 +145,7 @@ mod tests {
                         prop_assert_eq!(model_deadlines.remove(&timer), Some(now));
                     }
                 }
+
                 prop_assert!(model_deadlines.values().all(|due| *due > now), "one did not fire");
                 if let Some(after) = set_after {
                     model_deadlines.insert(timer, now + after);
@@ -151,6 +154,7 @@ mod tests {
                     model_deadlines.remove(&timer);
                     timers.cancel(timer, &mut queue);
                 }
+
                 let armed: Vec<u16> = timers.iter_mut().filter_map(|(timer, alarm)| alarm.due().map(|_| timer)).collect();
                 prop_assert_eq!(armed.len(), model_deadlines.len());
                 prop_assert_eq!(queue.iter().count(), model_deadlines.len());

@@ -65,8 +65,7 @@ const MAX_BACKLOG_NS: u64 = 1_000_000_000;
 /// A power of two, so that the index is quick to compute.
 const CACHED_KINDS: usize = 16;
 
-/// The independent random streams for deliveries by priority. A `DrawKey` selects one by the run's seed, the
-/// kind of decision (`Site`) and this number, and its `bits(k)` is the stream's k-th value.
+/// The independent random streams for deliveries by priority.
 const CHANGE_POINT_STREAM: u64 = 0;
 const LINK_PRIORITY_STREAM: u64 = 1;
 const INTERVAL_STREAM: u64 = 2;
@@ -158,6 +157,7 @@ impl Traffic {
         if self.filters.iter().any(|filter| filter.kind == kind && [from, to].contains(&filter.node)) {
             return Delivery::Lost;
         }
+
         let link = &mut self.links[(from.0 as usize - 1) * self.nodes + to.0 as usize - 1];
         if let Some(bandwidth) = self.bandwidth {
             let begins = link.free_at.max(now);
@@ -202,8 +202,8 @@ impl PriorityPool {
         let priorities = config.network.priorities.as_ref()?;
         Some(PriorityPool {
             links: (0..config.nodes.pow(2)).map(|_| VecDeque::new()).collect(),
-            priorities: drawn_priorities(config, priorities.change_points),
-            change_points: drawn_change_points(config.seed, priorities),
+            priorities: random_priorities(config, priorities.change_points),
+            change_points: random_change_points(config.seed, priorities),
             deliveries: 0,
             waiting: 0,
             interval: DrawRange::new(&priorities.slot),
@@ -224,6 +224,7 @@ impl PriorityPool {
                 self.priorities[link] = self.change_points.len() as u64;
             }
         }
+
         let link = self.highest()?;
         let event = self.links[link].pop_front();
         self.waiting -= 1;
@@ -250,7 +251,7 @@ impl PriorityPool {
 }
 
 /// Draws the deliveries at which a link drops to the lowest priority, from the first `priorities.among` ones.
-fn drawn_change_points(seed: u64, priorities: &Priorities) -> Vec<u64> {
+fn random_change_points(seed: u64, priorities: &Priorities) -> Vec<u64> {
     let key = DrawKey::new(seed, Site::Priority, CHANGE_POINT_STREAM, 0);
     let delivery_numbers = DrawRange::of(1, priorities.among.max(1).saturating_add(1));
     let mut points: Vec<u64> =
@@ -260,7 +261,7 @@ fn drawn_change_points(seed: u64, priorities: &Priorities) -> Vec<u64> {
 }
 
 /// Draws a priority for each link. All are above the priorities of links that have fallen behind.
-fn drawn_priorities(config: &Config, change_points: u32) -> Vec<u64> {
+fn random_priorities(config: &Config, change_points: u32) -> Vec<u64> {
     let priority = |link| {
         u64::from(change_points)
             + (DrawKey::new(config.seed, Site::Priority, LINK_PRIORITY_STREAM, link).bits(0) >> 1)
@@ -277,6 +278,7 @@ impl Engine<'_> {
         let mut delivery = traffic.delivery(now, from, to, (&self.cluster, packet.payload), delivery);
         let is_held = traffic.links[link].clogged_until > now && delivery != Delivery::Lost;
         let is_pooled = traffic.pool.is_some() && delivery != Delivery::Lost;
+
         // The deviation log records each packet's delay or loss, so that a timed run can be shrunk.
         if let Some(log) = &mut self.deviation_log {
             let route = Route::Message { from: from.0.into(), to: to.0.into() };
@@ -285,12 +287,15 @@ impl Engine<'_> {
             let log_key = DrawId::of_packet(route, self.links.lanes[link].sent() - 1);
             // The delay of a waiting packet is known only at its release. For any other, a replay may replace
             // the drawn delivery.
-            match (is_held, is_pooled) {
-                (true, _) => log.hold(packet.id, log_key, now),
-                (false, true) => log.hold_for_priority(packet.id, log_key, now, delivery),
-                (false, false) => delivery = log.packet(log_key, delivery),
+            if is_held {
+                log.hold(packet.id, log_key, now);
+            } else if is_pooled {
+                log.hold_for_priority(packet.id, log_key, now, delivery);
+            } else {
+                delivery = log.packet(log_key, delivery);
             }
         }
+
         let event = Event::Message(packet, from, to);
         if is_held {
             return traffic.held.push(Held { link, packet, delivery, event });
@@ -333,7 +338,9 @@ impl Engine<'_> {
         let now = self.now;
         let freed: Vec<_> =
             traffic.held.extract_if(.., |held| links[held.link].clogged_until <= now).collect();
-        freed.into_iter().for_each(|held| self.release(held));
+        for held in freed {
+            self.release(held);
+        }
     }
 
     fn release(&mut self, Held { packet, delivery, event, .. }: Held) {
@@ -346,7 +353,10 @@ impl Engine<'_> {
     /// Ends clogs, filters, limited bandwidth and priorities, and delivers all messages that waited for them.
     pub(crate) fn end_traffic_shaping(&mut self) {
         let Some(mut traffic) = self.traffic.take() else { return };
-        std::mem::take(&mut traffic.held).into_iter().for_each(|held| self.release(held));
+        for held in std::mem::take(&mut traffic.held) {
+            self.release(held);
+        }
+
         for event in traffic.pool.into_iter().flat_map(|pool| pool.links).flatten() {
             let loopback_delay = self.config.network.to_self;
             let at = self.now.after(loopback_delay);
@@ -355,6 +365,7 @@ impl Engine<'_> {
             }
             self.queue.push(at, event);
         }
+
         if self.deviation_log.is_some() {
             // The deviation log sees the messages of the liveness phase, too.
             let network = Network { bandwidth: None, priorities: None, ..self.config.network.clone() };

@@ -141,10 +141,12 @@ impl<N: Node, W, O> TypedCluster<N, W, O> {
             nodes.push(None);
             records.push(Records::default());
         }
+
         let mut effects = Effects::default();
         effects.set_liars(&run.liars.plan);
         // A run may override the algorithm's size thresholds, which nodes read through their effects.
         effects.set_thresholds(extra.thresholds.clone());
+
         TypedCluster {
             notice: N::reconnected(&config),
             config,
@@ -199,6 +201,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
                 (None, &built_input)
             }
         };
+
         let node = self.observed.nodes[node_index(id)].as_mut()?;
         let effects = &mut self.effects;
         effects.seed_choices(*context.choice_seed);
@@ -211,6 +214,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         if !effects.choices().is_empty() {
             self.observed.notify_choices(&mut context, effects);
         }
+
         let view = match view {
             Ok(view) => view,
             Err(panic_message) => {
@@ -219,19 +223,22 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
                 return None;
             }
         };
+
         let number = context.stream.number();
         let effects = effects.as_slice();
-        let packet_id = packet.map(|it| it.id);
+        let packet_id = packet.map(|packet| packet.id);
         if let Some(hash) = context.stream.hash_of_step() {
             hash.handled(at, id, clock, packet_id, effects.len());
             if let protocol::Input::Timer(timer) = input {
                 hash.add(timer);
             }
         }
+
         let input = Cow::Borrowed(input);
         let effects = Cow::Borrowed(effects);
         let what = StepKind::Handled { clock, packet: packet_id, input, effects, view };
         self.observed.notify(context.stream, &Step { number, at, place: Place::Node(id), what }, None);
+
         if let Some(packet) = packet {
             self.payloads.free(packet.payload);
         }
@@ -245,15 +252,21 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         let clock = context.clock;
         let effects = &mut self.effects;
         let records = &mut self.records[node_index(id)];
-        let config = self.new_config.as_ref().filter(|_| has_new_values).unwrap_or(&self.config);
+        let config = match &self.new_config {
+            Some(new_config) if has_new_values => new_config,
+            _ => &self.config,
+        };
         // The memory of a crashed node may depend on settings that it no longer has.
-        let crashed = records.crashed.take().filter(|_| self.new_config.is_none());
+        if self.new_config.is_some() {
+            records.crashed = None;
+        }
+        let crashed = records.crashed.take();
+
         effects.set_disk(wipes);
         effects.seed_choices(*context.choice_seed);
         let booted = catch_node_panic(|| {
             let durable = records.recover();
-            // `boot_again` gives the same node as `boot`, but may save time by reusing the crashed node's
-            // memory.
+            // Reusing the crashed node's memory gives the same node as a plain boot, and may save time.
             let node = match crashed {
                 Some((node, lost_records)) => {
                     effects.boot_again(clock, (node, &lost_records), id, config, durable)
@@ -263,6 +276,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
             let view = node.view();
             (node, view)
         });
+
         if !effects.choices().is_empty() {
             self.observed.notify_choices(&mut context, effects);
         }
@@ -287,6 +301,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         if let Some(hash) = stream.hash_of_step() {
             hash.booted(at, id, clock, records, effects.len());
         }
+
         let what = StepKind::Booted {
             clock,
             records,
@@ -437,6 +452,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         let what = StepKind::Called { packet: id, caller, request: Cow::Borrowed(request) };
         let step = Step { number: stream.number(), at, place: Place::Client(caller.client), what };
         self.observed.notify(stream, &ManuallyDrop::new(step), None);
+
         let payload = self.payloads.insert(Content::Input(protocol::Input::Request(caller, request.clone())));
         Packet { id, payload }
     }
@@ -457,6 +473,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         let what = StepKind::Returned { packet: packet.id, caller, answer: Cow::Borrowed(answer) };
         let step = Step { number: stream.number(), at, place: Place::Client(caller.client), what };
         self.observed.notify(stream, &ManuallyDrop::new(step), None);
+
         let answer = match answer {
             Answer::Done(response) => {
                 self.calls[call].returned = Some((at, response.clone()));
@@ -503,7 +520,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
     /// Finds a node for which the named predicate holds. For an unknown name, the error lists the known ones.
     fn predicate(&self, name: &str) -> Result<Option<NodeId>, Vec<&'static str>> {
         match self.hooks.predicates.get(name) {
-            Some(holds) => Ok(holds(self.observed.nodes())),
+            Some(predicate) => Ok(predicate(self.observed.nodes())),
             None => Err(self.hooks.predicates.names()),
         }
     }

@@ -2,7 +2,7 @@
 //! call.
 //!
 //! The liveness phase follows the faults, and heals enough nodes to serve. Overtime is the extra time that a
-//! cluster gets after it has missed that phase's deadline. A `slot` is an index into the list of clients.
+//! cluster gets after it has missed that phase's deadline.
 use synod_protocol::{Caller, NodeId, Place, Time};
 
 use crate::engine::Engine;
@@ -24,12 +24,15 @@ impl Engine<'_> {
 
     /// Ends the current attempts at the start of overtime, so that its timeouts apply.
     pub(crate) fn time_out_open_calls(&mut self) {
-        (0..self.clients.slots.len() as u32).for_each(|slot| self.time_out(slot));
+        for slot in 0..self.clients.slots.len() as u32 {
+            self.time_out(slot);
+        }
     }
 
     pub(super) fn time_out(&mut self, slot: u32) {
         let Some(pending_call) = &self.clients.slots[slot as usize].open else { return };
         let Some(healed) = self.retries_for_ever_at(slot) else { return self.give_up(slot) };
+
         // Stale redirects may lead a client in circles among the nodes that are cut off, so it starts at each
         // healed node in turn.
         let next_node = healed[(slot as usize + pending_call.restarts) % healed.len()];
@@ -46,6 +49,7 @@ impl Engine<'_> {
         let client = &mut self.clients.slots[slot as usize];
         let Some(pending_call) = client.open.take() else { return };
         let caller = Caller { client: client.id, number: client.number, via: client.via };
+
         if !self.extra.clients_keep_ids {
             self.replace_client(slot);
         } else if client.via == pending_call.first_via {
@@ -54,6 +58,7 @@ impl Engine<'_> {
             // one.
             client.via = NodeId(client.via.0 % self.config.nodes + 1);
         }
+
         self.emit(Place::Client(caller.client), UntypedStep::GaveUp { caller });
         self.count_unanswered(&pending_call);
         let is_success = false;

@@ -70,9 +70,9 @@ impl Config {
         let calls = self.settings_with_prefix(CALL).filter_map(|(_, text)| parse_call(text));
         let to_call = |((at, via, request), nth): ((Moment, NodeId, &str), u32)| ScriptedCall {
             client: ClientId(self.clients.saturating_add(nth)),
-            // A `Moment` is a time, or a share of `safety`, the length of the phase with faults. A phase of
-            // more than a year is invalid, and a share of it could overflow before the check says so.
-            at: Time::ZERO.after(at.of(self.safety.min(A_YEAR))),
+            // A fault phase of more than a year is invalid, and a share of it could overflow before the check
+            // says so.
+            at: Time::ZERO.after(at.of(self.fault_phase().min(A_YEAR))),
             via,
             request: request.to_owned(),
         };

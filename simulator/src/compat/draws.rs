@@ -77,10 +77,12 @@ impl Draw {
     /// Returns the route of a packet's draw.
     pub(crate) fn route(&self) -> Route {
         let Draw { a, b, .. } = *self;
-        match (a & CLIENT > 0, a & ANSWER > 0) {
-            (true, false) => Route::Request { client: a ^ CLIENT, call: b },
-            (true, true) => Route::Answer { client: a ^ CLIENT ^ ANSWER, call: b },
-            (false, _) => Route::Message { from: a, to: b },
+        if a & CLIENT == 0 {
+            Route::Message { from: a, to: b }
+        } else if a & ANSWER == 0 {
+            Route::Request { client: a ^ CLIENT, call: b }
+        } else {
+            Route::Answer { client: a ^ CLIENT ^ ANSWER, call: b }
         }
     }
 

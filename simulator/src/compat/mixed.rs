@@ -18,7 +18,7 @@ pub(super) const BOOTS: &str = "mixed.n";
 
 /// Returns the node that a name such as `mixed.n2` concerns.
 pub(super) fn node_of(name: &str) -> Option<NodeId> {
-    let number = name.strip_prefix(BOOTS).filter(|it| !it.starts_with(['0', '+']))?;
+    let number = name.strip_prefix(BOOTS).filter(|digits| !digits.starts_with(['0', '+']))?;
     number.parse().ok().map(NodeId)
 }
 

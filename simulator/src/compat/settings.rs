@@ -2,8 +2,7 @@
 //! workload's parameters.
 //!
 //! The released `Config` cannot gain fields, so a newer setting is an entry in that map, such as
-//! `"liveness.overtime" => "200s"`. `FORMATS` lists these settings with their syntax. The constants from
-//! `names` are their keys.
+//! `"liveness.overtime" => "200s"`. `FORMATS` lists these settings with their syntax.
 use std::collections::BTreeMap;
 
 use synod_protocol::NodeId;
@@ -61,10 +60,14 @@ impl Config {
     /// Refuses a malformed extra setting. A replay file or a program may have stored any text.
     pub(crate) fn check_extra_syntax(&self) -> Result<(), KnobError> {
         for (name, value) in &self.load {
-            if let Some(SettingFormat { syntax, .. }) =
-                format_of(name).filter(|it| (it.validate)(value).is_none())
+            if let Some(format) = format_of(name)
+                && (format.validate)(value).is_none()
             {
-                return Err(KnobError::Value { name: name.clone(), value: value.clone(), due: syntax });
+                return Err(KnobError::Value {
+                    name: name.clone(),
+                    value: value.clone(),
+                    due: format.syntax,
+                });
             }
         }
         Ok(())
@@ -113,7 +116,7 @@ const FORMATS: [SettingFormat; 16] = [
         name: PROMISE,
         unset_word: "default",
         syntax: LivenessPromise::SYNTAX,
-        validate: |it| LivenessPromise::parse(it).map(|_| it.to_owned()),
+        validate: |text| LivenessPromise::parse(text).map(|_| text.to_owned()),
     },
     // This setting gives the extra time after a missed liveness deadline.
     SettingFormat {
@@ -141,21 +144,21 @@ const FORMATS: [SettingFormat; 16] = [
         name: TARGET,
         unset_word: "none",
         syntax: Target::SYNTAX,
-        validate: |it| Some(Target::parse(it)?.to_string()),
+        validate: |text| Some(Target::parse(text)?.to_string()),
     },
     // This setting gives the schedule of one kind of fault.
     SettingFormat {
         name: NEMESIS,
         unset_word: "none",
         syntax: Strikes::SYNTAX,
-        validate: |it| Strikes::parse(it).map(|_| it.to_owned()),
+        validate: |text| Strikes::parse(text).map(|_| text.to_owned()),
     },
     // This setting gives the rate of the clients' calls.
     SettingFormat {
         name: RATE,
         unset_word: "none",
         syntax: rate::SYNTAX,
-        validate: |it| Rate::parse(it).map(|_| it.to_owned()),
+        validate: |text| Rate::parse(text).map(|_| text.to_owned()),
     },
     SettingFormat {
         name: MAX_STEPS,
@@ -174,7 +177,7 @@ const FORMATS: [SettingFormat; 16] = [
         name: SEARCH_MEMORY,
         unset_word: "default",
         syntax: "a whole number of MiB above 0, or default",
-        validate: |it| validate_number(it).filter(|it| it != "0"),
+        validate: validate_positive_number,
     },
     // This setting lets a client keep its id after it gives up a call.
     SettingFormat { name: KEEPS_ID, unset_word: "false", syntax: "true or false", validate: validate_flag },
@@ -183,14 +186,14 @@ const FORMATS: [SettingFormat; 16] = [
         name: CALL,
         unset_word: "none",
         syntax: "a time, a node and a request: \"2s n5 leave\"",
-        validate: |it| parse_call(it).map(|_| it.to_owned()),
+        validate: |text| parse_call(text).map(|_| text.to_owned()),
     },
     // This setting overrides a size at which a node takes another path, such as sending its state in pieces.
     SettingFormat {
         name: THRESHOLD,
         unset_word: "default",
         syntax: "a whole number above 0, or default",
-        validate: |it| validate_number(it).filter(|it| it != "0"),
+        validate: validate_positive_number,
     },
     // In a mixed run, nodes restart with other settings (`MIXED_VALUE`). In a run with an old disk, a
     // replaced disk boots again.
@@ -200,7 +203,7 @@ const FORMATS: [SettingFormat; 16] = [
         name: MIXED_VALUE,
         unset_word: "",
         syntax: "a value of the node setting",
-        validate: |it| Some(it.to_owned()),
+        validate: |text| Some(text.to_owned()),
     },
 ];
 
@@ -209,7 +212,7 @@ const MIXED_BOOTS: SettingFormat = SettingFormat {
     name: mixed::BOOTS,
     unset_word: "old",
     syntax: "old or new for each boot of the node, such as \"old new\"",
-    validate: |it| mixed::parse_boots(it).map(|_| it.to_owned()),
+    validate: |text| mixed::parse_boots(text).map(|_| text.to_owned()),
 };
 
 const fn share_of_seeds(name: &'static str) -> SettingFormat {
@@ -217,7 +220,7 @@ const fn share_of_seeds(name: &'static str) -> SettingFormat {
         name,
         unset_word: "default",
         syntax: "a share of the seeds, such as 0, 0.5 or 100%, or default",
-        validate: |it| parse_share(it).map(|_| it.to_owned()),
+        validate: |text| parse_share(text).map(|_| text.to_owned()),
     }
 }
 
@@ -226,12 +229,18 @@ fn format_of(name: &str) -> Option<&'static SettingFormat> {
     if mixed::node_of(name).is_some() {
         return Some(&MIXED_BOOTS);
     }
-    // A kind with a variant in `Fault` has its schedule in `Config::nemesis`.
-    if name.strip_prefix(NEMESIS).is_some_and(|name| kinds_without_variant().all(|kind| kind.name() != name))
+
+    // Only the kinds that `Fault` lacks are scheduled here. The others are in `Config::nemesis`.
+    if let Some(kind_name) = name.strip_prefix(NEMESIS)
+        && kinds_without_variant().all(|kind| kind.name() != kind_name)
     {
         return None;
     }
-    FORMATS.iter().find(|it| if it.name.ends_with('.') { name.starts_with(it.name) } else { name == it.name })
+
+    FORMATS.iter().find(|format| {
+        let is_prefix = format.name.ends_with('.');
+        if is_prefix { name.starts_with(format.name) } else { name == format.name }
+    })
 }
 
 fn validate_flag(text: &str) -> Option<String> {
@@ -244,6 +253,10 @@ fn validate_duration(text: &str) -> Option<String> {
 
 fn validate_number(text: &str) -> Option<String> {
     Some(text.replace('_', "").parse::<u64>().ok()?.to_string())
+}
+
+fn validate_positive_number(text: &str) -> Option<String> {
+    validate_number(text).filter(|number| number != "0")
 }
 
 /// Parses a scenario's scripted call, such as `2s n5 leave`, into its time, node and request.

@@ -1,8 +1,7 @@
 //! Validates the `Config` of a simulated run before the run begins: its sizes, times, probabilities and
 //! faults.
 //!
-//! Some errors name the invalid setting in a field `knob`. The newer settings are stored in `Config` as text,
-//! so the checks take their decoded form, `ExtraSettings`, beside it.
+//! The newer settings are stored in `Config` as text, so the checks take their decoded form beside it.
 use std::ops::Range;
 use std::time::Duration;
 
@@ -28,13 +27,14 @@ impl Config {
             return Err(ConfigError::TooLong { knob });
         }
         if let Some(call_rate) = &extra.rate {
-            // The rate must not add up to too many calls within the phase that injects faults.
-            let fault_phase_limit = self.safety;
-            call_rate.check(fault_phase_limit)?;
+            call_rate.check(self.fault_phase())?;
         }
+
         // Each setting that is stored as text must parse.
         self.check_extra_syntax()?;
-        extra.scripted_calls.iter().try_for_each(|call| self.check_scripted_call(call))?;
+        for call in &extra.scripted_calls {
+            self.check_scripted_call(call)?;
+        }
         self.check_reconfigured_nodes(extra)?;
         self.check_probabilities()?;
         self.check_time_advances()?;
@@ -48,12 +48,13 @@ impl Config {
             value if value > max => Err(ConfigError::TooMany { knob, value, most: max }),
             _ => Ok(()),
         };
+
         check_range("nodes", self.nodes, 1_000)?;
-        // This validates the settings for Byzantine nodes.
         self.check_liars()?;
         if self.liveness.operations > 0 || self.clients > 0 {
             check_range("clients", self.clients, 1_000_000)?;
         }
+
         if self.network.bandwidth == Some(0) {
             return Err(ConfigError::Zero { knob: "network.bandwidth" });
         }
@@ -63,6 +64,7 @@ impl Config {
             // number is limited.
             check_range("network.priorities (changes)", priorities.change_points.max(1), 1_000_000)?;
         }
+
         // A scenario's rules are numbered in 16 bits, and so are the faults that a shrunk run lists among its
         // `deviations`.
         let rules = self.scenario.as_ref().map_or(0, |scenario| scenario.rules.len());
@@ -144,22 +146,28 @@ impl Config {
         {
             return Err(ConfigError::NoSpared { node, nodes: self.nodes });
         }
-        self.scenario.as_ref().map_or(Ok(()), |scenario| scenario.check(self, extra))?;
+
+        if let Some(scenario) = &self.scenario {
+            scenario.check(self, extra)?;
+        }
         // Deviations may name nodes that a smaller cluster does not have, and then do nothing. But there is
         // never a node 0.
         if self.deviations.iter().flatten().any(|deviation| deviation.mentions_node(NodeId(0))) {
             return Err(ConfigError::NodeZero);
         }
+
         let rejoins_after_disk_loss = self.process.may_wipe;
         if self.uses_fault(Fault::Wipe) && !rejoins_after_disk_loss {
             return Err(ConfigError::NobodyJoins);
         }
-        // `strikes` has the schedules of random faults, and `striking` lists the faults that may have one.
+
+        // A continuous fault, such as loss, cannot have a schedule.
         for &fault in self.nemesis.strikes.keys() {
             if !Fault::striking().any(|striking| striking == fault) {
                 return Err(ConfigError::NoStrike { fault });
             }
         }
+
         for Strikes { pause, lasts } in extra.schedules.values() {
             let shortest_fault_cycle = pause.start + lasts.start;
             if shortest_fault_cycle < Duration::from_micros(1) {
@@ -174,7 +182,7 @@ impl Config {
         let Config { client, network, disk, clock, process, .. } = self;
         let upper_bound = |range: &Range<Duration>| range.start.max(range.end);
         let mut longest = vec![
-            ("safety", self.safety),
+            ("safety", self.fault_phase()),
             ("liveness.within", self.liveness.within),
             ("client.think", upper_bound(&client.think)),
             ("client.try_for", client.try_for),
@@ -192,11 +200,13 @@ impl Config {
             ("process.loop_up", upper_bound(&process.loop_up)),
             ("process.loop_down", upper_bound(&process.loop_down)),
         ];
-        longest.extend(
-            network.priorities.iter().map(|priorities| ("network.priorities", upper_bound(&priorities.slot))),
-        );
+
+        if let Some(priorities) = &network.priorities {
+            longest.push(("network.priorities", upper_bound(&priorities.slot)));
+        }
         let fault_times = extra.schedules.values().flat_map(|schedule| [&schedule.pause, &schedule.lasts]);
         longest.extend(fault_times.map(|range| ("nemesis.strikes", upper_bound(range))));
+
         // A rule injects one of the faults in `pick`. If it repeats, periodically or whenever a predicate
         // holds, it pauses in between.
         for rule in self.scenario.iter().flat_map(|scenario| &scenario.rules) {

@@ -7,7 +7,7 @@ use std::fmt;
 use crate::scenario::{Moment, Rule, Scenario};
 
 use super::names::{KEEPS_ID, MAX_OUTAGE, MAX_STEPS, OVERTIME, PROMISE, STABLE_LEADER};
-use super::{Config, Delay, Priorities, Strikes};
+use super::{Clock, Config, Delay, Disk, Network, Priorities, Process, Strikes};
 
 /// Prints one setting per line.
 impl fmt::Display for Config {
@@ -32,6 +32,7 @@ impl fmt::Display for Config {
             deviations,
         } = self;
         let extra = self.extra();
+
         writeln!(f, "seed = {seed}")?;
         writeln!(f, "nodes = {nodes}")?;
         writeln!(f, "clients = {clients}")?;
@@ -40,6 +41,7 @@ impl fmt::Display for Config {
         writeln!(f, "{MAX_STEPS} = {}", self.written_extra(MAX_STEPS))?;
         writeln!(f, "liveness.operations = {}", liveness.operations)?;
         writeln!(f, "liveness.within = {:?}", liveness.within)?;
+
         // These four extra settings are shown even if they are not set.
         let always_shown = [OVERTIME, PROMISE, MAX_OUTAGE, STABLE_LEADER];
         for name in always_shown {
@@ -51,60 +53,29 @@ impl fmt::Display for Config {
                 writeln!(f, "{name} = {value}")?;
             }
         }
+
         writeln!(f, "client.think = {:?}", client.think)?;
         writeln!(f, "client.try_for = {:?}", client.try_for)?;
         writeln!(f, "client.back_off = {:?}", client.back_off)?;
         writeln!(f, "client.give_up_after = {:?}", client.give_up_after)?;
         writeln!(f, "{KEEPS_ID} = {}", extra.clients_keep_ids)?;
-        match &network.delay {
-            Delay::Uniform(range) => writeln!(f, "network.delay = uniform {range:?}")?,
-            Delay::Exponential { least, mean, most } => {
-                writeln!(f, "network.delay = exponential {least:?}..{most:?}, mean {mean:?} over {least:?}")?;
-            }
-            Delay::Bimodal { near, far, far_probability } => {
-                writeln!(f, "network.delay = {near:?}, but {far:?} with probability {far_probability}")?;
-            }
-        }
-        writeln!(f, "network.to_self = {:?}", network.to_self)?;
-        writeln!(f, "network.loss = {}", network.loss)?;
-        writeln!(f, "network.duplication = {}", network.duplication)?;
-        match network.bandwidth {
-            Some(bytes) => writeln!(f, "network.bandwidth = {bytes} B/s")?,
-            None => writeln!(f, "network.bandwidth = unlimited")?,
-        }
-        writeln!(f, "network.flap = {:?}", network.flap)?;
-        if let Some(Priorities { change_points, among, slot }) = &network.priorities {
-            writeln!(
-                f,
-                "network.priorities = every {slot:?}, {change_points} changes in the first {among} deliveries"
-            )?;
-        }
-        writeln!(f, "disk.sync = {:?}", disk.sync)?;
-        writeln!(f, "disk.slow_sync = {:?}", disk.slow_sync)?;
-        writeln!(f, "disk.torn = {}", disk.torn)?;
-        writeln!(f, "disk.checksums = {}", disk.checksums)?;
-        match disk.damaged_at_most {
-            Some(nodes) => writeln!(f, "disk.damaged_at_most = {nodes}")?,
-            None => writeln!(f, "disk.damaged_at_most = those that are not needed")?,
-        }
-        writeln!(f, "clock.drift_ppm = {}", clock.drift_ppm)?;
-        writeln!(f, "clock.offset = {:?}", clock.offset)?;
-        writeln!(f, "clock.jump = {:?}", clock.jump)?;
-        writeln!(f, "clock.strobe = {:?}", clock.strobe)?;
-        writeln!(f, "process.slow_step = {:?}", process.slow_step)?;
-        writeln!(f, "process.loop_up = {:?}", process.loop_up)?;
-        writeln!(f, "process.loop_down = {:?}", process.loop_down)?;
-        writeln!(f, "process.may_wipe = {}", process.may_wipe)?;
+
+        write_network(f, network)?;
+        write_disk(f, disk)?;
+        write_clock(f, clock)?;
+        write_process(f, process)?;
+
         writeln!(f, "nemesis.at_favourite = {}", nemesis.at_favourite)?;
         // The nemesis injects each kind of fault on a schedule: the pause between two injections, and the
         // duration of one.
         for (fault, Strikes { pause, lasts }) in &nemesis.strikes {
             writeln!(f, "nemesis.{fault} = pause {pause:?}, lasts {lasts:?}")?;
         }
-        // `schedules` has all scheduled kinds of fault: those above, and those of extra settings.
+        // An extra setting may schedule a fault too, and was printed above.
         if extra.schedules.is_empty() {
             writeln!(f, "nemesis.strikes = none")?;
         }
+
         match tolerance.needed {
             Some(nodes) => writeln!(f, "tolerance.needed = {nodes}")?,
             None => writeln!(f, "tolerance.needed = a majority")?,
@@ -116,29 +87,15 @@ impl fmt::Display for Config {
         for (byzantine_behaviour, number) in liars.plan.sentences().iter().zip(1..) {
             writeln!(f, "liars.{number} = {byzantine_behaviour}")?;
         }
-        if let Some(Scenario { name, rules, heal_at, .. }) = scenario {
-            writeln!(f, "scenario = {name:?}, {} rules", rules.len())?;
-            for (Rule { when, pick: alternatives }, number) in rules.iter().zip(1..) {
-                // `target_text` is an extra setting that replaces the action's own victims.
-                let actions: Vec<String> = alternatives
-                    .iter()
-                    .zip(1..)
-                    .map(|(action, nth)| action.describe(self.target_text(number, nth)))
-                    .collect();
-                writeln!(f, "scenario.rule.{number} = {when:?}: {}", actions.join(" | "))?;
-            }
-            if let Some(moment) = heal_at {
-                match moment {
-                    Moment::After(time) => writeln!(f, "scenario.heal_at = {time:?}")?,
-                    Moment::Share(share_of_phase) => {
-                        writeln!(f, "scenario.heal_at = {:.0}% of the time", share_of_phase * 100.0)?
-                    }
-                }
-            }
+
+        if let Some(scenario) = scenario {
+            self.write_scenario(f, scenario)?;
         }
+
         for (name, value) in self.workload() {
             writeln!(f, "load.{name} = {value}")?;
         }
+
         // A shrunk run is described by how it deviates from a fault-free (nominal) run.
         if let Some(deviations) = deviations {
             writeln!(f, "deviations = {}, and all else is nominal", deviations.len())?;
@@ -148,4 +105,84 @@ impl fmt::Display for Config {
         }
         Ok(())
     }
+}
+
+impl Config {
+    fn write_scenario(&self, f: &mut fmt::Formatter<'_>, scenario: &Scenario) -> fmt::Result {
+        let Scenario { name, rules, heal_at, .. } = scenario;
+        writeln!(f, "scenario = {name:?}, {} rules", rules.len())?;
+
+        for (Rule { when, pick: alternatives }, number) in rules.iter().zip(1..) {
+            // An extra setting may replace the action's own victims.
+            let actions: Vec<String> = alternatives
+                .iter()
+                .zip(1..)
+                .map(|(action, nth)| action.describe(self.target_text(number, nth)))
+                .collect();
+            writeln!(f, "scenario.rule.{number} = {when:?}: {}", actions.join(" | "))?;
+        }
+
+        match heal_at {
+            Some(Moment::After(time)) => writeln!(f, "scenario.heal_at = {time:?}"),
+            Some(Moment::Share(share)) => writeln!(f, "scenario.heal_at = {:.0}% of the time", share * 100.0),
+            None => Ok(()),
+        }
+    }
+}
+
+fn write_network(f: &mut fmt::Formatter<'_>, network: &Network) -> fmt::Result {
+    match &network.delay {
+        Delay::Uniform(range) => writeln!(f, "network.delay = uniform {range:?}")?,
+        Delay::Exponential { least, mean, most } => {
+            writeln!(f, "network.delay = exponential {least:?}..{most:?}, mean {mean:?} over {least:?}")?;
+        }
+        Delay::Bimodal { near, far, far_probability } => {
+            writeln!(f, "network.delay = {near:?}, but {far:?} with probability {far_probability}")?;
+        }
+    }
+
+    writeln!(f, "network.to_self = {:?}", network.to_self)?;
+    writeln!(f, "network.loss = {}", network.loss)?;
+    writeln!(f, "network.duplication = {}", network.duplication)?;
+    match network.bandwidth {
+        Some(bytes) => writeln!(f, "network.bandwidth = {bytes} B/s")?,
+        None => writeln!(f, "network.bandwidth = unlimited")?,
+    }
+    writeln!(f, "network.flap = {:?}", network.flap)?;
+
+    if let Some(Priorities { change_points, among, slot }) = &network.priorities {
+        writeln!(
+            f,
+            "network.priorities = every {slot:?}, {change_points} changes in the first {among} deliveries"
+        )?;
+    }
+    Ok(())
+}
+
+fn write_disk(f: &mut fmt::Formatter<'_>, disk: &Disk) -> fmt::Result {
+    writeln!(f, "disk.sync = {:?}", disk.sync)?;
+    writeln!(f, "disk.slow_sync = {:?}", disk.slow_sync)?;
+    writeln!(f, "disk.torn = {}", disk.torn)?;
+    writeln!(f, "disk.checksums = {}", disk.checksums)?;
+    match disk.damaged_at_most {
+        Some(nodes) => writeln!(f, "disk.damaged_at_most = {nodes}")?,
+        None => writeln!(f, "disk.damaged_at_most = those that are not needed")?,
+    }
+    Ok(())
+}
+
+fn write_clock(f: &mut fmt::Formatter<'_>, clock: &Clock) -> fmt::Result {
+    writeln!(f, "clock.drift_ppm = {}", clock.drift_ppm)?;
+    writeln!(f, "clock.offset = {:?}", clock.offset)?;
+    writeln!(f, "clock.jump = {:?}", clock.jump)?;
+    writeln!(f, "clock.strobe = {:?}", clock.strobe)?;
+    Ok(())
+}
+
+fn write_process(f: &mut fmt::Formatter<'_>, process: &Process) -> fmt::Result {
+    writeln!(f, "process.slow_step = {:?}", process.slow_step)?;
+    writeln!(f, "process.loop_up = {:?}", process.loop_up)?;
+    writeln!(f, "process.loop_down = {:?}", process.loop_down)?;
+    writeln!(f, "process.may_wipe = {}", process.may_wipe)?;
+    Ok(())
 }

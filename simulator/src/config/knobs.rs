@@ -71,47 +71,45 @@ enum Slot<'a> {
 
 type Field = fn(&mut Config) -> Slot<'_>;
 
-/// Maps the name of each setting to its field, except for the schedules of faults ([`Fault::striking`]). The
-/// constants are the names of newer settings: `PROMISE` is `liveness.promise`, for example, and `RATE` is
-/// `client.rate`.
+/// Maps the name of each setting to its field, except for the schedules of faults ([`Fault::striking`]).
 const KNOBS: [(&str, Field); 37] = [
-    ("nodes", |it| Slot::U32(&mut it.nodes)),
-    ("clients", |it| Slot::U32(&mut it.clients)),
-    ("operations", |it| Slot::U64(&mut it.operations)),
-    ("safety", |it| Slot::Time(&mut it.safety)),
-    (MAX_STEPS, |it| Slot::extra(it, MAX_STEPS)),
-    ("liveness.operations", |it| Slot::U64(&mut it.liveness.operations)),
-    ("liveness.within", |it| Slot::Time(&mut it.liveness.within)),
-    (OVERTIME, |it| Slot::extra(it, OVERTIME)),
-    (PROMISE, |it| Slot::extra(it, PROMISE)),
-    (MAX_OUTAGE, |it| Slot::extra(it, MAX_OUTAGE)),
-    (STABLE_LEADER, |it| Slot::extra(it, STABLE_LEADER)),
-    (RATE, |it| Slot::extra(it, RATE)),
-    ("client.think", |it| Slot::DurationRange(&mut it.client.think)),
-    ("client.try_for", |it| Slot::Time(&mut it.client.try_for)),
-    ("client.back_off", |it| Slot::DurationRange(&mut it.client.back_off)),
-    ("client.give_up_after", |it| Slot::Time(&mut it.client.give_up_after)),
-    (KEEPS_ID, |it| Slot::extra(it, KEEPS_ID)),
-    ("network.delay", |it| Slot::Delay(&mut it.network.delay)),
-    ("network.to_self", |it| Slot::Time(&mut it.network.to_self)),
-    ("network.loss", |it| Slot::Share(&mut it.network.loss)),
-    ("network.duplication", |it| Slot::Share(&mut it.network.duplication)),
-    ("network.bandwidth", |it| Slot::Bandwidth(&mut it.network.bandwidth)),
-    ("network.flap", |it| Slot::DurationRange(&mut it.network.flap)),
-    ("network.priorities", |it| Slot::Priorities(&mut it.network.priorities)),
-    ("disk.sync", |it| Slot::DurationRange(&mut it.disk.sync)),
-    ("disk.slow_sync", |it| Slot::DurationRange(&mut it.disk.slow_sync)),
-    ("disk.torn", |it| Slot::Share(&mut it.disk.torn)),
-    ("disk.checksums", |it| Slot::Flag(&mut it.disk.checksums)),
-    ("disk.damaged_at_most", |it| Slot::NodeCount(&mut it.disk.damaged_at_most)),
-    ("clock.drift_ppm", |it| Slot::U32(&mut it.clock.drift_ppm)),
-    ("clock.offset", |it| Slot::Time(&mut it.clock.offset)),
-    ("clock.jump", |it| Slot::Time(&mut it.clock.jump)),
-    ("clock.strobe", |it| Slot::DurationRange(&mut it.clock.strobe)),
-    ("process.slow_step", |it| Slot::DurationRange(&mut it.process.slow_step)),
-    ("process.loop_up", |it| Slot::DurationRange(&mut it.process.loop_up)),
-    ("process.loop_down", |it| Slot::DurationRange(&mut it.process.loop_down)),
-    ("nemesis.at_favourite", |it| Slot::Share(&mut it.nemesis.at_favourite)),
+    ("nodes", |config| Slot::U32(&mut config.nodes)),
+    ("clients", |config| Slot::U32(&mut config.clients)),
+    ("operations", |config| Slot::U64(&mut config.operations)),
+    ("safety", |config| Slot::Time(&mut config.safety)),
+    (MAX_STEPS, |config| Slot::extra(config, MAX_STEPS)),
+    ("liveness.operations", |config| Slot::U64(&mut config.liveness.operations)),
+    ("liveness.within", |config| Slot::Time(&mut config.liveness.within)),
+    (OVERTIME, |config| Slot::extra(config, OVERTIME)),
+    (PROMISE, |config| Slot::extra(config, PROMISE)),
+    (MAX_OUTAGE, |config| Slot::extra(config, MAX_OUTAGE)),
+    (STABLE_LEADER, |config| Slot::extra(config, STABLE_LEADER)),
+    (RATE, |config| Slot::extra(config, RATE)),
+    ("client.think", |config| Slot::DurationRange(&mut config.client.think)),
+    ("client.try_for", |config| Slot::Time(&mut config.client.try_for)),
+    ("client.back_off", |config| Slot::DurationRange(&mut config.client.back_off)),
+    ("client.give_up_after", |config| Slot::Time(&mut config.client.give_up_after)),
+    (KEEPS_ID, |config| Slot::extra(config, KEEPS_ID)),
+    ("network.delay", |config| Slot::Delay(&mut config.network.delay)),
+    ("network.to_self", |config| Slot::Time(&mut config.network.to_self)),
+    ("network.loss", |config| Slot::Share(&mut config.network.loss)),
+    ("network.duplication", |config| Slot::Share(&mut config.network.duplication)),
+    ("network.bandwidth", |config| Slot::Bandwidth(&mut config.network.bandwidth)),
+    ("network.flap", |config| Slot::DurationRange(&mut config.network.flap)),
+    ("network.priorities", |config| Slot::Priorities(&mut config.network.priorities)),
+    ("disk.sync", |config| Slot::DurationRange(&mut config.disk.sync)),
+    ("disk.slow_sync", |config| Slot::DurationRange(&mut config.disk.slow_sync)),
+    ("disk.torn", |config| Slot::Share(&mut config.disk.torn)),
+    ("disk.checksums", |config| Slot::Flag(&mut config.disk.checksums)),
+    ("disk.damaged_at_most", |config| Slot::NodeCount(&mut config.disk.damaged_at_most)),
+    ("clock.drift_ppm", |config| Slot::U32(&mut config.clock.drift_ppm)),
+    ("clock.offset", |config| Slot::Time(&mut config.clock.offset)),
+    ("clock.jump", |config| Slot::Time(&mut config.clock.jump)),
+    ("clock.strobe", |config| Slot::DurationRange(&mut config.clock.strobe)),
+    ("process.slow_step", |config| Slot::DurationRange(&mut config.process.slow_step)),
+    ("process.loop_up", |config| Slot::DurationRange(&mut config.process.loop_up)),
+    ("process.loop_down", |config| Slot::DurationRange(&mut config.process.loop_down)),
+    ("nemesis.at_favourite", |config| Slot::Share(&mut config.nemesis.at_favourite)),
 ];
 
 impl Config {
@@ -145,6 +143,7 @@ impl Config {
         if let Some((_, field)) = KNOBS.iter().find(|(known, _)| *known == name) {
             return Some(field(self));
         }
+
         Some(match name {
             // The `liars` settings configure the Byzantine nodes.
             "liars.twins" => Slot::NodeCount(&mut self.liars.twins),
@@ -166,7 +165,6 @@ fn scheduled_class(name: &str) -> Option<Fault> {
     Fault::striking().find(|fault| fault.name() == class)
 }
 
-/// `Strikes` schedules one class of faults: the `pause` between two of them, and how long each `lasts`.
 impl Strikes {
     pub(crate) const SYNTAX: &str = "none, or \"every 2s..10s for 500ms..3s\"";
 
@@ -239,6 +237,7 @@ fn parse_delay(text: &str) -> Option<Delay> {
         let Range { start, end } = parse_duration_range(bounds)?;
         return Some(Delay::Exponential { least: start, mean: parse_duration(mean)?, most: end });
     }
+
     let Some((near, far)) = text.split_once(" but ") else {
         return parse_duration_range(text).map(Delay::Uniform);
     };

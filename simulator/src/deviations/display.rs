@@ -25,8 +25,7 @@ impl fmt::Display for Deviation {
 
 impl fmt::Display for Draw {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        // `site` is the kind of decision. `id` is a node or a client, and `index` tells its draws of that
-        // kind apart. `Packet` reads the same fields as a route instead.
+        // These names do not fit the draws of a packet, whose fields `Packet` reads as a route.
         let Draw { site, a: id, b: boot_or_call, k: index, value } = *self;
         let time = Duration::from_nanos(value.unsigned_abs());
         let write_incarnation = |f: &mut fmt::Formatter<'_>| match boot_or_call {
@@ -35,6 +34,7 @@ impl fmt::Display for Draw {
         };
         // A crash draws both how many unsynced records survive, and how many outputs still leave the node.
         let counts_records = index == CrashDraw::Records as u64;
+
         match site {
             Site::Delay => write!(f, "{} takes {time:?}", Packet(self)),
             Site::Loss => write!(f, "{} is lost", Packet(self)),
@@ -85,7 +85,7 @@ impl fmt::Display for Strike {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Strike { at, lasts, victims, kind } = self;
         let targets = victims.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ");
-        let interval = |f: &mut fmt::Formatter<'_>| write!(f, " from {at} for {lasts:?}");
+
         match kind {
             StrikeKind::Crash { point } => {
                 let moment = match point {
@@ -106,7 +106,7 @@ impl fmt::Display for Strike {
                     FaultAction::BitRot | FaultAction::LatentError | FaultAction::Misdirection => {
                         write!(f, " at {at}, and it restarts {lasts:?} later")
                     }
-                    _ => interval(f),
+                    _ => write!(f, " from {at} for {lasts:?}"),
                 }
             }
         }

@@ -28,8 +28,7 @@ use crate::network::Delivery;
 const NOT_LOST: i64 = 0;
 const NO_DUPLICATE: u64 = 0;
 
-/// The engine passes each random decision through this log. A `DrawId` says which decision it is, and a
-/// `Strike` is an injected fault.
+/// The engine passes each random decision through this log.
 #[derive(Clone, Debug)]
 pub(crate) struct DeviationLog {
     /// The number of nodes, including the second copies of Byzantine ones.
@@ -59,11 +58,11 @@ enum Mode {
 
 impl DeviationLog {
     fn new(config: &Config, mode: Mode) -> Box<DeviationLog> {
-        let usual_delays = config.network.delay.usual_range();
+        let delays = config.network.delay.fault_free_range();
         let packets = BTreeMap::new();
         Box::new(DeviationLog {
             nodes: config.nodes_and_twins().into(),
-            nominal_delay: middle(&usual_delays),
+            nominal_delay: middle(&delays),
             packets,
             mode,
         })
@@ -90,6 +89,7 @@ impl DeviationLog {
                 Deviation::Strike(strike) => strikes.extend(strike.within(config.nodes_and_twins())),
             }
         }
+
         Some(DeviationLog::new(config, Mode::Replay { draws, calls, strikes }))
     }
 
@@ -136,6 +136,7 @@ impl DeviationLog {
         if self.decide(Site::Loss, draw_id, is_lost.into(), NOT_LOST) != NOT_LOST {
             return Delivery::Lost;
         }
+
         let after = self.decide_unsigned(Site::Delay, draw_id, after, self.nominal_delay).max(1);
         let duplicate_after =
             self.decide_unsigned(Site::Duplication, draw_id, duplicate.unwrap_or(NO_DUPLICATE), NO_DUPLICATE);
@@ -282,7 +283,6 @@ impl DeviationLog {
         let Strike { lasts, victims, kind, .. } = self.strikes().get(usize::from(number))?.clone();
         let down_for = nanos(lasts);
         Some(match kind {
-            // `draws` is the random generator for the fault's remaining details.
             StrikeKind::Fault { action, draws } => {
                 Injection::Fault { action, victims, until: now.after(lasts), draws }
             }
@@ -345,7 +345,8 @@ impl Engine<'_> {
     pub(crate) fn apply_logged_clock(&mut self, id: NodeId) {
         let Some(log) = &mut self.deviation_log else { return };
         let server = &mut self.servers[node_index(id)];
-        let drawn = Clock::drawn(self.config.seed, &self.config.clock, id.0, server.incarnation);
+        let drawn =
+            Clock::draw_drift_and_offset(self.config.seed, &self.config.clock, id.0, server.incarnation);
         let (drift, offset) = log.clock(id, server.incarnation, drawn);
         server.clock = Clock::of(drift, offset);
     }

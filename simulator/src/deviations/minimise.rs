@@ -2,8 +2,7 @@
 //! rounder values.
 //!
 //! A deviation is one difference from a fault-free run without calls: an injected fault (`Strike`), a
-//! client's call, or a random value (`Draw`), such as the delay of one packet. A draw's `site` says what the
-//! value is for.
+//! client's call, or a random value (`Draw`), such as the delay of one packet.
 use std::time::Duration;
 
 use synod_protocol::{ClientId, Time};
@@ -68,8 +67,10 @@ fn run_passes(
     if !shrinker.fails(&shrinker.config.clone()) {
         return None;
     }
+
     // The run may fail without any deviation, so try that first.
     shrinker.try_without(&|_| true);
+
     loop {
         let last = shrinker.config.clone();
         shrinker.shrink_config(smaller);
@@ -78,6 +79,7 @@ fn run_passes(
         if shrinker.deviations().len() <= PAIRS_UP_TO {
             shrinker.remove(remove_pairs);
         }
+
         // The next two steps copy the list for each candidate, which is slow even if none is tried.
         if shrinker.is_budget_spent() {
             break;
@@ -88,6 +90,7 @@ fn run_passes(
             break;
         }
     }
+
     let is_cut_short = shrinker.is_budget_spent();
     Some(Minimised { config: shrinker.config, before, tries: shrinker.tries, is_cut_short })
 }
@@ -110,10 +113,12 @@ impl Shrinker<'_> {
         if self.is_budget_spent() {
             return false;
         }
+
         let TrialResult { fails, steps } = (self.run_trial)(config);
         self.tries += 1;
         // Even a run without steps costs something.
         self.steps += steps + 1;
+
         // The caller's progress monitor may stop the search, but only after the violation was reproduced.
         if (fails || self.tries > 1)
             && !report_progress(Progress { tries: self.tries, length: self.deviations().len() })
@@ -177,16 +182,17 @@ impl Shrinker<'_> {
             |config| config.operations = (config.operations / 2).max(1),
             |config| config.clients = (config.clients / 2).max(1),
             |config| config.clients = (config.clients - 1).max(1),
-            |config| config.safety = round_down_to_tenths(config.safety / 2),
+            |config| config.safety = round_down_to_tenths(config.fault_phase() / 2),
             |config| config.scenario = None,
             // The simplest disk never keeps a partly written record, and is verified at each boot.
             |config| (config.disk.torn, config.disk.checksums) = (0.0, true),
         ];
+
         'again: loop {
             for reduce in reductions {
                 let mut candidate = self.config.clone();
                 reduce(&mut candidate);
-                if !candidate.safety.is_zero() && self.keep_if_failing(candidate) {
+                if !candidate.fault_phase().is_zero() && self.keep_if_failing(candidate) {
                     continue 'again;
                 }
             }
@@ -221,20 +227,24 @@ impl Shrinker<'_> {
         });
         let mut calls: Vec<_> = calls.collect();
         calls.sort_unstable();
+
         let mut free_id = 1;
         for of_client in calls.chunk_by(|(one, _), (other, _)| one == other) {
             let (client, _) = of_client[0];
             // Try the lowest free client id first. Failing that, keep the id, and renumber only the calls.
             for new_id in [ClientId(free_id), client] {
-                let deviations = self.deviations().to_vec();
-                // In ascending order, so that no new number is one that is still in use.
-                let renamed = of_client.iter().zip(1..).fold(deviations, |all, (call, number)| {
-                    all.iter().map(|deviation| deviation.with_call_renamed(*call, (new_id, number))).collect()
-                });
+                // Rename in ascending order, so that no new number is one that is still in use.
+                let mut renamed = self.deviations().to_vec();
+                for (call, number) in of_client.iter().zip(1..) {
+                    for deviation in &mut renamed {
+                        *deviation = deviation.with_call_renamed(*call, (new_id, number));
+                    }
+                }
                 if self.keep_if_failing(self.config_with(renamed)) {
                     break;
                 }
             }
+
             let uses_free_id = |deviation: &Deviation| matches!(deviation, Deviation::Call(call) if call.client.0 == free_id);
             free_id = if self.deviations().iter().any(uses_free_id) { free_id + 1 } else { client.0 + 1 };
         }
@@ -301,25 +311,7 @@ fn removal_rank(deviation: &Deviation) -> u64 {
 /// terminates.
 fn simpler_deviations(deviation: &Deviation) -> Vec<Deviation> {
     match deviation {
-        Deviation::Draw(draw) => {
-            let values = match draw.site {
-                // The value is a count, such as that of the unsynced records that survive the crash.
-                Site::Crash => (0..draw.value).collect(),
-                // A drift is in parts per million.
-                Site::Clock if draw.is_drift() => rounded_candidates(draw.value, &[100_000, 10_000, 1_000]),
-                Site::Loss => Vec::new(),
-                _ => rounded_candidates(draw.value, &UNITS),
-            };
-            let values = values.into_iter().map(|value| Draw { value, ..*draw });
-            // Moving the deviation to an earlier packet or timer may allow a shorter run. `k` is that
-            // packet's or timer's sequence number.
-            let earlier = match draw.site {
-                Site::Crash | Site::Clock => Vec::new(),
-                _ => vec![0, draw.k / 4, draw.k / 2, draw.k.saturating_sub(1)],
-            };
-            let earlier = earlier.into_iter().filter(|k| *k < draw.k).map(|k| Draw { k, ..*draw });
-            earlier.chain(values).map(Deviation::Draw).collect()
-        }
+        Deviation::Draw(draw) => simpler_draws(draw).into_iter().map(Deviation::Draw).collect(),
         Deviation::Call(call) => {
             let at = rounded_candidates(call.at.0 as i64, &UNITS).into_iter();
             at.map(|at| Deviation::Call(Call { at: Time(at.max(0) as u64), ..*call })).collect()
@@ -328,12 +320,33 @@ fn simpler_deviations(deviation: &Deviation) -> Vec<Deviation> {
     }
 }
 
+fn simpler_draws(draw: &Draw) -> Vec<Draw> {
+    let values = match draw.site {
+        // The value is a count, such as that of the unsynced records that survive the crash.
+        Site::Crash => (0..draw.value).collect(),
+        // A drift is in parts per million.
+        Site::Clock if draw.is_drift() => rounded_candidates(draw.value, &[100_000, 10_000, 1_000]),
+        Site::Loss => Vec::new(),
+        _ => rounded_candidates(draw.value, &UNITS),
+    };
+    let values = values.into_iter().map(|value| Draw { value, ..*draw });
+
+    // Moving the deviation to an earlier packet or timer may allow a shorter run.
+    let earlier = match draw.site {
+        Site::Crash | Site::Clock => Vec::new(),
+        _ => vec![0, draw.k / 4, draw.k / 2, draw.k.saturating_sub(1)],
+    };
+    let earlier = earlier.into_iter().filter(|k| *k < draw.k).map(|k| Draw { k, ..*draw });
+    earlier.chain(values).collect()
+}
+
 fn simpler_strikes(strike: &Strike) -> Vec<Strike> {
     let mut simpler = Vec::new();
     // An immediate crash is simpler than one that waits for a point such as a write.
     if let StrikeKind::Crash { point: Some(_) } = strike.kind {
         simpler.push(Strike { kind: StrikeKind::Crash { point: None }, ..strike.clone() });
     }
+
     if strike.victims.len() > 1 {
         for at in 0..strike.victims.len() {
             let mut fewer = strike.clone();
@@ -341,6 +354,7 @@ fn simpler_strikes(strike: &Strike) -> Vec<Strike> {
             simpler.push(fewer);
         }
     }
+
     for lasts in rounded_candidates(strike.lasts.as_nanos() as i64, &UNITS) {
         simpler.push(Strike { lasts: Duration::from_nanos(lasts.max(0) as u64), ..strike.clone() });
     }

@@ -96,9 +96,11 @@ impl<E> Wheel<E> {
             self.slab.push(None);
         }
         self.keys.first_free = self.keys.links[index as usize].next;
+
         // The entry is empty, so there is no event to drop. Checking that at run time would take time for
         // each event.
         mem::forget(self.slab[index as usize].replace(event()));
+
         let order = self.keys.next_sequence << INDEX_BITS | u64::from(index);
         self.keys.next_sequence += 1;
         self.keys.push(u128::from(at.0) << 64 | u128::from(order));
@@ -146,6 +148,7 @@ impl Keys {
     fn push(&mut self, key: u128) {
         let tick = tick(key);
         let index = (key & INDEX_MASK) as u32;
+
         if (1..=SLOTS).contains(&tick.wrapping_sub(self.current_tick)) {
             let slot = (tick % SLOTS) as usize;
             let next = mem::replace(&mut self.tick_lists[slot], index);
@@ -180,6 +183,7 @@ impl Keys {
         let key = u128::from(at.0) << 64 | u128::from(order);
         let index = (key & INDEX_MASK) as u32;
         let tick = tick(key);
+
         if tick <= self.current_tick {
             let at = self.due.partition_point(|other| *other > key);
             debug_assert_eq!(self.due.get(at), Some(&key), "a cancelled event is queued");
@@ -219,6 +223,7 @@ impl Keys {
         let Link { next, previous, .. } = self.links[index as usize];
         let slot = (tick % SLOTS) as usize;
         let rotation = (tick / SLOTS % SLOTS) as usize;
+
         if previous != NONE {
             self.links[previous as usize].next = next;
         } else if self.tick_lists[slot] == index {
@@ -262,10 +267,12 @@ impl Keys {
             self.cascade_rotation();
             next_listed_tick = next_occupied(&self.occupied_ticks, self.current_tick);
         }
+
         // This also covers the end, when both are `NEVER`.
         if next_listed_tick >= self.overflow_tick {
             return self.pop_from_overflow(next_listed_tick);
         }
+
         self.current_tick = next_listed_tick;
         let slot = (next_listed_tick % SLOTS) as usize;
         self.occupied_ticks[slot / 64] &= !(1 << (slot % 64));
@@ -290,6 +297,7 @@ impl Keys {
             self.push(key);
             next = after;
         }
+
         self.occupied_rotations[slot / 64] &= !(1 << (slot % 64));
         let rotation = next_occupied(&self.occupied_rotations, self.next_rotation_start / SLOTS);
         self.next_rotation_start = if rotation == NEVER { NEVER } else { rotation * SLOTS };
@@ -301,11 +309,13 @@ impl Keys {
         if self.overflow_tick == NEVER {
             return None;
         }
+
         self.current_tick = self.overflow_tick;
         while self.overflow_tick == self.current_tick {
             self.due.extend(self.overflow.pop().map(|Reverse(key)| key));
             self.refresh_overflow();
         }
+
         if next_listed_tick == self.current_tick {
             let slot = (next_listed_tick % SLOTS) as usize;
             self.occupied_ticks[slot / 64] &= !(1 << (slot % 64));
@@ -327,6 +337,7 @@ impl Keys {
             self.due.push(key.max(second.key));
             return NonZeroU128::new(key.min(second.key));
         }
+
         self.due.push(key);
         while next != NONE {
             let Link { key, next: after, .. } = self.links[next as usize];
@@ -354,6 +365,7 @@ fn next_occupied(bitmap: &[u64; BITMAP_WORDS], current: u64) -> u64 {
     if upper != 0 {
         return current + 1 + u64::from(upper.trailing_zeros());
     }
+
     // The first word comes again at the end, for its lower part.
     for words_ahead in 1..=BITMAP_WORDS {
         let bits = bitmap[(word + words_ahead) % BITMAP_WORDS];

@@ -78,10 +78,12 @@ impl Reader<'_> {
             table,
             &["name", "faults", "heal_at", "config", "rule", "call", "require"],
         )?;
+
         let name = self.optional(table, "name", Reader::string)?.unwrap_or_default();
         let faults = self.optional(table, "faults", |reader, value| reader.list_of(value, Reader::fault))?;
         let heal_at = self.optional(table, "heal_at", Reader::moment)?;
         let rules = self.optional(table, "rule", |reader, value| reader.list_of(value, Reader::rule))?;
+
         let mut settings = Vec::new();
         self.optional(table, "config", |reader, value| {
             reader.collect_settings(&reader.table_of(value)?, "", &mut settings)
@@ -90,15 +92,19 @@ impl Reader<'_> {
             reader.collect_settings(&reader.table_of(value)?, "require.", &mut settings)
         })?;
         let calls = self.optional(table, "call", |reader, value| reader.list_of(value, Reader::call))?;
-        settings
-            .extend(calls.into_iter().flatten().zip(1..).map(|(call, nth)| (format!("{CALL}{nth}"), call)));
+        for (call, nth) in calls.into_iter().flatten().zip(1..) {
+            settings.push((format!("{CALL}{nth}"), call));
+        }
+
         let faults = faults.unwrap_or_default();
         let (rules, targets): (Vec<_>, Vec<_>) = rules.into_iter().flatten().unzip();
         // `Who` cannot express a follower, a list of nodes or a link. Such a `Target` is stored among the
         // settings, as the calls are.
         for (targets, rule) in targets.iter().zip(1..) {
             for (target, action) in targets.iter().zip(1..) {
-                settings.extend(target.as_ref().map(|it| (names::target(rule, action), it.to_string())));
+                if let Some(target) = target {
+                    settings.push((names::target(rule, action), target.to_string()));
+                }
             }
         }
         Ok(Scenario { name, faults, knobs: settings, rules, heal_at })
@@ -117,6 +123,7 @@ impl Reader<'_> {
                 )?;
                 continue;
             }
+
             let text = match value.get_ref() {
                 DeValue::String(text) => text.to_string(),
                 DeValue::Integer(number) => number.as_str().to_owned(),
@@ -124,6 +131,7 @@ impl Reader<'_> {
                 DeValue::Boolean(flag) => flag.to_string(),
                 _ => return Err(self.expected("a setting", value)),
             };
+
             // Applying a setting to a scratch `Config` validates it. The simulator does not know the nodes'
             // own settings.
             let is_node_setting = full_name.starts_with(super::NODE_PREFIX);
@@ -146,6 +154,7 @@ impl Reader<'_> {
     fn rule(&self, value: Value<'_>) -> Parsed<(Rule, Vec<Option<Target>>)> {
         let table = self.table_of(value)?;
         self.reject_unknown_fields(&table, &["every", "at", "when", "pause", "pick"])?;
+
         let every = self.optional(&table, "every", Reader::duration_range)?;
         let at = self.optional(&table, "at", Reader::moment)?;
         let predicate = self.optional(&table, "when", Reader::predicate)?;
@@ -164,6 +173,7 @@ impl Reader<'_> {
                 return Err(self.error(table.at, what.into()));
             }
         };
+
         let actions = self.required(&table, "pick", |reader, value| reader.list_of(value, Reader::action))?;
         let (pick, targets): (Vec<_>, Vec<_>) = actions.into_iter().unzip();
         if !matches!(when, When::Holds { .. }) && pick.iter().any(|action| action.who == Who::It) {
@@ -188,6 +198,7 @@ impl Reader<'_> {
         })?;
         let request = self.required(&table, "request", Reader::string)?;
         let who = self.required(&table, "who", Reader::string)?;
+
         let call = format!("{} {who} {request}", at.replace(' ', ""));
         let what = "a call needs a request and one node, such as who = \"n5\"";
         let is_valid = !who.contains(' ') && Config::new(0).set_knob(CALL, &call).is_ok();
@@ -197,6 +208,7 @@ impl Reader<'_> {
     fn action(&self, value: Value<'_>) -> Parsed<(Action, Option<Target>)> {
         let table = self.table_of(value)?;
         self.reject_unknown_fields(&table, &["do", "who", "lasts", "shape", "kind", "link"])?;
+
         let fault = self.required(&table, "do", Reader::injectable_fault)?;
         let who = self.optional(&table, "who", Reader::who_or_target)?;
         let (who, target) = match (who, self.optional(&table, "link", Reader::link)?) {
@@ -204,9 +216,11 @@ impl Reader<'_> {
             (Some(who), None) => who,
             _ => return Err(self.error(table.at, "an action takes \"who\" or \"link\"; remove one".into())),
         };
+
         let lasts = self.required(&table, "lasts", Reader::duration_range)?;
         let shape = self.optional(&table, "shape", Reader::shape)?;
         let kind = self.optional(&table, "kind", Reader::message_kind)?;
+
         for (is_given, field, faults_with_field) in [
             (shape.is_some(), "shape", &[Fault::Partition, Fault::Flapping][..]),
             (kind.is_some(), "kind", &[Fault::Filter]),
@@ -219,6 +233,7 @@ impl Reader<'_> {
                 ));
             }
         }
+
         let action = Action { does: fault, who, lasts, shape, kind };
         match target.as_ref().and_then(|target| target.conflict(&action)) {
             Some(why) => Err(self.error(table.at, why.into())),
@@ -305,9 +320,10 @@ impl Reader<'_> {
         if let Some(number @ 1..) = number {
             return Ok(Who::Node(NodeId(number)));
         }
+
         let words = [
             ("any", Who::Any),
-            // The favourite is a node at which the algorithm wants faults to be aimed, usually its leader.
+            // The algorithm says at which nodes faults should be aimed, usually its leader.
             ("favourite", Who::Favourite),
             ("leader", Who::Favourite),
             ("it", Who::It),

@@ -54,7 +54,11 @@ impl Target {
     pub(super) fn nodes<'a>(names: impl IntoIterator<Item = &'a str>) -> Option<Target> {
         let mut members = Vec::new();
         for name in names {
-            members.push(Member::parse(name).filter(|it| *it == Member::Follower || !members.contains(it))?);
+            let member = Member::parse(name)?;
+            if member != Member::Follower && members.contains(&member) {
+                return None;
+            }
+            members.push(member);
         }
         (!members.is_empty()).then_some(Target { members, is_link: false })
     }
@@ -96,6 +100,7 @@ impl Target {
             leader.is_some() && !leaders.contains(id) && self.numbered_nodes().all(|named| named != *id)
         });
         draws.shuffle(&mut followers);
+
         let mut nodes = Vec::new();
         for member in &self.members {
             let id = match member {

@@ -1,13 +1,5 @@
 //! Tests of `ByteStore`, the log on a simulated disk: under any disk fault, a durable record is either read
 //! back or reported as missing.
-//!
-//! `write` only caches a record. `sync(n)` makes the first n records durable, and `crash(n)` lets the first n
-//! survive. The disk's header has two copies (marks) of the number of durable records. `recover` reads the
-//! disk at a boot. It may skip records that the caller has from the last boot, and
-//! `Recovered::already_decoded` says how many it skipped.
-//!
-//! A store's `records` counts the records on its disk, whose bytes are in `device`. `cached_frame_ends` has
-//! an entry for each cached one.
 use proptest::prelude::*;
 
 use super::*;
@@ -57,6 +49,7 @@ proptest! {
         let recovered = store.recover::<String>(WITH_CHECKSUMS, SKIP_NONE).expect("nothing was damaged");
         prop_assert_eq!(&recovered.records, &texts[..kept]);
         prop_assert_eq!(recovered.was_torn, kept < texts.len());
+
         store.write(&"after".to_owned());
         store.sync(kept as u64 + 1);
         let again = store.recover::<String>(WITH_CHECKSUMS, kept as u64).expect("nothing was damaged");
@@ -97,6 +90,7 @@ fn each_damage_is_missed_without_checksums_and_found_with_them() {
             store.sync(store.records + 1);
         }),
     ];
+
     for (name, fault) in faults {
         let mut found = 0;
         let mut undetected = 0;
@@ -104,6 +98,7 @@ fn each_damage_is_missed_without_checksums_and_found_with_them() {
             let texts = records_of_lengths(&[40, 300, 20, 700, 5]);
             let mut store = store_with(&texts, texts.len(), fault_seed);
             fault(&mut store, fault_seed);
+
             found += u32::from(store.clone().recover::<String>(WITH_CHECKSUMS, SKIP_NONE).is_err());
             let recovered = store
                 .recover::<String>(WITHOUT_CHECKSUMS, SKIP_NONE)
@@ -181,6 +176,7 @@ proptest! {
         let mut skipping = ByteStore::new(seed, NodeId(1), torn_write_probability);
         let mut rereading = skipping.clone();
         let (mut known_records, mut written) = (Vec::new(), 0);
+
         for operation in operations {
             for store in [&mut skipping, &mut rereading] {
                 let (synced, waiting) = (store.records, store.cached_frame_ends.len() as u64);
@@ -195,8 +191,11 @@ proptest! {
                 }
             }
             written += 1;
+
             if let Operation::Boot = operation {
-                [&mut skipping, &mut rereading].into_iter().for_each(|store| store.crash(store.records));
+                for store in [&mut skipping, &mut rereading] {
+                    store.crash(store.records);
+                }
                 // This store forgets what its last boot has decoded.
                 rereading.read = None;
                 let all = rereading.recover::<String>(verify_checksums, SKIP_NONE);

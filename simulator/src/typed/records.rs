@@ -116,7 +116,7 @@ impl<N: Node> Records<N> {
                 return Ok(ReadBack { records: Err(violation), was_torn: false });
             }
         };
-        // `read.records` follow the first `read.already_decoded` records, which an earlier boot has decoded.
+
         let was_torn = read.was_torn;
         if verify_checksums && !self.matches_written(&read) {
             let already_decoded = read.already_decoded;
@@ -129,6 +129,7 @@ impl<N: Node> Records<N> {
             let violation = Violation::new(READ_BACK_PROPERTY, message);
             return Ok(ReadBack { records: Err(violation), was_torn });
         }
+
         // The records that an earlier boot has read are applied already.
         if read.already_decoded == 0 {
             self.durable = N::Durable::default();
@@ -147,17 +148,20 @@ impl<N: Node> Records<N> {
         if read.already_decoded + read.records.len() as u64 != self.written() {
             return false;
         }
+
         if read.already_decoded == self.applied_count {
             let is_same = |(read, written): (&N::Record, &N::Record)| {
                 read == N::shortened(written).as_ref().unwrap_or(written)
             };
             return read.records.iter().zip(&self.unapplied).all(is_same);
         }
-        read.already_decoded == 0 && {
-            let mut durable = N::Durable::default();
-            apply_all::<N>(&mut durable, read.records.clone());
-            durable == *self.apply_remaining()
+
+        if read.already_decoded != 0 {
+            return false;
         }
+        let mut durable = N::Durable::default();
+        apply_all::<N>(&mut durable, read.records.clone());
+        durable == *self.apply_remaining()
     }
 }
 

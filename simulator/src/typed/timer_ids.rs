@@ -72,7 +72,9 @@ mod tests {
     fn a_freed_id_goes_to_the_next_timer_and_used_ones_stay() {
         for count in [3, 100] {
             let mut ids = TimerIds::default();
-            (0..count).for_each(|timer| assert_eq!(ids.id(timer), TimerId(timer)));
+            for timer in 0..count {
+                assert_eq!(ids.id(timer), TimerId(timer));
+            }
             ids.retain(&[true, false, true]);
             assert_eq!([0, 1, 2].map(|timer| ids.find(timer)), [Some(TimerId(0)), None, Some(TimerId(2))]);
             assert_eq!(ids.id(1_000), TimerId(1));
