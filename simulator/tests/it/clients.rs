@@ -2,10 +2,7 @@
 //!
 //! The nodes run `Ledger`, a toy set that stores each value on a majority. Its last two nodes redirect
 //! clients, one with a hint and one without, and with `Bug::Silent` no call gets a result.
-//! `short_config(seed)` configures five nodes for 100 calls or 20 s, without faults. By default, a client
-//! retries after 400 ms, backs off for 20 to 80 ms, and gives up after 4 s.
-//! `operations` limits the calls of a run. A `Called` step is one try at the node `caller.via`, and
-//! `Answer::Elsewhere` is a redirect.
+//! By default, a client retries after 400 ms, backs off for 20 to 80 ms, and gives up after 4 s.
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -40,6 +37,7 @@ fn a_client_that_gives_up_leaves_its_call_unknown_and_is_replaced() {
     let config = Config { clients: 2, operations: 6, ..short_config(1) };
     let node_config = LedgerConfig::with_bug(&config, Bug::Silent);
     let outcome = run_with(config.clone(), node_config, &mut recording);
+
     let mut given_up = BTreeSet::new();
     for step in recording.steps() {
         match &step.what {
@@ -55,6 +53,7 @@ fn a_client_that_gives_up_leaves_its_call_unknown_and_is_replaced() {
         }
     }
     assert!(given_up.len() >= 6);
+
     let mut clients: Vec<ClientId> = outcome.calls.iter().map(|call| call.client).collect();
     clients.sort_unstable();
     assert_eq!(clients, (1..=outcome.calls.len() as u32).map(ClientId).collect::<Vec<_>>());
@@ -80,6 +79,7 @@ fn a_scripted_call_is_made_once_at_its_time_and_stays_with_its_node() {
     // phase with faults.
     config.set_knob("client.call.1", "100ms n2 anything").unwrap();
     run_with(config.clone(), LedgerConfig::with_bug(&config, Bug::Silent), &mut recording);
+
     // The scripted call gets a client of its own, c3, after the two ordinary ones.
     let tries = recording.steps().iter().filter_map(|step| match &step.what {
         StepKind::Called { caller, .. } if caller.client == ClientId(3) => {
@@ -89,10 +89,12 @@ fn a_scripted_call_is_made_once_at_its_time_and_stays_with_its_node() {
         _ => None,
     });
     assert_eq!(tries.collect::<Vec<_>>(), (0..10).map(|nth| (100 + 400 * nth, 2)).collect::<Vec<_>>());
+
     let one_call = Config { operations: 1, ..config.clone() };
     let clients: Vec<_> =
-        run(one_call, &mut Recording::default()).calls.iter().map(|it| it.client.0).collect();
+        run(one_call, &mut Recording::default()).calls.iter().map(|call| call.client.0).collect();
     assert!(clients.contains(&3), "the limit on calls has dropped it: {clients:?}");
+
     let mut messages = Vec::new();
     for call in ["1s n9 x", "100% n1 x"] {
         config.set_knob("client.call.1", call).unwrap();
@@ -111,6 +113,7 @@ fn only_a_call_that_reached_no_node_failed_for_certain() {
     config.network.loss = 0.9;
     config.client = Client { give_up_after: Duration::from_millis(900), ..config.client };
     let outcome = run(config, &mut recording);
+
     let mut reached_a_node = BTreeSet::new();
     for step in recording.steps() {
         if let StepKind::Handled { input, .. } = &step.what
@@ -119,6 +122,7 @@ fn only_a_call_that_reached_no_node_failed_for_certain() {
             reached_a_node.insert((caller.client, caller.number));
         }
     }
+
     let failed: Vec<_> = outcome.calls.iter().filter(|call| !call.reached).collect();
     assert!(failed.len() > 10 && outcome.counts.unknown > 10, "{:?}", outcome.counts);
     assert_eq!(failed.len() as u64, outcome.counts.failed);
@@ -133,6 +137,7 @@ fn only_a_call_that_reached_no_node_failed_for_certain() {
 fn a_client_follows_a_hint_at_once_and_backs_off_without_one() {
     let mut recording = Recording::default();
     run(short_config(2), &mut recording);
+
     let mut followed = 0;
     let mut backed_off = 0;
     for (step, next) in recording.steps().iter().zip(1..) {
@@ -144,6 +149,7 @@ fn a_client_follows_a_hint_at_once_and_backs_off_without_one() {
             }
             _ => None,
         });
+
         let Some((after, retry)) = retry else { continue };
         assert_eq!(retry.number, caller.number);
         match hint {
@@ -157,6 +163,7 @@ fn a_client_follows_a_hint_at_once_and_backs_off_without_one() {
             }
         }
     }
+
     assert!(followed > 0 && backed_off > 0, "{followed} hints, {backed_off} without");
 }
 
@@ -164,6 +171,7 @@ fn a_client_follows_a_hint_at_once_and_backs_off_without_one() {
 fn calls_are_what_the_steps_say() {
     let mut recording = Recording::default();
     let outcome = run(short_config(5).with_faults(&Fault::DEFAULT), &mut recording);
+
     let mut called = BTreeMap::new();
     let mut returned = BTreeMap::new();
     for step in recording.steps() {
@@ -180,6 +188,7 @@ fn calls_are_what_the_steps_say() {
             _ => {}
         }
     }
+
     assert_eq!(outcome.calls.len(), called.len());
     for call in &outcome.calls {
         let id = (call.client, call.number);

@@ -4,10 +4,6 @@
 //! The nodes run `Counter`, which panics on a message out of order. `CounterMessage::Reconnected` is the
 //! notice that a connection was replaced. `Checker` verifies the contract of `Node`, and with it the order of
 //! every message.
-//!
-//! An untimed cluster executes a list of actions, which `ActionExtractor` records from a timed run, or
-//! `random_walk` and `with_late_replies` generate. `minimise` returns the shrunk counterexample in its field
-//! `tale`, and a violation's `story` is its message.
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -128,7 +124,7 @@ impl Node for Counter {
     fn view(&self) {}
 }
 
-/// Configures 3 s in which faults may occur (`safety`). Five calls must then succeed within 5 s.
+/// Configures 3 s in which faults may occur. Five calls must then succeed within 5 s.
 fn short_config(seed: u64) -> Config {
     let liveness = LivenessGoal { operations: 5, within: MS(5_000) };
     let mut config =
@@ -198,7 +194,7 @@ fn connections_keep_their_order_under_all_faults_and_in_an_untimed_replay() {
 fn ordinary_links_fail_the_toy_and_the_checker_of_connections() {
     let ordinary = Settings { has_connections: false, ..CORRECT };
     let config = short_config(1).with_faults(&[Fault::Loss]);
-    let message = run(config, ordinary, &mut ()).violation.expect("a number is lost").story;
+    let message = run(config, ordinary, &mut ()).violation.expect("a number is lost").message().to_owned();
     assert_snapshot!(redacted(&message), @"
     assertion `left == right` failed: numbers arrive in order
       left: 5
@@ -223,7 +219,9 @@ fn ordinary_links_fail_the_toy_and_the_checker_of_connections() {
                 nodes[id.0 as usize - 1] = Some(out.boot(step.at, id, &CORRECT, NoState))
             }
             (StepKind::Handled { packet: None, .. }, _) => {
-                nodes[0].iter_mut().for_each(|node: &mut Counter| node.send_next_numbers(&mut out))
+                if let Some(node) = &mut nodes[0] {
+                    Counter::send_next_numbers(node, &mut out);
+                }
             }
             _ => {}
         }
@@ -303,7 +301,7 @@ fn untimed_schedules_break_connections_and_never_reorder_them() {
         for action in actions {
             cluster.act(&match (action, draws.below(10)) {
                 (Action::Deliver(address), 0) => Action::Drop(address),
-                // `again` leaves a duplicate in flight.
+                // A duplicate stays in flight.
                 (Action::Deliver(address), 1) => Action::Deliver(Address { again: true, ..address }),
                 (action, _) => action,
             });
@@ -327,12 +325,14 @@ fn a_drawn_list_pins_the_choices_of_each_message_of_a_connection() {
         }
         all
     };
+
     for seed in 1..10 {
         let observers = || (Recording::default(), Checker::new(settings));
         let mut cluster =
             UntimedCluster::with_random_choices(3, settings, observers(), RandomChoices::seeded(seed));
         let (reuse_response, lost_disks) = (None, None);
         let actions = with_late_replies(&mut cluster, seed, &options, reuse_response, lost_disks);
+
         // The second cluster takes its random choices from the list instead of the seed.
         let mut again =
             UntimedCluster::with_random_choices(3, settings, observers(), RandomChoices::of(&actions));
@@ -364,18 +364,21 @@ fn counterexample_of(seed: u64) -> Option<Counterexample<Counter>> {
 fn a_shrunk_list_names_each_message_of_a_connection_in_its_order() {
     let counterexamples: Vec<_> = (0..10).filter_map(counterexample_of).collect();
     assert!(counterexamples.len() > 5);
+
     for counterexample in counterexamples {
         let shrunk = minimise(&panic_judge(), counterexample, SHRINK_BUDGET).expect("the list fails").tale;
-        let message = &shrunk.violation.story;
+        let message = shrunk.violation.message();
         assert!(
             message.starts_with("a used connection broke; n") && message.contains("connections.rs:"),
             "{message}"
         );
+
         let (violation, recording) =
             play(&panic_judge(), shrunk.nodes, &shrunk.actions, Recording::default());
         assert_eq!(violation.as_ref(), Some(&shrunk.violation));
         let messages: Vec<_> = received(&recording).into_iter().map(|(.., message)| message).collect();
         assert_eq!(messages[..3], [0, 1, 2].map(CounterMessage::Number));
+
         // The last delivery panics, and leaves no step.
         let deliveries = shrunk.actions.iter().filter(|action| matches!(action, Action::Deliver(_))).count();
         assert_eq!((shrunk.nodes, deliveries), (2, messages.len() + 1), "{:?}", shrunk.actions);
@@ -396,6 +399,6 @@ fn a_monitor_cuts_shrinking_short_and_the_violation_stays() {
     drop(monitoring);
     let whole = minimise(&panic_judge(), counterexample, SHRINK_BUDGET).expect("the list fails");
     assert!(cut.is_cut_short && !whole.is_cut_short && cut.tale.actions.len() > whole.tale.actions.len());
-    assert_snapshot!(redacted(&cut.tale.violation.story), @"a used connection broke; n1 at 0.162s, handling Reconnected from n2 (simulator/tests/it/connections.rs:[line])");
+    assert_snapshot!(redacted(cut.tale.violation.message()), @"a used connection broke; n1 at 0.162s, handling Reconnected from n2 (simulator/tests/it/connections.rs:[line])");
     assert_eq!((cut.tries, calls.get()), (2, 2), "only the first and the last run are made");
 }

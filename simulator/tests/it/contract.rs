@@ -1,9 +1,7 @@
 //! Every run keeps the contract: the protocol crate's checker re-executes it from its steps.
 //!
 //! The contract is the set of rules for disks, timers, links and clients that `Node` documents. The nodes run
-//! `Ledger`, a toy set that stores each value on a majority. `LedgerConfig::correct` is its bug-free
-//! configuration. `short_config(seed)` configures five nodes for 100 calls or 20 s, without faults. `swarm`
-//! lets the seed choose the faults.
+//! `Ledger`, a toy set that stores each value on a majority.
 use synod_protocol::contract::Checker;
 use synod_simulator::{Config, Counts, Fault, Liveness};
 

@@ -1,10 +1,6 @@
 //! The same seed gives the same run.
 //!
-//! The nodes run `Ledger`, a toy set that stores each value on a majority. `short_config(seed)` configures
-//! five nodes for 100 calls or 20 s, without faults. `swarm` lets the seed choose the faults, `()` is the
-//! empty observer, and `on` selects the implementation of the event queue.
-//!
-//! An outcome's `trace_hash` is a hash over all steps of its run.
+//! The nodes run `Ledger`, a toy set that stores each value on a majority.
 use synod_protocol::Recording;
 use synod_simulator::{Fault, QueueKind};
 

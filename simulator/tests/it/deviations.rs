@@ -88,6 +88,7 @@ impl Node for Lease {
                 if since.is_some_and(|since| out.now() < since.after(wait)) {
                     return out.send(from, LeaseMessage::Wait);
                 }
+
                 self.lent = Some((number + 1, out.now()));
                 out.note(LeaseEvent::Borrowed(number + 1));
                 out.send(from, LeaseMessage::Lend(number + 1, at));
@@ -158,7 +159,7 @@ const FAULTS: [Fault; 8] = [
     Fault::ClockJump,
 ];
 
-/// Injects faults until 60 calls (`operations`) have ended, or for at most 10 s (`safety`). Clocks drift by
+/// Injects faults until 60 calls have ended, or for at most 10 s. Clocks drift by
 /// up to 20 %, and a client waits up to 60 ms between calls.
 fn config(seed: u64, nodes: u32) -> Config {
     let mut config = Config { nodes, clients: 4, operations: 60, ..Config::new(seed) }.with_faults(&FAULTS);
@@ -210,6 +211,7 @@ fn deviations_describe_a_run() {
         config.nodes = config.nodes.max(3);
         config.operations = 60;
         config.safety = Duration::from_secs(4);
+
         let (scripted, original) = run_and_record(&config, None);
         let replayed = run(&scripted, None);
         let calls = |outcome: &Outcome<Lease>| -> Vec<_> {
@@ -218,6 +220,7 @@ fn deviations_describe_a_run() {
         assert_eq!(calls(&replayed), calls(&original), "seed {seed}: {scripted}");
         assert_eq!(replayed.counts.crashes, original.counts.crashes, "seed {seed}");
         assert_eq!(replayed.counts.delivered, original.counts.delivered, "seed {seed}");
+
         // In a smaller cluster, faults hit those of their victims that are there.
         run(&Config { nodes: 2, ..scripted }, None);
     }
@@ -230,6 +233,7 @@ fn deviations_describe_a_run_in_which_faults_overlap() {
     let ms = Duration::from_millis;
     let mut crashes = 0;
     let mut pauses = 0;
+
     for seed in 0..40 {
         // The faults that stop nodes permanently are left out.
         let mut config = config(seed, 4).with_faults(&Fault::DEFAULT).without_faults(&Fault::DAMAGE);
@@ -239,18 +243,19 @@ fn deviations_describe_a_run_in_which_faults_overlap() {
         for strikes in config.nemesis.strikes.values_mut() {
             *strikes = Strikes { pause: ms(100)..ms(900), lasts: ms(50)..ms(900) };
         }
+
         let (scripted, original) = run_and_record(&config, None);
         let replayed = run(&scripted, None);
         let counts = |outcome: &Outcome<Lease>| {
             let counts = outcome.counts;
-            // `ok` counts the answered calls, and `down` the packets whose receiver was down or no longer
-            // waiting.
             [counts.ok, counts.crashes, counts.restarts, counts.delivered, counts.down, counts.timers]
         };
         assert_eq!(counts(&replayed), counts(&original), "seed {seed}");
+
         crashes += original.counts.crashes;
         pauses += original.counts.pauses;
     }
+
     assert!(crashes > 400 && pauses > 150, "{crashes} crashes and {pauses} pauses");
 }
 
@@ -280,8 +285,7 @@ fn a_lease_that_trusts_clocks_needs_a_wrong_one_and_little_else() {
             .run();
         let violation = outcome.violation.expect("it fails");
         let found = Counterexample { nodes: 3, actions: extractor.into_actions(), violation };
-        // The judge lets the shrinker replay lists with the bug, checked by `OneHolder`. `None` means that
-        // the list does not fail.
+        // The list of actions does not fail if the shrinker returns nothing for it.
         let judge = ObserverJudge { least_nodes: 1, config: |_| Some(bug), watch: OneHolder::default };
         let budget = 2_000_000;
         assert_eq!(untimed::minimise(&judge, found, budget), None, "seed {seed}");
@@ -307,7 +311,9 @@ fn a_lease_that_trusts_clocks_needs_a_wrong_one_and_little_else() {
         assert!(fails(&run(&config, Some(bug))) && !fails(&run(&config, None)));
         for (left_out, description) in descriptions.iter().enumerate() {
             let mut fewer = config.clone();
-            fewer.deviations.iter_mut().for_each(|all| drop(all.remove(left_out)));
+            if let Some(deviations) = &mut fewer.deviations {
+                deviations.remove(left_out);
+            }
             assert!(!fails(&run(&fewer, Some(bug))), "seed {seed}: {description} is not needed");
         }
     }
@@ -343,8 +349,8 @@ fn deviations_are_described_in_words() {
     const ANSWER: u64 = 3 << 32;
     let (client, call) = (7, 4);
     let (node, peer, incarnation) = (1, 3, 2);
-    // `site` is the kind of random decision, `a` and `b` say whom it concerns, and `k` counts such decisions
-    // from 0. The value is in nanoseconds for a time, in parts per million for a clock, and 1 for a loss.
+
+    // The value is in nanoseconds for a time, in parts per million for a clock, and 1 for a loss.
     for (draw, text) in [
         (
             Draw { site: Site::Delay, a: node, b: peer, k: 2, value: 412_000_000 },

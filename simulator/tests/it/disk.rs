@@ -1,10 +1,6 @@
 //! Disks: group commit, and what a crash keeps.
 //!
-//! The nodes run `Ledger`, a toy set that stores each value on a majority. `short_config(seed)` configures
-//! five nodes for 100 calls or 20 s, without faults. `trace_of` runs a configuration and returns its trace. A
-//! record is one disk write, and an output is a message or reply. A `Sent` step names the step that produced
-//! its output (`cause`), and the index among that step's effects. The field `records` counts a node's records
-//! in total: those that are durable (`Synced`), survive (`Crashed`) or are read (`Booted`).
+//! The nodes run `Ledger`, a toy set that stores each value on a majority.
 use std::time::Duration;
 
 use synod_protocol::{Effect, NodeId, Place, StepKind};
@@ -26,11 +22,13 @@ fn one_sync_covers_all_records_that_were_written_before_it_began() {
     let mut config = Config { clients: 30, ..with_30_ms_syncs(short_config(1)) };
     config.client.think = Duration::ZERO..Duration::from_millis(1);
     let node = Place::Node(NodeId(1));
+
     let mut written = 0;
     let mut synced = 0;
     let mut largest = 0;
     // When the fsync in progress began, and what it must cover.
     let mut under_way = None;
+
     for step in trace_of(config).iter().filter(|step| step.place == node) {
         written += records_in(step.what.effects());
         if let StepKind::Synced { records } = step.what {
@@ -45,6 +43,7 @@ fn one_sync_covers_all_records_that_were_written_before_it_began() {
             under_way = Some((step.at, written));
         }
     }
+
     assert!(largest >= 5, "no group was larger than {largest}");
 }
 
@@ -70,6 +69,7 @@ fn a_crash_keeps_what_was_synced_and_a_prefix_of_the_rest() {
     let mut kept_none = 0;
     let mut kept_some = 0;
     let mut kept_all = 0;
+
     for seed in 0..60 {
         let config = with_30_ms_syncs(short_config(seed).with_faults(&[Fault::Crash, Fault::Disk]));
         let nodes = config.nodes;
@@ -97,6 +97,7 @@ fn a_crash_keeps_what_was_synced_and_a_prefix_of_the_rest() {
             }
         }
     }
+
     assert!(
         kept_none > 0 && kept_some > 0 && kept_all > 0,
         "kept of two records or more: none {kept_none}, some {kept_some}, all {kept_all}"

@@ -129,7 +129,6 @@ fn a_run_that_loses_a_record_behind_an_early_send_fails_without_its_times_too() 
         let mut observers = (ActionExtractor::default(), NothingForgotten);
         let Some(violation) = run(seed, &[Fault::Crash, Fault::Disk], &mut observers) else { continue };
         let mut cluster = UntimedCluster::new(3, (), (Checker::new(()), NothingForgotten));
-        // `ActionExtractor` has recorded the timed run as a list of actions.
         let (extractor, _) = &observers;
         for action in extractor.actions() {
             cluster.act(action);
@@ -149,6 +148,7 @@ fn in_an_untimed_cluster_an_early_message_makes_nothing_durable_and_outlives_a_c
     let deliver_newest = |to| Action::Deliver(Address::new(Place::Node(N1), Place::Node(to), "Count"));
     // The crash loses n1's last record, unless that is durable.
     let crash = || Action::Crash { node: N1, lose: 1 };
+
     // The newest message to n2 is the early one, so the crash can still lose the record. The message to n1
     // itself is ordinary, so its delivery makes the record durable.
     for (first, second, durable_count) in
@@ -172,6 +172,7 @@ fn broken_rule(sent_before_fsync: &[u32], sent_after_fsync: &[u32]) -> Option<St
     let nodes_after_boot = [N1, N2].map(|id| cluster.nodes().get(id).cloned());
     cluster.act(&CALL);
     let nodes_after_call = [N1, N2].map(|id| cluster.nodes().get(id).cloned());
+
     let mut steps = cluster.observer().steps()[..4].to_vec();
     // `None` stands for the fsync.
     let effects = sent_before_fsync.iter().map(Some).chain([None]).chain(sent_after_fsync.iter().map(Some));
@@ -182,9 +183,13 @@ fn broken_rule(sent_before_fsync: &[u32], sent_after_fsync: &[u32]) -> Option<St
         });
         steps.push(Step { number, at: cluster.now(), place: Place::Node(N1), what });
     }
+
     let mut checker = Checker::new(());
     let nodes = |step: u64| Nodes::new(if step < 3 { &nodes_after_boot } else { &nodes_after_call });
-    steps.iter().find_map(|step| checker.observe(step, nodes(step.number)).err()).map(|it| it.property.into())
+    steps
+        .iter()
+        .find_map(|step| checker.observe(step, nodes(step.number)).err())
+        .map(|violation| violation.property.into())
 }
 
 #[test]
@@ -228,8 +233,10 @@ fn a_node_boots_knowing_how_often_its_disk_was_replaced() {
         cluster.wipe(id);
         cluster.restart(id);
     }
+
     let mut recording = Recording::default();
     assert_eq!(run(1, &[Fault::Wipe, Fault::Crash], &mut recording), None);
+
     for steps in [&cluster.steps, recording.steps()] {
         let mut wipes = [0; 4];
         for step in steps {

@@ -1,9 +1,8 @@
 //! Each kind of fault can be switched on alone without changing the random draws of the others, and invalid
 //! settings are refused.
 //!
-//! The nodes run `Ledger`, a toy set that stores each value on a majority. `short_config(seed)` sets up five
-//! nodes for 100 calls or 20 s, without faults. A run's trace announces each injected fault with a text, such
-//! as `slow disk`, or `cut` and `ring` for partitions.
+//! The nodes run `Ledger`, a toy set that stores each value on a majority. A run's trace announces each
+//! injected fault with a text, such as `slow disk`, or `cut` and `ring` for partitions.
 use std::time::Duration;
 
 use insta::assert_snapshot;
@@ -24,6 +23,7 @@ fn removing_one_kind_of_fault_leaves_the_other_injections_unchanged() {
         let mut config = Config { operations: u64::MAX, ..short_config(seed) }.with_faults(&Fault::DEFAULT);
         // Which node is the leader depends on all faults before, so no fault may be aimed at leaders here.
         config.nemesis.at_favourite = 0.0;
+
         let all = trace_of(config.clone());
         for (fault, unaffected_texts) in [
             (Fault::Crash, ["cut", "ring", "slow disk"]),
@@ -54,6 +54,7 @@ fn a_loss_that_is_removed_leaves_the_delays_of_the_packets_as_they_were() {
     let first = lossy.iter().position(|step| matches!(step.what, StepKind::Dropped { .. })).expect("a loss");
     assert!(first > 10);
     assert_eq!(lossy[..first], lossless[..first]);
+
     // A client that has lost no packet goes on to call at the same times in both runs.
     let time_of_call = |steps: &[Step<'static, Ledger>], number| {
         steps.iter().find_map(|step| match &step.what {
@@ -97,10 +98,12 @@ fn swarm_testing_draws_the_kinds_of_fault_and_their_intensity() {
         let expected = if fault <= Fault::Clock { 55..95 } else { 22..60 };
         assert!(expected.contains(&on), "{fault} is on in {on} of 100");
     }
+
     let losses = drawn.iter().map(|config| config.network.loss).filter(|&loss| loss > 0.0);
     let mild = losses.clone().filter(|&loss| loss < 0.02).count();
     assert!(losses.clone().all(|loss| (0.002..0.2).contains(&loss)));
     assert!((losses.count() / 4..75).contains(&mild), "{mild} are mild");
+
     // Leaving out one kind does not change what is drawn for the others.
     let without_loss = &Fault::DEFAULT[1..];
     assert!((0..20).all(|seed| {
@@ -184,6 +187,7 @@ fn clocks_stay_within_their_bounds_and_differ() {
     let config = short_config(3).with_faults(&[Fault::Clock, Fault::Crash]);
     let max_drift = f64::from(config.clock.drift_ppm) / 1e6;
     let offset = config.clock.offset;
+
     // For each node's latest boot, the map has pairs of the true time and the node's clock, in nanoseconds.
     let mut readings = std::collections::BTreeMap::<Place, Vec<_>>::new();
     for step in trace_of(config) {
@@ -199,6 +203,7 @@ fn clocks_stay_within_their_bounds_and_differ() {
             _ => {}
         }
     }
+
     let rates: Vec<f64> = readings
         .values()
         .filter_map(|incarnation| incarnation.first().zip(incarnation.last()))

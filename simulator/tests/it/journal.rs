@@ -1,8 +1,6 @@
 //! A run that is not the same twice is caught, at the first event that differs.
 //!
-//! A `Journal` has a cumulative hash and a description for each event of a run. `short_config(seed)`
-//! configures five nodes for 100 calls or 20 s, without faults. `Ledger` is a deterministic toy algorithm,
-//! and `QueueKind` selects the implementation of the event queue.
+//! The comparison uses a `Journal`, which has a cumulative hash and a description for each event of a run.
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use synod_protocol::{Caller, ClientId, Effects, Never, Node, NodeId};
@@ -93,11 +91,13 @@ fn the_same_run_twice_and_over_both_queues_has_one_journal() {
             Ok(Simulation::<Ledger, _, _>::new(config, node_config, unique_values, recording)?.on(kind))
         })
     };
+
     let one = journal(QueueKind::default()).expect("valid config");
     assert!(one.entries().len() > 100);
     for kind in QueueKind::ALL {
         assert_eq!(one.divergence(&journal(kind).expect("valid config")), None);
     }
+
     // A journal that is cut short differs from the whole one where it ends.
     let text = one.to_string();
     let shorter = Journal::read(&text[..text.len() / 2]);

@@ -1,17 +1,10 @@
 //! Tests the simulator's liveness check: once a quorum is healed, it must serve clients.
 //!
-//! Faults are injected in the safety phase. The liveness phase then heals a majority, the `core`, cuts off
-//! the rest, and requires ten successful calls and an answer to each open one. After that, no healed node may
-//! have unfinished work (`unsettled`, reported as `owes`), and an optional convergence check (`disagreement`)
-//! must pass on all nodes.
+//! Faults are injected in the safety phase. The liveness phase then heals a majority, cuts off the rest, and
+//! requires ten successful calls and an answer to each open one. After that, no healed node may have
+//! unfinished work, and an optional convergence check must pass on all nodes.
 //!
-//! The nodes run `Ledger`, a toy set that stores each value on a majority. `short_config(seed)` configures
-//! five nodes for 100 calls or 20 s, without faults. `handled_messages` lists the handled messages as
-//! `(time, sender, receiver, message)`. The last argument of `run`, `run_with` and `simulation` is an
-//! observer of the steps, or `()` for none.
-//!
-//! The safety phase ends after `config.operations` calls or the time `config.safety`. The liveness phase
-//! requires `liveness.operations` successes, and its deadline is the time `liveness.within` after the heal.
+//! The nodes run `Ledger`, a toy set that stores each value on a majority.
 use synod_protocol::{NodeId, Recording, StepKind};
 use synod_simulator::{CONVERGENCE, Config, Fault, Liveness, LivenessGoal};
 
@@ -96,10 +89,12 @@ fn the_healed_nodes_are_up_and_connected_and_the_others_are_cut_off() {
         };
         // Both times count from the heal: to the first success, and to the last required answer.
         assert!(first_commit_after <= all_after);
+
         let names: Vec<String> = healed.iter().map(ToString::to_string).collect();
         let text = format!("liveness phase: {} healed", names.join(" "));
         let heal = recording.steps().iter().position(|step| fault_text(step) == Some(&text));
         let steps_after_heal = &recording.steps()[heal.expect("an announcement")..];
+
         for step in steps_after_heal {
             let is_fault = matches!(step.what, StepKind::Crashed { .. } | StepKind::Duplicated { .. });
             assert!(!is_fault, "seed {seed}: {step:?}");
@@ -108,6 +103,7 @@ fn the_healed_nodes_are_up_and_connected_and_the_others_are_cut_off() {
             let is_among_healed = from == to || healed.contains(&from) && healed.contains(&to);
             assert!(is_among_healed, "seed {seed}: {from} reached {to} at {at}");
         }
+
         let returned = outcome
             .calls
             .iter()
@@ -148,9 +144,10 @@ fn nodes_that_never_come_to_agree_are_a_violation() {
                 .then(|| "some lack values".into())
         })
         .run();
+
     let violation = outcome.violation.expect("a violation");
     assert_eq!(
-        (&*violation.property, &*violation.story),
+        (&*violation.property, violation.message()),
         (CONVERGENCE, "20s after all were healed, some lack values")
     );
     let last_call_at = outcome.calls.iter().map(|call| call.called).max().expect("there were calls");
@@ -186,7 +183,7 @@ fn the_safety_phase_ends_with_its_calls_or_with_its_time() {
     // Ten calls succeed in the liveness phase, and those still open at its end count as unknown.
     assert_eq!(few.calls.len() as u64 - 10, 20 + few.counts.unknown);
     let long = Config { operations: u64::MAX, ..short_config(1) };
-    let safety = long.safety;
+    let fault_phase = long.fault_phase();
     let outcome = run(long, ());
-    assert!(outcome.end > synod_protocol::Time::ZERO.after(safety), "{}", outcome.end);
+    assert!(outcome.end > synod_protocol::Time::ZERO.after(fault_phase), "{}", outcome.end);
 }

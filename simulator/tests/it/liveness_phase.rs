@@ -19,12 +19,12 @@ type UnfinishedWork = fn(&Ledger) -> Option<String>;
 const NO_UNFINISHED_WORK: UnfinishedWork = |_| None;
 
 /// Returns the liveness verdict and any violated property for three ledgers after a random walk. At the end,
-/// `unsettled` describes a node's unfinished work, and `disagreement` a difference between the nodes. Both
+/// `pending_work` describes a node's unfinished work, and `disagreement` a difference between the nodes. Both
 /// return `None` if all is well.
 fn after_random_walk(
     seed: u64,
     bug: Option<Bug>,
-    unsettled: UnfinishedWork,
+    pending_work: UnfinishedWork,
     disagreement: Option<Disagreement<Ledger>>,
 ) -> (Liveness, Option<String>) {
     // Without `redirects`, each node serves its clients itself.
@@ -34,7 +34,8 @@ fn after_random_walk(
         node_config.clone(),
         (Checker::new(node_config), MajorityHoldsAcked::default()),
     );
-    // No node is `spared` from crashes, and none is a favourite target of faults. Each request stores a new
+
+    // No node is spared from crashes, and none is a preferred target of faults. Each request stores a new
     // value.
     let options = WalkOptions {
         clients: 3,
@@ -44,9 +45,11 @@ fn after_random_walk(
     };
     random_walk(&mut cluster, seed, &options);
     assert_eq!(cluster.violation(), None, "seed {seed}");
+
     // The cluster gets this much virtual time to answer a new call of each client.
     let within = Duration::from_secs(20);
-    let check = LivenessCheck { clients: 3, request: &unique_values, unsettled, disagreement, within };
+    let check =
+        LivenessCheck { clients: 3, request: &unique_values, unsettled: pending_work, disagreement, within };
     let (liveness, _) = run_fault_free(&mut cluster, &check);
     (liveness, cluster.violation().map(|violation| violation.property.to_string()))
 }

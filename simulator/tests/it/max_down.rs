@@ -1,7 +1,6 @@
 //! An algorithm may limit how many nodes are down at once.
 //!
-//! The nodes run `Ledger`, a toy set that stores each value on a majority. `short_config(seed)` configures
-//! five nodes for 100 calls or 20 s.
+//! The nodes run `Ledger`, a toy set that stores each value on a majority.
 use std::collections::BTreeSet;
 
 use synod_protocol::{Place, Recording, StepKind};
@@ -14,13 +13,12 @@ fn peak_nodes_down(max_down: fn(&LedgerConfig) -> Option<u32>) -> usize {
     let mut peak = 0;
     for seed in 0..20 {
         let mut recording = Recording::default();
-        // `swarm` lets the seed choose which of these faults are injected, and at which intensity.
         let config = short_config(seed).swarm(&Fault::DEFAULT);
         simulation(config, as_dyn_observer(&mut recording)).max_down(max_down).run();
+
         let mut down = BTreeSet::new();
         for step in recording.steps() {
             match (&step.what, step.place) {
-                // `Ended` is a permanent failure.
                 (StepKind::Crashed { .. } | StepKind::Ended { .. }, Place::Node(id)) => down.insert(id),
                 (StepKind::Booted { .. }, Place::Node(id)) => down.remove(&id),
                 _ => continue,

@@ -1,8 +1,6 @@
 //! Tests the simulated network: two-way and one-way partitions, loss, duplication, delays and reordering.
 //!
-//! The nodes run `Ledger`, a toy set that stores each value on a majority. `short_config(seed)` configures
-//! five nodes without faults, for 100 calls or until the time limit `safety` of 20 s. `trace_of` runs a
-//! configuration with n1 as the preferred target of faults.
+//! Five nodes run `Ledger`, a toy set that stores each value on a majority. Faults prefer n1 as their target.
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -34,8 +32,7 @@ fn parse_nodes(names: &str) -> Vec<NodeId> {
 /// Configures a run that lasts its whole time, without the final phase that heals some nodes and cuts off the
 /// others.
 fn full_length_config(seed: u64) -> Config {
-    // A goal of zero calls turns that phase off. The `operations` of `Config` is the number of calls after
-    // which a run ends early.
+    // A goal of zero calls turns that phase off.
     let liveness = LivenessGoal { operations: 0, within: Duration::ZERO };
     Config { operations: u64::MAX, liveness, ..short_config(seed) }
 }
@@ -53,9 +50,11 @@ fn a_partition_blocks_both_ways_and_heals() {
             else {
                 continue;
             };
+
             let some = parse_nodes(some);
             let others = parse_nodes(others.split(',').next().unwrap_or_default());
             assert!(!some.is_empty() && !others.is_empty(), "{announcement}");
+
             let crosses = |sender: NodeId, receiver: NodeId| {
                 some.contains(&sender) && others.contains(&receiver)
                     || some.contains(&receiver) && others.contains(&sender)
@@ -73,6 +72,7 @@ fn a_partition_blocks_both_ways_and_heals() {
             steps.iter().any(|step| matches!(step.what, StepKind::Dropped { why: Loss::Partitioned, .. }))
         );
     }
+
     assert!(
         partitions_seen > 10 && healed > partitions_seen / 2,
         "{healed} of {partitions_seen} were seen to heal"
@@ -87,6 +87,7 @@ fn a_ring_leaves_each_node_a_majority() {
         for (start, end, announcement) in cuts(&steps) {
             let Some(circle) = announcement.strip_prefix("ring of majorities ") else { continue };
             let circle = parse_nodes(&circle.replace(" - ", " "));
+
             let index = |id: &NodeId| circle.iter().position(|other| other == id).expect("a node");
             for (_, sender, receiver, _) in
                 handled_messages(&steps).iter().filter(|(at, ..)| (start..end).contains(at))
@@ -117,6 +118,7 @@ fn a_one_way_cut_is_one_way() {
                 .expect("two groups");
             let senders = parse_nodes(senders);
             let receivers = parse_nodes(receivers);
+
             for (_, sender, receiver, _) in arrivals.iter().filter(|(at, ..)| (start..end).contains(at)) {
                 assert!(
                     !(senders.contains(sender) && receivers.contains(receiver)),
@@ -127,6 +129,7 @@ fn a_one_way_cut_is_one_way() {
             cut_count += 1;
         }
     }
+
     assert!(
         cut_count > 10 && reverse_messages > 100,
         "{cut_count} cuts, {reverse_messages} messages the other way"
@@ -165,6 +168,7 @@ fn later_packets_overtake_those_with_long_delays() {
         }
         overtaken
     };
+
     let few = overtaken(full_length_config(1));
     let many = overtaken(full_length_config(1).with_faults(&[Fault::Delay]));
     assert!(many > 2 * few, "{few} without, {many} with tails");
@@ -189,12 +193,14 @@ fn delays_keep_to_their_distribution() {
                 _ => {}
             }
         }
+
         assert!(delays.len() > 2_000);
         let mean = delays.iter().sum::<f64>() / delays.len() as f64;
         let slow_share = delays.iter().filter(|&&delay| delay > 50.0).count() as f64 / delays.len() as f64;
         let max = delays.iter().copied().fold(0.0, f64::max);
         (mean, slow_share, max)
     };
+
     let (mean, _, max) = delays(Delay::Uniform(ms(2)..ms(4)));
     assert!((2.9..3.1).contains(&mean) && max < 4.0, "uniform: {mean} {max}");
     let (mean, _, max) = delays(Delay::Exponential { least: ms(1), mean: ms(5), most: ms(40) });
@@ -246,6 +252,7 @@ fn partitions_are_known_while_they_last() {
                 }
             }
         }
+
         assert!(cut_off > 0 && steps_without_partition > 0, "{fault}: {cut_off} {steps_without_partition}");
     }
 }

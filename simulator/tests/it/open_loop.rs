@@ -41,16 +41,19 @@ fn calls_arrive_at_the_same_times_whether_or_not_they_are_answered() {
     // unanswered call.
     config.client.try_for = Duration::from_secs(8);
     config.client.give_up_after = Duration::from_secs(8);
+
     let served = run(config.clone(), NO_OBSERVER);
     let ignored = run_with(config.clone(), LedgerConfig::with_bug(&config, Bug::Silent), NO_OBSERVER);
     let times =
         |outcome: &Outcome<Ledger>| outcome.calls.iter().map(|call| call.called.0).collect::<Vec<_>>();
     assert_eq!(times(&served), times(&ignored));
     assert!((2_850..3_150).contains(&served.calls.len()), "{}", served.calls.len());
+
     // Of the gaps of a Poisson process, a share of 1/e is longer than their mean.
     let mean_gap_ns = 1_000_000_000 / 300;
     let long_gaps = times(&served).windows(2).filter(|pair| pair[1] - pair[0] > mean_gap_ns).count();
     assert!((1_020..1_190).contains(&long_gaps), "{long_gaps}");
+
     // Clients are reused, so there are about as many sessions as calls in progress.
     let clients = |outcome: &Outcome<Ledger>| outcome.calls.iter().map(|call| call.client.0).max();
     assert!(clients(&served) < Some(100) && clients(&ignored) > Some(2_800), "{:?}", clients(&served));
@@ -107,6 +110,7 @@ fn every_lasting_fault_begins_and_ends_an_outage() {
         let mut config = open_loop_config("10", 5);
         config.set_knob(&format!("nemesis.{fault}"), "every 1s for 500ms").expect("it is a schedule");
         skip_liveness_phase(&mut config);
+
         let mut outages = Outages::default();
         let mut changes = 0;
         for step in trace_of(config) {

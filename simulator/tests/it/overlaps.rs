@@ -232,7 +232,7 @@ fn a_fault_is_announced_as_healed_only_when_it_is_over() {
     for fault in [Fault::Pause, Fault::Clog, Fault::SlowNode, Fault::Disk, Fault::FullDisk] {
         let steps = trace_of(with_faults(&[(fault, N1, 1_000..3_000), (fault, N1, 2_000..7_000)]));
         let is_healed =
-            |step: &&Step<'_, Ledger>| fault_text(step).is_some_and(|it| it.starts_with("healed"));
+            |step: &&Step<'_, Ledger>| fault_text(step).is_some_and(|text| text.starts_with("healed"));
         let healed: Vec<Time> = steps.iter().filter(is_healed).map(|step| step.at).collect();
         assert_eq!(healed, [Time::ZERO.after(MS(7_000))], "{fault}");
     }
@@ -273,8 +273,12 @@ fn a_clock_is_strobed_until_its_last_injection_is_over_and_after_a_restart() {
         // The clock switches between too fast and too slow at this interval.
         config.clock.strobe = MS(4_500)..MS(4_500);
         let errors_ns: Vec<(Time, i64)> = clock_errors(&trace_of(config), Place::Node(N1));
+
         // A strobed clock runs too fast or too slow, so its error changes between any two steps.
-        let error_changes = |pair: &&[(Time, i64)]| pair[0].1 != pair[1].1;
+        let error_changes = |pair: &&[(Time, i64)]| {
+            let [(_, earlier_error), (_, later_error)] = [pair[0], pair[1]];
+            earlier_error != later_error
+        };
         let pairs = |window: Range<u64>| {
             errors_ns
                 .windows(2)
@@ -282,6 +286,7 @@ fn a_clock_is_strobed_until_its_last_injection_is_over_and_after_a_restart() {
         };
         let error_always_changes =
             |window| pairs(window).filter(|pair| pair[0].0 != pair[1].0).all(|pair| error_changes(&pair));
+
         assert!(error_always_changes(3_001..8_000) && pairs(3_001..8_000).count() > 100, "{second_fault}");
         assert!(!error_always_changes(8_001..10_000), "{second_fault}");
     }
@@ -311,10 +316,10 @@ fn in_ordinary_runs_nodes_are_paused_and_slow_as_announced() {
     for seed in 0..30 {
         let mut config = Config { operations: u64::MAX, ..short_config(seed) }.with_faults(&Fault::DEFAULT);
         for fault in [Fault::Pause, Fault::SlowNode] {
-            // `pause` is the time between two injections.
             let often = Strikes { pause: MS(500)..MS(3_000), lasts: MS(500)..MS(3_000) };
             config.nemesis.strikes.insert(fault, often);
         }
+
         let steps = trace_of(config);
         for id in (1..=5).map(NodeId) {
             let is_at_node = |step: &&Step<'_, Ledger>| step.place == Place::Node(id);
@@ -325,12 +330,14 @@ fn in_ordinary_runs_nodes_are_paused_and_slow_as_announced() {
                     .map(|step| step.at)
                     .collect()
             };
+
             for during in fault_intervals(&steps, &format!("paused {id}")) {
                 let last = steps[..during.start].iter().rfind(is_at_node);
                 down += u32::from(last.is_some_and(|step| matches!(step.what, StepKind::Crashed { .. })));
                 pauses += 1;
                 assert_eq!(handled(during), [], "seed {seed}: {id} is paused");
             }
+
             for during in fault_intervals(&steps, &format!("slow node {id}")) {
                 let is_slow = handled(during).windows(2).all(|pair| pair[1] - pair[0] >= MS(2));
                 assert!(is_slow, "seed {seed}: {id} is slow");
@@ -338,6 +345,7 @@ fn in_ordinary_runs_nodes_are_paused_and_slow_as_announced() {
             }
         }
     }
+
     assert!(
         pauses > 100 && slow > 100 && down > 5,
         "{pauses} pauses, {down} of nodes that were down, {slow} slow"

@@ -1,10 +1,7 @@
 //! Nodes that pause, are slow, and crash in loops; clocks that jump and are strobed.
 //!
-//! The nodes run `Ledger`, a toy set that stores each value on a majority. `busy_config(seed, think_ms)`
-//! keeps its clients calling, and `trace_of` returns a run's trace. `Strikes` is a fault's schedule: the
-//! pause between injections, and how long each lasts. `clock_errors` lists the time of each step of a node,
-//! with its clock's error in nanoseconds. A strobed clock alternates between 8 times and 1/8 of its normal
-//! rate.
+//! The nodes run `Ledger`, a toy set that stores each value on a majority, and their clients call all the
+//! time. A strobed clock alternates between 8 times and 1/8 of its normal rate.
 use std::time::Duration;
 
 use synod_protocol::{Caller, Effects, Never, Node, NodeId, Place, Step, StepKind, Time};
@@ -61,6 +58,7 @@ fn a_node_in_a_crash_loop_crashes_again_soon_after_each_boot() {
             });
             max = max.max(crashes.count());
         }
+
         let last = steps.iter().rfind(|step| matches!(step.what, StepKind::Crashed { .. })).expect("crashes");
         let back = |step: &&Step<'_, Ledger>| {
             step.place == last.place && matches!(step.what, StepKind::Booted { .. })
@@ -96,6 +94,7 @@ fn a_strobed_clock_runs_too_fast_and_too_slow_in_turn() {
     let steps = trace_of(with_frequent(1, Fault::ClockStrobe));
     let mut fast = 0;
     let mut slow = 0;
+
     for (from, until, node) in victim_spans(&steps, "strobed clock") {
         let mut during = clock_errors(&steps, node);
         during.retain(|(at, _)| (from..until).contains(at));
@@ -108,6 +107,7 @@ fn a_strobed_clock_runs_too_fast_and_too_slow_in_turn() {
             slow += u32::from(rate < 0.13);
         }
     }
+
     assert!(fast > 50 && slow > 50, "{fast} fast, {slow} slow");
 }
 

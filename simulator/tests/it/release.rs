@@ -104,28 +104,31 @@ fn only_a_crash_between_two_outputs_finds_the_bug() {
     let mut failing_seeds = 0;
     for seed in 0..40 {
         let mut recording = Recording::default();
-        // `Checker` verifies that the simulator itself keeps the contract of `Node`.
+        // The checker verifies that the simulator itself keeps the contract of `Node`.
         let observer = (&mut recording, (Checker::new(()), NothingVanishes::default()));
         let workload = |_: ClientId, _: u64, _: &mut Draws| ();
         let outcome = Simulation::<Teller, _, _>::new(config(seed), (), workload, observer)
             .expect("valid config")
             .run();
+
         let Some(violation) = outcome.violation else { continue };
         assert_eq!(violation.property, "Nothing vanishes", "seed {seed}: {violation}");
         failing_seeds += 1;
+
         let (crash, before) = recording.steps().split_last().expect("a crash");
         // The records were durable, the first of two messages went out, and then nothing. The list has the
         // latest step first.
         let steps_at_crash: Vec<_> =
             before.iter().rev().take_while(|step| step.at == crash.at && step.place == crash.place).collect();
         assert!(matches!(
-            steps_at_crash.first().map(|s| &s.what),
+            steps_at_crash.first().map(|step| &step.what),
             Some(StepKind::Sent { to: Place::Node(NodeId(2)), .. })
         ));
         assert!(
-            matches!(steps_at_crash.last().map(|s| &s.what), Some(StepKind::Synced { .. })),
+            matches!(steps_at_crash.last().map(|step| &step.what), Some(StepKind::Synced { .. })),
             "{steps_at_crash:?}"
         );
     }
+
     assert!(failing_seeds > 5, "found in {failing_seeds} of 40 seeds");
 }

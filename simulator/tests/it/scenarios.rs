@@ -3,12 +3,6 @@
 //! Five nodes run `Ledger`, a toy set that replicates values with the messages `Store` and `Stored`. A node's
 //! view is its number of values. Most tests read a run's `announcements`, which have the time and the text of
 //! each fault's beginning and end.
-//!
-//! The range in `every` and `when` is the pause between two faults, and the range in `Action::new` is how
-//! long a fault lasts.
-//!
-//! `Moment::Share(0.5)` is halfway through the run's twenty seconds. `Fault::STRIKES` lists faults that are
-//! injected at intervals.
 use std::time::Duration;
 
 use insta::assert_snapshot;
@@ -57,11 +51,13 @@ fn a_rule_strikes_again_and_again_with_one_of_its_actions() {
             Action::new(Fault::Pause, MS(200)..MS(300)).who(Who::Node(NodeId(4))),
         ],
     );
+
     let announced = announcements(&trace_of(config(1, scenario)));
     let rings = announced.iter().filter(|(_, what)| what.starts_with("ring")).count();
     let pauses = announced.iter().filter(|(_, what)| what == "paused n4").count();
     assert_eq!(announced.iter().filter(|(_, what)| !what.starts_with("healed")).count(), rings + pauses);
     assert!(rings > 3 && pauses > 3 && (15..=29).contains(&(rings + pauses)), "{rings} and {pauses}");
+
     for pair in announced.windows(2) {
         let ((earlier, _), (later, text)) = (&pair[0], &pair[1]);
         let apart = *later - *earlier;
@@ -82,6 +78,7 @@ fn actions_hit_the_nodes_that_they_name() {
     ] {
         let scenario = Scenario::new("")
             .every(MS(1_000)..MS(2_000), [Action::new(Fault::Crash, MS(100)..MS(900)).who(who)]);
+
         let announced = announcements(&trace_of(config(2, scenario)));
         assert!(announced.len() > 5, "{who:?}: {announced:?}");
         for (_, what) in announced {
@@ -132,6 +129,7 @@ fn a_rule_strikes_as_soon_as_its_predicate_holds() {
     let announced = announcements(&steps);
     let (first, what) = announced.first().expect("it holds soon");
     let victim = what.strip_prefix("crash ").expect("a crash");
+
     // The crash follows the step in which the first node got its third value.
     let third = steps.iter().find(|step| match step.what {
         StepKind::Handled { view, .. } => view >= 3,
@@ -142,6 +140,7 @@ fn a_rule_strikes_as_soon_as_its_predicate_holds() {
         (third.at, third.place),
         (*first, Place::Node(NodeId(victim[1..].parse().expect("a number"))))
     );
+
     for pair in announced.windows(2) {
         let ((earlier, _), (later, _)) = (&pair[0], &pair[1]);
         assert!(*later - *earlier >= MS(2_500), "{pair:?}");
@@ -162,12 +161,15 @@ fn after_the_heal_nothing_strikes_and_all_are_up() {
             .every(MS(300)..MS(900), all_faults.clone())
             .every(MS(300)..MS(900), all_faults)
             .heal_at(Moment::Share(0.8));
+
         let steps = trace_of(config(seed, scenario));
         let healed = steps.iter().position(|step| fault_text(step) == Some("healed: everything"));
         let after = &steps[healed.expect("it heals")..];
         assert_eq!(after[0].at, Time::ZERO.after(secs(16)), "80 % of 20 s");
-        let safety_phase =
-            after.iter().take_while(|step| !fault_text(step).is_some_and(|it| it.starts_with("liveness")));
+
+        let safety_phase = after
+            .iter()
+            .take_while(|step| !fault_text(step).is_some_and(|text| text.starts_with("liveness")));
         let settled = Time::ZERO.after(secs(17));
         for step in safety_phase.filter(|step| step.at > settled) {
             let is_fault = matches!(
@@ -179,6 +181,7 @@ fn after_the_heal_nothing_strikes_and_all_are_up() {
             );
             assert!(!is_fault, "seed {seed}: {step:?}");
         }
+
         let permanently_down =
             steps.iter().filter(|step| matches!(step.what, StepKind::Ended { .. })).count();
         let takes_steps = |id| {
@@ -250,6 +253,7 @@ fn errors_name_the_line_and_what_would_be_right() {
         assert_eq!(error.line, line, "{text}\n{error}");
         error.what
     };
+
     let mut errors = Vec::new();
     for action in [
         r#"do = "flood", lasts = "1s""#,
@@ -279,11 +283,13 @@ fn errors_name_the_line_and_what_would_be_right() {
     crash has no shape; that applies to partition, flapping
     there is no kind of message "Stor"; valid names: Store
     "#);
+
     let unknown_predicate = format!("{rule}]\n\n[[rule]]\nwhen = \"is_mad\"\npause = \"1s\"\npick = []\n");
     assert_snapshot!(refused(&unknown_predicate, 10), @r#"there is no predicate "is_mad"; valid names: holds_three, is_sad"#);
     assert_snapshot!(refused(&format!("{rule}]\n\n[[rule]]\nwhen = \"is_sad\"\npick = []\n"), 9), @r#""when" needs "pause" beside it: how long until it may fire again, "5s..10s""#);
     assert_snapshot!(refused(&format!("{rule}]\nat = \"1s\"\n"), 3), @r#"a rule needs one of "every", "at", or "when" with "pause""#);
     assert_snapshot!(refused(&(rule.replace("lasts", "who = \"it\", lasts") + "]\n"), 3), @r#""it" is the node for which a predicate holds; this rule has no "when""#);
+
     let mut errors = Vec::new();
     for (text, line) in [
         ("heal_at = \"120%\"\n", 1),
@@ -322,7 +328,7 @@ fn a_run_that_does_not_know_the_predicate_says_so() {
     let scenario = Scenario::new("").when("is_sad", MS(1)..MS(1), [Action::new(Fault::Crash, MS(1)..MS(1))]);
     let simulation = simulation(config(1, scenario), ());
     let violation = simulation.predicates(predicates()).run().violation.expect("a word");
-    assert_snapshot!(violation.story, @r#"rule 1 waits for "is_sad"; valid names: holds_three"#);
+    assert_snapshot!(violation.message(), @r#"rule 1 waits for "is_sad"; valid names: holds_three"#);
 }
 
 #[test]
@@ -334,6 +340,7 @@ fn a_scenario_is_part_of_the_configuration() {
     assert_eq!(serde_json::from_str::<Config>(&json).expect("a configuration"), config);
     assert!(config.network.loss > 0.0);
     assert_snapshot!(lines_labelled(&config.to_string(), "scenario.rule.1"), @r#"scenario.rule.1 = Holds { predicate: "x", pause: 1ms..2ms }: crash of the matching node for 1ms..1ms"#);
+
     let loss = Scenario::new("").every(MS(1)..MS(1), [Action::new(Fault::Loss, MS(1)..MS(1))]);
     let refused =
         |scenario: Scenario| Config::new(1).with_scenario(scenario).check().expect_err("it cannot work");
@@ -352,6 +359,7 @@ fn a_moment_that_never_comes_is_refused_with_what_would_help() {
     let check = |scenario: Scenario| config(1, scenario).check().map_err(|error| error.to_string());
     // The faults end after 20 s.
     let at = |moment| Scenario::new("").every(secs(1)..secs(2), crash()).at(moment, crash());
+
     let mut errors = Vec::new();
     for scenario in [
         at(Moment::After(secs(300))),
@@ -369,6 +377,7 @@ fn a_moment_that_never_comes_is_refused_with_what_would_help() {
     rule 2 of the scenario fires at 10s, and heal_at ends all faults at 10s; inject it earlier, or heal later
     heal_at of the scenario is 45s, and the faults end by themselves after 20s; write a share of the time (heal_at = "80%"), leave it out, or make the run longer (safety)
     "#);
+
     for scenario in [
         at(Moment::After(secs(19))),
         at(Moment::Share(f64::NAN)),

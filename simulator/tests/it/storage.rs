@@ -1,13 +1,8 @@
 //! Disks that hold bytes: torn records are cut off, damage is found, and damaged nodes have failed
 //! permanently.
 //!
-//! Five nodes run `Ledger`, a toy set that stores each value on a majority. `trace_and_outcome` returns a
-//! run's steps and outcome. A node has ended when it has stopped for good because of its disk, and a strike
-//! is one injection of a fault.
-//!
-//! The observer `MajorityHoldsAcked` checks the property "Survival": a majority holds every acknowledged
-//! value. `Checker` checks the contract of the trait `Node`. `Fault::Disk` slows the fsyncs, so that a crash
-//! finds unsynced records.
+//! Five nodes run `Ledger`, a toy set that stores each value on a majority, and a majority must hold every
+//! acknowledged value. Some tests slow the fsyncs, so that a crash finds unsynced records.
 use std::{collections::BTreeSet, time::Duration};
 
 use synod_protocol::{Place, Step, StepKind, contract::Checker};
@@ -77,6 +72,7 @@ fn each_kind_of_damage_ends_nodes_for_good_and_no_more_than_a_minority() {
         (Fault::LatentError, |c| c.lost_sectors, &["cannot be read"]),
         (Fault::Misdirection, |c| c.misdirected_writes, &["is damaged", "cannot be read"]),
     ];
+
     for (fault, injections, why) in kinds {
         let mut failed_nodes = 0;
         let mut strikes = 0;
@@ -84,6 +80,7 @@ fn each_kind_of_damage_ends_nodes_for_good_and_no_more_than_a_minority() {
             let mut config = one_minute_config(seed).with_faults(&[fault, Fault::Crash]);
             inject_often(&mut config, fault);
             let (steps, Outcome { counts, .. }) = trace_and_outcome(config);
+
             let ended = permanent_failures(&steps);
             let places: BTreeSet<Place> = ended.iter().map(|(place, _)| *place).collect();
             assert!(places.len() <= 2 && places.len() == ended.len(), "{fault}, seed {seed}: {ended:?}");
@@ -98,6 +95,7 @@ fn each_kind_of_damage_ends_nodes_for_good_and_no_more_than_a_minority() {
             failed_nodes += counts.ended;
             strikes += injections(&counts);
         }
+
         assert!(
             failed_nodes > 5 && strikes >= failed_nodes,
             "{fault}: {failed_nodes} ended of {strikes} strikes"
@@ -115,6 +113,7 @@ fn a_full_disk_stops_a_node_until_there_is_space() {
         assert_eq!(counts.ended, 0);
         stopped += counts.crashes;
         restarted += counts.restarts;
+
         // A node crashes only while its disk is full.
         for step in steps.iter().filter(|step| matches!(step.what, StepKind::Crashed { .. })) {
             let announcement = |what: &str| format!("{what}full disk {}", step.place.name());
@@ -126,6 +125,7 @@ fn a_full_disk_stops_a_node_until_there_is_space() {
             assert!(full.is_some() && full > healed, "seed {seed}: {step:?}");
         }
     }
+
     assert!(stopped > 10 && restarted > stopped / 2, "{stopped} stopped, {restarted} back");
 }
 

@@ -10,12 +10,12 @@ use crate::toys::{run, short_config};
 #[test]
 fn it_keeps_the_last_steps_in_order_and_describes_them() {
     let mut recording = Recording::default();
-    // `Tail::of` takes the number of steps to keep.
     let mut all = Tail::of(1 << 20);
     let mut few = Tail::of(100);
     let seed = 5;
     let observers = (&mut recording, (&mut all, &mut few));
     run(short_config(seed).with_faults(&Fault::DEFAULT), observers);
+
     let steps = recording.steps();
     assert!(steps.len() > 1_000, "{} steps", steps.len());
     assert_eq!(all.lines().count(), steps.len());
@@ -23,6 +23,7 @@ fn it_keeps_the_last_steps_in_order_and_describes_them() {
         assert_eq!((line.number, line.at, line.place), (step.number, step.at, step.place));
     }
     assert!(few.lines().eq(all.lines().skip(steps.len() - 100)));
+
     let texts: Vec<String> = all.lines().map(ToString::to_string).collect();
     for words in [
         "boots with 0 records",

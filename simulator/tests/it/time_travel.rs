@@ -3,11 +3,6 @@
 //! `TimeTravel` reaches an earlier step by replaying from a checkpoint. It takes one every 64 steps at first,
 //! and drops every other one when it has more than 64. It wraps a `Simulation`, or a `Replay` of recorded
 //! actions. The nodes run `Ledger`, a toy set that stores each value on a majority.
-//!
-//! `short_config(seed)` configures five nodes, `operations` is the number of client calls, and `()` stands
-//! for no observer. `go_to` returns the position that it has reached, in steps. The other moves forward
-//! return `false` if the run ends first. `go_to_first` searches the whole run, and `forward_until` only the
-//! rest.
 #![allow(deprecated, reason = "deprecated items must keep working")]
 use synod_protocol::NodeId;
 use synod_simulator::untimed::{ActionExtractor, UntimedCluster};
@@ -33,10 +28,12 @@ fn check_positions<M: Steppable>(machine: M, positions: &[u64]) {
     let states = states(machine.clone(), all_nodes);
     let last = states.len() as u64 - 1;
     let mut travel = TimeTravel::new(machine);
+
     for &position in positions {
         assert_eq!(travel.go_to(position), position);
         assert_eq!(all_nodes(travel.machine()), states[position as usize], "after {position} steps");
     }
+
     assert_eq!(travel.go_to(u64::MAX), last);
     travel.back(1);
     assert_eq!(

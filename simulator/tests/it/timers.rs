@@ -68,7 +68,7 @@ fn each_of_thousands_of_timers_fires_once_and_as_itself() {
             liveness,
             ..Config::new(1).with_faults(faults)
         };
-        // `TICKS` is each node's config. The last two arguments are an empty workload and an empty observer.
+
         let outcome = Simulation::<Alarms, _, _>::new(config, TICKS, |_, _, _: &mut _| (), ()).unwrap().run();
         assert_eq!(outcome.violation, None);
         assert_eq!(outcome.counts.pauses > 0, !faults.is_empty());

@@ -1,12 +1,8 @@
 //! Tests that the simulator injects no more node failures than the algorithm says it tolerates.
 //!
-//! A `Tolerance` says how many nodes are `needed` to serve, and which are `spared` from all faults but those
-//! of links. A node that `comes_back` may crash, but never fails for good (`Ended`). After the faults, the
-//! simulator heals the needed nodes, the `core`. `short_config(seed)` configures five nodes of a toy
-//! algorithm, `Ledger`, and `trace_and_outcome` returns a run's steps and outcome.
-//!
-//! `needed: None` means a majority. The healed nodes are `Live` if they answer calls in time, and `Stuck`
-//! otherwise.
+//! An algorithm says how many nodes it needs to serve, which are spared from all faults but those of links,
+//! and which may crash, but must restart. After the faults, the simulator heals the needed nodes. Five nodes
+//! run the toy algorithm `Ledger`.
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -69,6 +65,7 @@ fn nodes_that_come_back_crash_and_are_never_gone_for_good() {
             .must_restart(|id| id == PROTECTED)
             .run()
             .liveness;
+
         let steps: Vec<Step<'static, Ledger>> = recording.into_steps();
         let ended = |step: &&Step<'static, Ledger>| matches!(step.what, StepKind::Ended { .. });
         assert_eq!(
@@ -79,10 +76,12 @@ fn nodes_that_come_back_crash_and_are_never_gone_for_good() {
         others_ended += steps.iter().filter(ended).count();
         let is_crash = |step: &&Step<'static, Ledger>| matches!(step.what, StepKind::Crashed { .. });
         crashed += steps.iter().filter(is_crash).filter(|step| step.place == Place::Node(PROTECTED)).count();
+
         if let Liveness::Live { core: healed, .. } | Liveness::Stuck { core: healed, .. } = liveness {
             assert_eq!(healed, [PROTECTED], "seed {seed}");
         }
     }
+
     assert!(
         crashed > 30 && others_ended > 10,
         "{crashed} crashes, {others_ended} ends: the test sees little"

@@ -163,7 +163,9 @@ impl Node for Ledger {
         match timer {
             LedgerTimer::Resend => {
                 let values: Vec<u64> = self.pending.keys().copied().collect();
-                values.into_iter().for_each(|value| self.replicate(value, out));
+                for value in values {
+                    self.replicate(value, out);
+                }
             }
             LedgerTimer::Hurry => out.set_timer(LedgerTimer::Hurry, Duration::ZERO..Duration::ZERO),
         }

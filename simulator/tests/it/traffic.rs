@@ -2,8 +2,7 @@
 //! that drop one kind of message, and flapping partitions.
 //!
 //! Five nodes run `Ledger`, a toy set that stores each value on a majority. The simulator announces each
-//! fault in the trace, by a text such as `clogged n3`. `fault_spans` returns the start, end and text of each
-//! fault with a given prefix, and `last_node` the node in that text.
+//! fault in the trace, by a text such as `clogged n3`.
 use std::collections::BTreeMap;
 
 use synod_protocol::{Effect, Input, Loss, Message, NodeId, Place, Step, StepKind, Time};
@@ -70,10 +69,12 @@ fn a_link_carries_no_more_than_its_bandwidth() {
     let bytes_per_second = 4_000;
     config.network.bandwidth = Some(bytes_per_second);
     let steps = trace_of(config);
+
     let mut links = BTreeMap::<(NodeId, NodeId), Vec<Delivery>>::new();
-    deliveries_in(&steps)
-        .into_iter()
-        .for_each(|delivery| links.entry((delivery.from, delivery.to)).or_default().push(delivery));
+    for delivery in deliveries_in(&steps) {
+        links.entry((delivery.from, delivery.to)).or_default().push(delivery);
+    }
+
     let mut waited = 0;
     for ((from, to), deliveries) in links {
         let bytes: usize = deliveries
@@ -86,6 +87,7 @@ fn a_link_carries_no_more_than_its_bandwidth() {
         waited += deliveries.iter().filter(|delivery| delivery.arrived - delivery.sent > MS(50)).count();
     }
     assert!(waited > 100, "{waited} waited for others");
+
     let lost =
         steps.iter().filter(|step| matches!(step.what, StepKind::Dropped { why: Loss::Lost, .. })).count();
     assert!(lost > 0, "what would wait for more than a second is lost");
@@ -98,6 +100,7 @@ fn a_clogged_link_holds_what_it_is_given_and_releases_it() {
     for seed in 0..4 {
         let steps = trace_of(config_with_frequent(seed, Fault::Clog));
         let deliveries = deliveries_in(&steps);
+
         for (since, until, announcement) in fault_spans(&steps, "clogged ") {
             let victim = last_node(&announcement);
             let of_victim =
@@ -112,6 +115,7 @@ fn a_clogged_link_holds_what_it_is_given_and_releases_it() {
             clogs += 1;
         }
     }
+
     assert!(clogs > 20 && released > 100, "{clogs} clogs released {released}");
 }
 
@@ -122,6 +126,7 @@ fn a_filter_loses_one_kind_and_no_other() {
     for seed in 0..4 {
         let steps = trace_of(config_with_frequent(seed, Fault::Filter));
         let deliveries = deliveries_in(&steps);
+
         // The announcement of a filter begins with `no`, followed by the kind of message that it drops.
         for (since, until, announcement) in fault_spans(&steps, "no ") {
             let kind = announcement.split(' ').nth(1).expect("a kind");
@@ -135,6 +140,7 @@ fn a_filter_loses_one_kind_and_no_other() {
                 assert_ne!(delivery.message.kind(), kind, "seed {seed}: {delivery:?} in {announcement}");
                 others += 1;
             }
+
             let steps_during_fault = steps.iter().filter(|step| since < step.at && step.at < until);
             filtered += steps_during_fault
                 .flat_map(|step| step.what.effects())
@@ -142,6 +148,7 @@ fn a_filter_loses_one_kind_and_no_other() {
                 .count();
         }
     }
+
     assert!(filtered > 100 && others > 100, "{filtered} of the kind were sent, {others} others arrived");
 }
 
@@ -153,6 +160,7 @@ fn a_flapping_partition_opens_and_closes_many_times() {
         // The links stay up, and then down, for this long each time.
         config.network.flap = MS(20)..MS(80);
         let steps = trace_of(config);
+
         let is_cut =
             |step: &&Step<'_, Ledger>| matches!(step.what, StepKind::Dropped { why: Loss::Partitioned, .. });
         let spans = fault_spans(&steps, "flapping: ");
@@ -163,13 +171,15 @@ fn a_flapping_partition_opens_and_closes_many_times() {
             let dropped: Vec<Time> = dropped.filter(|at| (since..until).contains(at)).collect();
             max_heals = max_heals.max(dropped.windows(2).filter(|pair| pair[1] - pair[0] > MS(20)).count());
         }
+
         let (_, last_end, _) = spans.last().expect("it flapped");
         let steps_before_next_fault =
-            steps.iter().filter(|s| s.at > *last_end).take_while(|s| fault_text(s).is_none());
+            steps.iter().filter(|step| step.at > *last_end).take_while(|step| fault_text(step).is_none());
         assert!(
             steps_before_next_fault.filter(is_cut).all(|step| step.at <= last_end.after(MS(10))),
             "seed {seed}: still cut"
         );
     }
+
     assert!(max_heals >= 4, "{max_heals} times at most");
 }

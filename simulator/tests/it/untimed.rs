@@ -4,11 +4,6 @@
 //! The nodes run `Ledger`, a toy set. A node that gets a value writes it, sends `Store` to its peers, and
 //! answers once a majority has it, which they report with `Stored`. The invariant `MajorityHoldsAcked` fails
 //! if an acknowledged value is lost. `Checker` verifies the contract of `Node` for disks, timers and links.
-//! `UntimedCluster::act` returns `false` if it skips an action that is not enabled.
-//!
-//! `play` executes a list in a new cluster, and `minimise` returns the shrunk list in its field `tale`. A
-//! crash's `lose` is the number of unsynced records that it drops. `Bug::AcknowledgesFirst` acknowledges a
-//! value before writing it, and `PanicsOn13` panics on 13.
 use synod_protocol::contract::Checker;
 use synod_protocol::{ClientId, Input, NodeId, Nodes, Observer, Place, Recording, Step, StepKind, Violation};
 use synod_simulator::untimed::{
@@ -79,6 +74,7 @@ fn an_untimed_cluster_keeps_the_contract_whatever_the_list_says() {
     for seed in 0..30 {
         let (actions, violation) = extract_actions(short_config(seed).with_faults(UNTIMED_FAULTS), None);
         assert_eq!(violation, None);
+
         // As it was, and with every third action left out.
         let kept = actions.iter().enumerate().filter(|(at, _)| at % 3 != 1);
         let with_gaps: Vec<_> = kept.map(|(_, action)| action.clone()).collect();
@@ -91,6 +87,7 @@ fn an_untimed_cluster_keeps_the_contract_whatever_the_list_says() {
             assert_eq!(cluster.violation(), None, "seed {seed}");
         }
     }
+
     assert!(
         executed > 10_000 && lossy_crashes > 5,
         "{executed} actions, {lossy_crashes} crashes that lose something"
@@ -107,9 +104,11 @@ fn a_list_repeats_its_run() {
         let outcome =
             run_with(config.clone(), ledger_config(config.nodes, None), (&mut timed, &mut extractor));
         assert_eq!(outcome.violation, None);
+
         let (violation, untimed) =
             play(&ledger_judge(None), NODES, extractor.actions(), Recording::default());
         assert_eq!(violation, None);
+
         let at_nodes = |recording: &Recording<Ledger>| -> Vec<_> {
             let steps = recording.steps().iter();
             steps
@@ -145,21 +144,26 @@ fn an_acknowledgement_before_its_record_shrinks_to_a_few_actions() {
         None,
         "it does not fail without the bug"
     );
+
     let minimised = minimise(&judge, found.clone(), SHRINK_BUDGET).expect("it fails without its times");
     let shrunk: &Counterexample<Ledger> = &minimised.tale;
     let violates_same_property = is_same(&shrunk.violation, &violation);
     assert!(violates_same_property);
     assert!(!minimised.is_cut_short);
+
     // A call, an acknowledgement, the answer, a crash that loses the record, and a boot to see it.
     let lines: Vec<String> = shrunk.actions.iter().map(ToString::to_string).collect();
     assert!(lines.len() <= 8 && shrunk.nodes <= 3, "{} nodes: {lines:#?}", shrunk.nodes);
     assert!(lines.iter().any(|line| line.contains("loses 1 record")), "{lines:#?}");
+
     // The same list fails again.
     let (replayed_violation, ()) = play(&judge, shrunk.nodes, &shrunk.actions, ());
     assert_eq!(replayed_violation, Some(shrunk.violation.clone()));
+
     // The list is written and read back.
     let json = serde_json::to_string(&shrunk.actions).expect("json");
     assert_eq!(serde_json::from_str::<Vec<Action<Ledger>>>(&json).expect("a list"), shrunk.actions);
+
     // The same list shrinks to the same bytes.
     assert_eq!(minimise(&judge, found, SHRINK_BUDGET), Some(minimised));
 }
@@ -224,6 +228,7 @@ fn actions_that_are_not_enabled_are_skipped() {
     let mut cluster = checked_cluster(3, ());
     let boot = Action::Boot { node: NodeId(1) };
     let fire = Action::Fire { node: NodeId(1), timer: LedgerTimer::Resend };
+
     assert!(!cluster.act(&boot), "it is up");
     assert!(!cluster.act(&fire), "it is not armed");
     assert!(!cluster.act(&deliver(1, 2, "Store")), "nothing is on its way");
@@ -232,6 +237,7 @@ fn actions_that_are_not_enabled_are_skipped() {
         "no call is open"
     );
     assert!(!cluster.act(&request(1, 4, 7)), "there is no such node");
+
     assert!(cluster.act(&request(1, 1, 7)));
     assert!(cluster.act(&Action::Crash { node: NodeId(2), lose: 0 }));
     assert!(!cluster.act(&deliver(1, 2, "Store")), "it is down");
@@ -268,11 +274,13 @@ fn a_crash_loses_only_records_that_no_delivered_message_waited_for() {
     cluster.act(&request(2, 1, 8));
     cluster.act(&Action::Crash { node: NodeId(1), lose: 5 });
     cluster.act(&boot_of(1));
+
     let values = |cluster: &UntimedCluster<Ledger, _>| {
         cluster.nodes().get(NodeId(1)).map(|node| node.values.0.clone())
     };
     assert_eq!(values(&cluster), Some([7].into()));
     assert!(!cluster.act(&deliver(1, 3, "Store")) || cluster.violation().is_none());
+
     // With nothing to lose, the crash keeps all, and sends the pending outputs.
     cluster.act(&request(3, 1, 9));
     cluster.act(&Action::Crash { node: NodeId(1), lose: 0 });
@@ -305,18 +313,18 @@ fn an_address_selects_by_age_and_can_leave_a_copy_in_flight() {
     let mut cluster = checked_cluster(3, ());
     cluster.act(&request(1, 1, 7));
     cluster.act(&request(2, 1, 8));
-    // `older` is the age among the messages in flight, with 0 for the newest. `again` leaves a copy in
-    // flight.
     let deliver_and_copy = |older| {
         let at = |id| Place::Node(NodeId(id));
         Action::Deliver(Address { older, again: true, ..Address::new(at(1), at(2), "Store") })
     };
+
     assert!(!cluster.act(&deliver_and_copy(2)), "two are on their way");
     assert!(cluster.act(&deliver_and_copy(1)), "the one before the newest, and a copy of it stays");
     let values = |cluster: &UntimedCluster<Ledger, _>| {
         cluster.nodes().get(NodeId(2)).map(|node| node.values.0.clone())
     };
     assert_eq!(values(&cluster), Some([7].into()));
+
     assert!(cluster.act(&deliver(1, 2, "Store")), "its copy is the newest now");
     assert_eq!(values(&cluster), Some([7].into()));
     assert!(cluster.act(&deliver(1, 2, "Store")));
@@ -371,6 +379,7 @@ fn a_call_is_removed_with_everything_that_follows_from_it() {
     let third = [request(3, 1, 3), store(4), store(5), stored(4), stored(5)];
     let two: Vec<_> = first.into_iter().chain(second).collect();
     let three: Vec<_> = two.iter().cloned().chain(third).collect();
+
     for (mut actions, after_an_odd_number) in [(two, false), (three, true)] {
         actions.push(request(4, 1, 100));
         let watch = || FailsWhenBalanced { after_an_odd_number, ..FailsWhenBalanced::default() };
@@ -378,6 +387,7 @@ fn a_call_is_removed_with_everything_that_follows_from_it() {
         let (violation, ()) = play(&judge, 5, &actions, ());
         let found =
             Counterexample { nodes: 5, actions, violation: violation.expect("the counts are balanced") };
+
         let minimised = minimise(&judge, found, SHRINK_BUDGET).expect("it fails");
         let shrunk: &Counterexample<Ledger> = &minimised.tale;
         let lines: Vec<String> = shrunk.actions.iter().map(ToString::to_string).collect();

@@ -1,12 +1,7 @@
 //! A violation is found and described, and the run ends there.
 //!
-//! The nodes run `Ledger`, a toy set that stores each value on a majority. The 13th request of
-//! `consecutive_values` is the value 13. `short_config(seed)` configures five nodes for 100 calls or 20 s,
-//! without faults. A violation's `story` is its message.
-//!
-//! The last argument of a run is its observer, or `()` for none. The observer `MajorityHoldsAcked` checks the
-//! property "Survival": a majority of the nodes holds each acknowledged value. `counts.ok` is the number of
-//! successful calls.
+//! The nodes run `Ledger`, a toy set that stores each value on a majority. The observer `MajorityHoldsAcked`
+//! checks the property "Survival": a majority of the nodes holds each acknowledged value.
 use synod_protocol::{Nodes, Observer, Step, Violation};
 use synod_simulator::{Config, Fault, Liveness, Simulation};
 
@@ -36,7 +31,7 @@ fn an_assertion_of_a_node_ends_the_run_and_tells_where() {
     let violation = outcome.violation.expect("a violation");
     assert_eq!(violation.property, "An assertion of the node");
     for part in ["handling ", "No 13: there is no value 13", "toys.rs:"] {
-        assert!(violation.story.contains(part), "{violation}");
+        assert!(violation.message().contains(part), "{violation}");
     }
     assert_eq!(outcome.counts.ok, 12);
     assert_eq!(outcome.liveness, Liveness::NotJudged);

@@ -1,9 +1,8 @@
 //! Tests the fault `Wipe`, which restarts a node with an empty disk, on `Mirror`, a toy algorithm whose nodes
 //! rejoin by themselves.
 //!
-//! `short_config` gives five nodes, and each call adds a new number (`unique_values`). `Checker` verifies
-//! that the simulator keeps the contract of `Node` for disks, timers and links. The last three tests use an
-//! `UntimedCluster`, which has no clock and executes one action at a time, such as a delivery or a wipe.
+//! The last three tests use an `UntimedCluster`, which has no clock and executes one action at a time, such
+//! as a delivery or a wipe.
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -89,14 +88,14 @@ impl Mirror {
 
     fn send_requests(&mut self, out: &mut Effects<Self>) {
         if !self.has_joined() {
-            self.others()
-                .filter(|id| !self.join_replies.contains_key(id))
-                .for_each(|id| out.send(id, MirrorMessage::Join));
+            for id in self.others().filter(|id| !self.join_replies.contains_key(id)) {
+                out.send(id, MirrorMessage::Join);
+            }
         }
         for (value, (_, stored)) in &self.pending {
-            self.others()
-                .filter(|id| !stored.contains(id))
-                .for_each(|id| out.send(id, MirrorMessage::Store(*value)));
+            for id in self.others().filter(|id| !stored.contains(id)) {
+                out.send(id, MirrorMessage::Store(*value));
+            }
         }
         if !self.has_joined() || !self.pending.is_empty() {
             out.set_timer(Resend, Duration::from_millis(30)..Duration::from_millis(60));
@@ -245,6 +244,7 @@ fn a_node_that_lost_its_disk_is_a_new_one_and_joins() {
         let outcome = run(config(seed), REJOINS, Mirror::has_joined, &mut recording);
         assert_eq!(outcome.violation, None, "seed {seed}");
         assert!(!outcome.liveness.is_stuck(), "seed {seed}: {:?}", outcome.liveness);
+
         let mut wiped_at = BTreeMap::<Place, Time>::new();
         for step in recording.steps() {
             match &step.what {
@@ -261,6 +261,7 @@ fn a_node_that_lost_its_disk_is_a_new_one_and_joins() {
         }
         assert_eq!(outcome.counts.wipes, outcome.counts.crashes, "seed {seed}");
     }
+
     assert!(wiped > 15, "{wiped}");
 }
 
@@ -289,11 +290,13 @@ fn disks_are_taken_only_where_nodes_may_join() {
         [Action::new(Fault::Wipe, Duration::from_secs(1)..Duration::from_secs(2)).who(Who::Any)],
     );
     assert!(Config::new(1).with_scenario(scenario.clone()).check().is_err());
-    // `swarm` enables a random subset of the given faults, and `WITH_WIPE` is `DEFAULT` plus `Wipe`.
+
+    // Enabling wipes must not change the draws of the other faults.
     for seed in 0..20 {
         let with = Config::new(seed).swarm(&Fault::WITH_WIPE).without_faults(&[Fault::Wipe]);
         assert_eq!(with, Config::new(seed).swarm(&Fault::DEFAULT));
     }
+
     // A scenario's rule can wipe disks too.
     let mut wipes = 0;
     for seed in 0..4 {
@@ -323,6 +326,7 @@ fn runs_with_late_replies_keep_the_contract_and_lose_several_disks() {
     };
     let reuse_response = None;
     let lost_disks = LostDisks { may_wipe: &|_, _| true, has_joined: Mirror::has_joined };
+
     let mut runs_with_several_wipes = 0;
     for seed in 0..80 {
         let mut cluster = UntimedCluster::new(5, node_config, Checker::new(node_config));
@@ -346,6 +350,7 @@ fn walks_keep_the_contract_and_lose_several_disks() {
     };
     let reuse_response = None;
     let lost_disks = LostDisks { may_wipe: &|_, _| true, has_joined: Mirror::has_joined };
+
     let mut runs_with_several_wipes = 0;
     for seed in 0..80 {
         // The segments are drawn without coverage guidance. The arguments after the seed only select a stream
@@ -357,6 +362,7 @@ fn walks_keep_the_contract_and_lose_several_disks() {
             assert_eq!(cluster.violation(), None, "seed {seed}");
             actions
         };
+
         let actions = walk(Walker::default());
         // Recording coverage must not change the walk, because the coverage-guided search repeats failing
         // walks.
