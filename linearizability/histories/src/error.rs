@@ -342,17 +342,21 @@ impl HistoryError {
         if times.is_empty() || !has_times {
             return self;
         }
+
         // In these three messages, each time follows the word "at" or "until".
         let message = self.to_string();
-        let mut before = "";
-        let words = message.split(' ').map(|word| {
+        let mut previous = "";
+        let mut words = Vec::new();
+        for word in message.split(' ') {
             let number = word.trim_end_matches([',', ';']);
-            let is_time = ["at", "until"].contains(&std::mem::replace(&mut before, word));
-            let written = number.parse().ok().filter(|_| is_time).and_then(|time| times.get(&time));
-            written.map_or_else(|| word.to_owned(), |written| word.replace(number, written))
-        });
-        let message = words.collect::<Vec<_>>().join(" ");
-        Self::Dated { message, error: Box::new(self) }
+            let time = if matches!(previous, "at" | "until") { number.parse().ok() } else { None };
+            words.push(match time.and_then(|time| times.get(&time)) {
+                Some(written) => word.replace(number, written),
+                None => word.to_owned(),
+            });
+            previous = word;
+        }
+        Self::Dated { message: words.join(" "), error: Box::new(self) }
     }
 }
 

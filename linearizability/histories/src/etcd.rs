@@ -108,13 +108,14 @@ pub fn shown<'a>(
     request: &Request,
     reported: &'a [Value],
 ) -> (Option<i64>, impl Iterator<Item = (&'a str, i64)> + use<'a>) {
-    let has = |word: &str| reported.iter().any(|it| matches!(it, Value::Text(text) if **text == *word));
+    let has = |word: &str| reported.iter().any(|part| matches!(part, Value::Text(text) if **text == *word));
     let has_written =
         has("deleted") || request.steps(has("failed")).iter().any(|step| step.r#type == Kind::Put);
     let made = match reported {
         [_, Value::Number(revision), ..] if has_written => Some(*revision),
         _ => None,
     };
+
     let entries = reported.windows(2).filter_map(|pair| match pair {
         [Value::Text(text), Value::Number(revision)] if text.contains(" = ") && !text.ends_with(" = ") => {
             Some((&**text, *revision))
@@ -143,18 +144,27 @@ impl Response {
         } else if !matches!(kind, Kind::Compact | Kind::Defragment) {
             reported.extend(["revision".into(), self.revision.into()]);
         }
-        reported.extend(self.txn.failure.then(|| "failed".into()));
+        if self.txn.failure {
+            reported.push("failed".into());
+        }
+
         for found in self.txn.results.iter().chain((kind == Kind::Range).then_some(&self.range)) {
             for entry in &found.entries {
                 reported.extend([entry.text().into(), entry.mod_revision.into()]);
-                reported.extend(has_versions.then(|| entry.version.into()));
+                if has_versions {
+                    reported.push(entry.version.into());
+                }
             }
-            let counts = [("count", found.count), ("deleted", found.deleted)]
-                .into_iter()
-                .filter(|(_, count)| *count != 0);
-            reported.extend(counts.flat_map(|(name, count)| [name.into(), count.into()]));
-            reported.extend((kind == Kind::Txn).then(|| ";".into()));
+            for (name, count) in [("count", found.count), ("deleted", found.deleted)] {
+                if count != 0 {
+                    reported.extend([name.into(), count.into()]);
+                }
+            }
+            if kind == Kind::Txn {
+                reported.push(";".into());
+            }
         }
+
         Output::Array(reported)
     }
 }

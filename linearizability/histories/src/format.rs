@@ -93,29 +93,36 @@ impl Format {
     fn detect(text: &str, legend: &Legend) -> Format {
         let text = text.trim_start_matches('\u{feff}');
         let start = text.trim_start();
+
         if events::is_table(text) {
             return if start.starts_with("INFO  jepsen.util - ") { Format::Etcd } else { Format::Jepsen };
         }
+
         if events::is_json(text) {
-            return match () {
-                () if events::are_jepsens(text, legend) => Format::Jepsen,
-                () if porcupine::is_recognised(text) => Format::PorcupineKv,
-                () => Format::Jsonl,
+            return if events::are_jepsens(text, legend) {
+                Format::Jepsen
+            } else if porcupine::is_recognised(text) {
+                Format::PorcupineKv
+            } else {
+                Format::Jsonl
             };
         }
+
         if let Some(table) = csv::Csv::of(text, legend).filter(|table| table.is_of_operations) {
             return if event_rows::are_in(&table, legend) { Format::Jepsen } else { Format::Jsonl };
         }
+
         // Maps of EDN may also be the rows of a table.
         let is_map = start.trim_start_matches('[').starts_with("{:");
-        let first = || json::first_object(text);
         if is_map
-            && !first().contains(":type :invoke")
+            && !json::first_object(text).contains(":type :invoke")
             && !events::are_jepsens(text, legend)
             && table::is_recognised(text, legend)
         {
             return Format::Jsonl;
         }
+
+        // What remains is EDN. Only Porcupine's events have a `:key`.
         let is_event = |line: &&str| line.contains(":process") || line.contains(":client ");
         let first = start.lines().take(1_000).find(is_event).unwrap_or_default();
         if first.contains(":key ") && first.contains(":f ") {
@@ -231,11 +238,14 @@ impl ReadOptions {
     /// and so do malformed events.
     #[doc(hidden)]
     pub fn translated<'a>(&self, text: &'a str) -> Cow<'a, str> {
-        let events =
-            Some(text.trim_start_matches('\u{feff}')).filter(|text| self.format_of(text) != Format::Jsonl);
-        let translated =
-            events.and_then(|text| translate::events(text, &self.legend, &self.glossary).ok()?);
-        translated.map_or(Cow::Borrowed(text), Cow::Owned)
+        let events = text.trim_start_matches('\u{feff}');
+        if self.format_of(events) == Format::Jsonl {
+            return Cow::Borrowed(text);
+        }
+        match translate::events(events, &self.legend, &self.glossary) {
+            Ok(Some(translated)) => Cow::Owned(translated),
+            Ok(None) | Err(_) => Cow::Borrowed(text),
+        }
     }
 
     fn format_of(&self, text: &str) -> Format {

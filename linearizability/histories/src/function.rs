@@ -190,7 +190,7 @@ impl Function {
         matches!(self, Read | Get | Deq | Pop | DeleteMin | GetAndSet)
     }
 
-    /// Returns whether its only response is an acknowledgement.
+    /// Returns whether its only response is an acknowledgement, as that of a write is.
     pub(crate) fn is_silent(self) -> bool {
         matches!(self, Write | Put | Append | Delete | Enq | Push | Insert)
     }
@@ -203,7 +203,7 @@ impl Function {
 
     /// Checks that it may return this output. `Err` describes the expected output.
     pub fn admits(self, output: &Output) -> Result<(), &'static str> {
-        let (is_right, expected) = match self {
+        let (is_admitted, expected) = match self {
             Write | Put | Append | Enq | Push | Insert => (*output == Output::Null, "null"),
             Delete => (
                 matches!(output, Output::Null | Output::Value(Value::Number(0 | 1))),
@@ -250,7 +250,8 @@ impl Function {
                 "the value read, null when there is none, or the array of all values",
             ),
         };
-        if is_right { Ok(()) } else { Err(expected) }
+
+        if is_admitted { Ok(()) } else { Err(expected) }
     }
 
     /// Returns the types that have it, and could give this response.
@@ -392,6 +393,7 @@ impl Op {
             Value::Text(_) => None,
         };
         let natural = |value| u32::try_from(number(value)?).ok();
+
         Some(match function {
             Read => Op::Read,
             Write => Op::Write(first?),

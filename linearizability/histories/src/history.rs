@@ -2,9 +2,6 @@
 //!
 //! Operations keep the order in which they were given; that index is their number everywhere in this crate.
 //! They are packed into 56 bytes each, values as symbols, so that a million of them are no burden.
-//!
-//! A `Symbol` is an interned value, and `Symbol::NONE` is null. An *object* is a part that can be checked by
-//! itself: one key, or one element of a set.
 use std::sync::Arc;
 
 use crate::{
@@ -158,13 +155,14 @@ impl History {
             Answer::Value(symbol) => Some(Output::from(self.interner.value(symbol))),
             Answer::Array(node) => Some(Output::Array(self.interner.array_values(node))),
         };
-        let given = |time: u64| self.clock.as_ref().map_or(time, |clock| clock.original(time));
+
+        let original = |time: u64| self.clock.as_ref().map_or(time, |clock| clock.original(time));
         Operation {
             client: self.clients[packed.client as usize],
             key: self.interner.value(packed.key),
             op,
-            call: given(packed.call),
-            returned: output.map(|output| Return { at: given(packed.returned), output }),
+            call: original(packed.call),
+            returned: output.map(|output| Return { at: original(packed.returned), output }),
         }
     }
 
@@ -388,7 +386,7 @@ impl Class {
     /// Returns the value that it puts into its object, unless it did not do what was asked.
     #[inline]
     pub fn put(self) -> Option<Symbol> {
-        put(self.function, self.arguments).filter(|_| self.answer != Answer::Bool(false))
+        if self.answer == Answer::Bool(false) { None } else { put(self.function, self.arguments) }
     }
 
     /// Returns whether it changed nothing: it reads, did not do what was asked, or found nothing to take.

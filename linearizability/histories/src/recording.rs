@@ -33,6 +33,7 @@ impl Recording {
         if !(may_be_transactions && TransactionHistory::is_recognised(&events)) {
             return History::read(text, options).map(Recording::Operations);
         }
+
         let history =
             TransactionHistory::read(&events).map_err(|error| HistoryError::Transactions(Box::new(error)))?;
         Ok(Recording::Transactions(match &options.initial {

@@ -126,15 +126,20 @@ impl Arrays {
     /// Returns the array without its last element, and that element.
     #[inline]
     pub fn pop(&self, node: u32) -> Option<(u32, Symbol)> {
-        (node != Self::EMPTY).then(|| {
-            let (parent, last, _) = self.nodes[node as usize - 1];
-            (parent, last)
-        })
+        if node == Self::EMPTY {
+            return None;
+        }
+        let (parent, last, _) = self.nodes[node as usize - 1];
+        Some((parent, last))
     }
 
     #[inline]
     pub fn length(&self, node: u32) -> usize {
-        if node == Self::EMPTY { 0 } else { self.nodes[node as usize - 1].2 as usize }
+        if node == Self::EMPTY {
+            return 0;
+        }
+        let (_, _, length) = self.nodes[node as usize - 1];
+        length as usize
     }
 
     /// Returns the symbols that occur in any of these arrays. A prefix that they share is visited once.
@@ -142,7 +147,9 @@ impl Arrays {
         let mut visited = FastSet::default();
         let mut symbols = FastSet::default();
         for mut node in nodes {
-            while let Some((parent, last)) = self.pop(node).filter(|_| visited.insert(node)) {
+            while let Some((parent, last)) = self.pop(node)
+                && visited.insert(node)
+            {
                 symbols.insert(last);
                 node = parent;
             }

@@ -155,11 +155,11 @@ impl fmt::Display for Held<'_> {
 pub struct List<'a>(pub &'a [Value]);
 
 /// How much of a list is shown.
-const SHOWN: usize = 8;
+const MAX_SHOWN: usize = 8;
 
 impl fmt::Display for List<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let hidden = self.0.len().saturating_sub(SHOWN);
+        let hidden = self.0.len().saturating_sub(MAX_SHOWN);
         f.write_str(if hidden > 0 { "[…" } else { "[" })?;
         for (index, value) in self.0[hidden..].iter().enumerate() {
             write!(f, "{}{}", if index == 0 && hidden == 0 { "" } else { " " }, brief(value))?;

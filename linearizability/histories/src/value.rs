@@ -16,7 +16,10 @@ impl Value {
     #[doc(hidden)]
     pub fn parse(text: &str) -> Value {
         let is_padded = text != "0" && text.trim_start_matches('-').starts_with(['0', '+']);
-        text.parse().ok().filter(|_| !is_padded).map_or_else(|| text.into(), Value::Number)
+        match text.parse() {
+            Ok(number) if !is_padded => Value::Number(number),
+            _ => text.into(),
+        }
     }
 
     /// Returns its characters, as an append adds them to a text.

@@ -56,6 +56,7 @@ impl Accounts {
             (Function::Read, Edn::Vector(balances)) => (0..balances.len()).map(Name::numbered).collect(),
             _ => return,
         };
+
         if function == Function::Read {
             self.at_first.get_or_insert_with(|| names.clone());
         }
@@ -64,7 +65,9 @@ impl Accounts {
 
     /// Numbers the accounts, once all names are known.
     pub(super) fn settle(&mut self) {
-        (0..).zip(self.numbers.values_mut()).for_each(|(index, number)| *number = index);
+        for (index, number) in (0..).zip(self.numbers.values_mut()) {
+            *number = index;
+        }
     }
 
     pub(super) fn number(&self, name: &Edn) -> u32 {
@@ -86,6 +89,7 @@ impl Accounts {
             Edn::Map(entries) => entries.iter().map(|(name, balance)| (Name::of(name), balance)).collect(),
             other => (0..).map(Name::numbered).zip(other.elements()?).collect(),
         };
+
         let mut balances = vec![0; self.numbers.len()];
         for (name, balance) in found {
             let Edn::Scalar(Value::Number(balance)) = balance else { return None };
@@ -138,14 +142,16 @@ pub(super) fn start(accounts: &Accounts, builder: HistoryBuilder) -> Result<Hist
                     brief(&text)
                 )));
             };
-            let is_given = |name: &Name| matches!(&given, Edn::Map(all) if all.iter().any(|(one, _)| Name::of(one) == *name));
-            let mut first = accounts.numbers.keys().filter(|name| accounts.is_first(name));
-            let balances = accounts.balances(&given).filter(|_| first.all(is_given)).ok_or_else(|| {
-                let names = accounts.numbers.keys().take(20).map(|name| name.0.to_string());
-                let names = names.collect::<Vec<_>>().join(", ");
-                bad(format!("the bank has the accounts {}; give a balance for each", brief(names)))
-            })?;
-            Ok(builder.balances(balances))
+
+            let is_given = |name: &Name| given.entries().iter().any(|(entry, _)| Name::of(entry) == *name);
+            let is_complete = accounts.numbers.keys().filter(|name| accounts.is_first(name)).all(is_given);
+            if is_complete && let Some(balances) = accounts.balances(&given) {
+                return Ok(builder.balances(balances));
+            }
+
+            let names = accounts.numbers.keys().take(20).map(|name| name.0.to_string());
+            let names = names.collect::<Vec<_>>().join(", ");
+            Err(bad(format!("the bank has the accounts {}; give a balance for each", brief(names))))
         }
     }
 }

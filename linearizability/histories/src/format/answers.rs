@@ -10,7 +10,7 @@ pub(crate) const NO_VALUE: &str = "⟨no value⟩";
 
 /// Returns the values that differ from this one only in their type: `"5"` and `5.0` for 5, and the other way
 /// round.
-pub(crate) fn twins(value: &Value) -> Vec<Value> {
+pub(crate) fn other_spellings(value: &Value) -> Vec<Value> {
     match value {
         Value::Number(number) => vec![format!("{number}").into(), format!("{number}.0").into()],
         Value::Text(text) => number(text).map(Value::Number).into_iter().collect(),
@@ -88,9 +88,10 @@ const NOTHING: [&str; 36] = [
 
 pub(crate) fn is_nothing(text: &str) -> bool {
     const LONGEST: usize = 40;
-    let joins = |letter: char| letter.is_whitespace() || "-_:.()<>[]{}\"'`".contains(letter);
-    let letters =
-        || text.chars().filter(|letter| !joins(*letter)).flat_map(char::to_lowercase).collect::<String>();
+    let is_separator = |letter: char| letter.is_whitespace() || "-_:.()<>[]{}\"'`".contains(letter);
+    let letters = || {
+        text.chars().filter(|letter| !is_separator(*letter)).flat_map(char::to_lowercase).collect::<String>()
+    };
     // Databases write `\N` into their files.
     text == "\\N" || text.len() <= LONGEST && NOTHING.contains(&letters().as_str())
 }

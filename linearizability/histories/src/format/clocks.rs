@@ -16,14 +16,17 @@ use crate::HistoryError;
 pub(super) fn unify_units(header: &mut Header, rows: &mut [Record]) {
     let with_unit = |column| header.index_of(column).and_then(|index| Some((index, header.units[index]?)));
     let [Some(start), Some(end)] = [Column::Start, Column::End].map(with_unit) else { return };
-    if start.1 == end.1 {
+    let ((_, start_unit), (_, end_unit)) = (start, end);
+    if start_unit == end_unit {
         return;
     }
+
     let step_of = |(index, unit)| {
         resolution(unit, rows.iter().filter_map(|row| row.get(index)).map(digits).max().unwrap_or(0))
     };
     let step = step_of(start).max(step_of(end));
-    let common = start.1.max(end.1);
+    let common = start_unit.max(end_unit);
+
     for (index, unit) in [start, end] {
         header.units[index] = Some(common);
         for row in rows.iter_mut() {
@@ -48,6 +51,7 @@ pub(super) fn add_dates(header: &Header, rows: &mut [Record]) -> Result<bool, Hi
     let indices = || [Column::Start, Column::End].into_iter().filter_map(|column| header.index_of(column));
     let cells = rows.iter().flat_map(|row| indices().filter_map(|index| row.get(index)));
     let Some(hours) = cells.map(hour).collect::<Option<Vec<u8>>>() else { return Ok(false) };
+
     // Rows may come in any order, so only a long pause shows at which hour the run began.
     let is_first = |first: &u8| hours.iter().all(|hour| (hour + 24 - first) % 24 < 12);
     let Some(first) = (0..24).find(is_first) else {
@@ -55,6 +59,7 @@ pub(super) fn add_dates(header: &Header, rows: &mut [Record]) -> Result<bool, Hi
                       times with --column NAME=start --column NAME=end";
         return Err(HistoryError::Time { line: header.line.unwrap_or(1), reason: reason.to_owned() });
     };
+
     for row in rows {
         for index in indices() {
             let dated =

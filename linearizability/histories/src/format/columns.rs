@@ -176,8 +176,8 @@ impl Column {
     /// Returns the column of this name, and the name's rank among its synonyms.
     fn ranked(name: &str) -> Option<(Column, usize)> {
         let name = letters(name);
-        let is_it = |known: &&str| known.bytes().filter(u8::is_ascii_alphanumeric).eq(name.bytes());
-        let index = |names: &[&str]| names.iter().position(is_it);
+        let matches_name = |known: &&str| known.bytes().filter(u8::is_ascii_alphanumeric).eq(name.bytes());
+        let index = |names: &[&str]| names.iter().position(matches_name);
         let found = COLUMNS.iter().find_map(|(column, names)| Some((*column, index(names)?)));
         found.filter(|(column, _)| *column != Column::Latency)
     }
@@ -268,9 +268,11 @@ impl Meaning {
         let is_request =
             ["op", "operation", "req", "request", "input", "args", "params", "fields"].contains(&&*group);
         let is_response = ["res", "resp", "response", "output", "result", "reply"].contains(&&*group);
-        let meaning = Some(member)
-            .filter(|member| (is_request || is_response) && !member.contains('.'))
-            .and_then(Self::of)?;
+        if !(is_request || is_response) || member.contains('.') {
+            return None;
+        }
+
+        let meaning = Self::of(member)?;
         let column =
             if is_response && meaning.column == Column::Value { Column::Output } else { meaning.column };
         Some(Meaning { column, rank: 0, ..meaning })
@@ -279,26 +281,33 @@ impl Meaning {
     fn of_time(name: &str) -> Option<Meaning> {
         let name = name.trim().to_lowercase();
         let letters = letters(&name);
-        let time = |base: &str| {
-            let stems = ["", "t", "ts", "time", "timestamp", "at", "unix", "epoch"]
-                .map(|affix| [base.strip_prefix(affix), base.strip_suffix(affix)]);
-            let is_named = |column: &Column| {
-                column.names().iter().any(|name| stems.as_flattened().contains(&Some(&self::letters(name))))
-            };
-            [Column::Start, Column::End, Column::Latency].into_iter().find(is_named)
-        };
-        let with_unit = UNITS.iter().find_map(|&(unit, nanoseconds)| {
-            let base = letters.strip_suffix(unit)?;
-            // The `s` of `calls` is not a unit.
+
+        for (unit, nanoseconds) in UNITS {
+            let Some(base) = letters.strip_suffix(unit) else { continue };
+            // A final `s` counts as a unit only if it stands apart, or `calls` would be a time in seconds.
             let before = name.trim_end_matches(')').strip_suffix('s');
-            let is_apart = unit != "s" || before.is_some_and(|name| name.ends_with(['_', '-', ' ', '(']));
-            let column = time(base).or_else(|| time(base.strip_suffix("in")?)).filter(|_| is_apart)?;
-            Some(Meaning { column, unit: Some(nanoseconds), rank: 2 })
-        });
+            if unit == "s" && !before.is_some_and(|name| name.ends_with(['_', '-', ' ', '('])) {
+                continue;
+            }
+            if let Some(column) = time_column(base).or_else(|| time_column(base.strip_suffix("in")?)) {
+                return Some(Meaning { column, unit: Some(nanoseconds), rank: 2 });
+            }
+        }
+
         // JMeter has the whole time in `elapsed`, and the time to the first byte in `Latency`.
         let rank = u8::from(letters != "latency");
-        with_unit.or_else(|| Some(Meaning { column: time(&letters)?, unit: None, rank }))
+        Some(Meaning { column: time_column(&letters)?, unit: None, rank })
     }
+}
+
+/// Returns the column of times that a name without a unit stands for. It may have an affix, as in `tstart`.
+fn time_column(name: &str) -> Option<Column> {
+    let stems = ["", "t", "ts", "time", "timestamp", "at", "unix", "epoch"]
+        .map(|affix| [name.strip_prefix(affix), name.strip_suffix(affix)]);
+    let is_stem = |known: &&str| stems.as_flattened().contains(&Some(&letters(known)));
+    [Column::Start, Column::End, Column::Latency]
+        .into_iter()
+        .find(|column| column.names().iter().any(is_stem))
 }
 
 /// Returns a name in lower case, without word separators.
@@ -341,8 +350,11 @@ impl Header {
     /// Ignores the latencies if the table has both start and end times.
     pub(super) fn prefer_end(&mut self) {
         if self.has(Column::Start) && self.has(Column::End) {
-            let latencies = self.columns.iter_mut().filter(|column| **column == Some(Column::Latency));
-            latencies.for_each(|column| *column = None);
+            for column in &mut self.columns {
+                if *column == Some(Column::Latency) {
+                    *column = None;
+                }
+            }
         }
     }
 

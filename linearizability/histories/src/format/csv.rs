@@ -33,6 +33,7 @@ impl<'a> Csv<'a> {
         if text.trim_start().starts_with(['{', '[']) {
             return None;
         }
+
         let mut first = None;
         let mut is_blank_above = true;
         let mut rest = text;
@@ -47,17 +48,21 @@ impl<'a> Csv<'a> {
                 let is_padded = cells.iter().any(is_padded);
                 let rows = Reader { rest: below, line: line + 1, separator };
                 let mut csv = Csv { line, names, is_of_operations, is_padded, rows };
+
                 let is_aligned =
                     || split(below.lines().next().unwrap_or_default()).is_some_and(|(next, _)| next == ' ');
                 if (is_of_operations || known.len() > 2 && !is_data) && (separator != ' ' || is_aligned()) {
                     return Some(csv);
                 }
+
+                // A table without a header begins with its first row.
                 if is_data {
                     csv.names.fill(String::new());
                     csv.rows = Reader { rest, line, separator };
                 }
-                first = first
-                    .or(Some(csv).filter(|_| is_blank_above && separator != ' ' && !row.starts_with("# ")));
+                if first.is_none() && is_blank_above && separator != ' ' && !row.starts_with("# ") {
+                    first = Some(csv);
+                }
             }
             is_blank_above &= row.trim().is_empty() || row.starts_with('#');
             rest = below;
@@ -66,7 +71,8 @@ impl<'a> Csv<'a> {
     }
 
     pub(super) fn first_row(&self) -> Vec<Cell> {
-        self.named(self.rows.clone().record().ok().flatten().unwrap_or_default().1)
+        let (_, cells) = self.rows.clone().record().ok().flatten().unwrap_or_default();
+        self.named(cells)
     }
 
     /// Names the cells of a row, and strips the blanks that only align them. A column without a name is
@@ -101,26 +107,25 @@ impl<'a> Csv<'a> {
                 records.push((line, cells));
             }
         }
+
         let width = self.names.len();
         if self.lacks_first_name(&records) {
             self.names.insert(0, String::new());
         }
-        match records
-            .iter()
-            .find(|(_, cells)| cells.iter().skip(self.names.len()).any(|cell| !is_null(trimmed(cell))))
-        {
-            None => Ok(records),
-            Some(&(line, ref cells)) => {
-                let last = brief(cells.last().map(trimmed).unwrap_or_default());
-                let reason = format!(
-                    "this row has {} cells and the header {width}, so `{last}` belongs to no column; put quotes around a \
-                     value with a `{}` in it, or give the column a name",
-                    cells.len(),
-                    self.rows.separator
-                );
-                Err(HistoryError::NoOperation { line, reason })
-            }
+
+        let has_surplus =
+            |cells: &[Cell]| cells.iter().skip(self.names.len()).any(|cell| !is_null(trimmed(cell)));
+        if let Some((line, cells)) = records.iter().find(|(_, cells)| has_surplus(cells)) {
+            let last = brief(cells.last().map(trimmed).unwrap_or_default());
+            let reason = format!(
+                "this row has {} cells and the header {width}, so `{last}` belongs to no column; put quotes \
+                 around a value with a `{}` in it, or give the column a name",
+                cells.len(),
+                self.rows.separator
+            );
+            return Err(HistoryError::NoOperation { line: *line, reason });
         }
+        Ok(records)
     }
 
     /// Returns whether the header has no place for the first column. R writes the names of rows there.
@@ -138,13 +143,17 @@ impl<'a> Csv<'a> {
 
 /// Splits a line at the separator that gives the most cells. Blanks separate only if nothing else does.
 fn split(row: &str) -> Option<(char, Vec<Cell>)> {
-    let at = |separator| {
+    let split_at = |separator| {
         let (_, cells) = Reader { rest: row, line: 1, separator }.record().ok()??;
         let is_event = cells.iter().any(|cell| trimmed(cell).starts_with(':'));
         let filled = cells.iter().filter(|cell| !trimmed(cell).is_empty()).count();
         (cells.len() > 2 && filled > 1 && !is_event && !row.contains('{')).then_some((separator, cells))
     };
-    ['|', '\t', ';', ','].into_iter().filter_map(at).max_by_key(|(_, cells)| cells.len()).or_else(|| at(' '))
+    ['|', '\t', ';', ',']
+        .into_iter()
+        .filter_map(split_at)
+        .max_by_key(|(_, cells)| cells.len())
+        .or_else(|| split_at(' '))
 }
 
 /// Splits a cell of this line at the blanks that are not within double quotes.
@@ -187,6 +196,7 @@ impl Reader<'_> {
         if self.rest.is_empty() {
             return Ok(None);
         }
+
         let first = self.line;
         let mut cells = Vec::new();
         loop {
@@ -208,11 +218,13 @@ impl Reader<'_> {
             self.rest = self.rest.trim_start_matches(' ');
         }
         let start = self.rest.trim_start_matches(|c: char| c.is_whitespace() && c != '\n' && c != separator);
+
         let mut text = None;
         if let Some(quoted) = start.strip_prefix('"') {
             self.rest = quoted;
             text = Some(self.quoted()?);
         }
+
         let end = self.rest.find([separator, '\n']).unwrap_or(self.rest.len());
         let (plain, rest) = self.rest.split_at(end);
         self.rest = rest;
@@ -236,6 +248,7 @@ impl Reader<'_> {
             text += part;
             self.line += part.matches('\n').count();
             self.rest = rest;
+
             match rest.strip_prefix('"') {
                 Some(rest) => self.rest = rest,
                 None => return Ok(text),

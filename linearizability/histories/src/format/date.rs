@@ -33,13 +33,14 @@ fn moment([year, month, day]: [i64; 3], rest: &str) -> Result<Date, &'static str
     if !(1..=12).contains(&month) || !(1..=days_in(year, month)).contains(&day) {
         return Err(NO_SUCH_DAY);
     }
-    let (seconds, rest) = time_of_day(rest).ok_or(NO_TIME)?;
-    let [hour, minute, second] = seconds;
+
+    let ([hour, minute, second], rest) = time_of_day(rest).ok_or(NO_TIME)?;
     if hour > 23 || minute > 59 || second > 60 {
         return Err(NO_SUCH_TIME);
     }
     let (mut fraction, rest) = fraction(rest).ok_or(BAD_FRACTION)?;
     let offset = offset(rest).ok_or(BAD_OFFSET)?;
+
     let mut seconds = days_before(year, month, day) * DAY + hour * 3_600 + minute * 60 + second;
     seconds -= offset.unwrap_or(0);
     if second == 60 {
@@ -50,6 +51,7 @@ fn moment([year, month, day]: [i64; 3], rest: &str) -> Result<Date, &'static str
         seconds -= 1;
         fraction = SECOND - 1;
     }
+
     let nanoseconds = seconds.checked_mul(SECOND).and_then(|whole| whole.checked_add(fraction));
     match nanoseconds.map(u64::try_from) {
         Some(Ok(nanoseconds)) => Ok(Date { nanoseconds, has_offset: offset.is_some() }),
@@ -63,6 +65,7 @@ pub(super) fn text(nanoseconds: u64, has_offset: bool) -> String {
     let fraction = nanoseconds as i64 % SECOND;
     let day = seconds / DAY;
     let second = seconds % DAY;
+
     // No year has more than 366 days, so the year is this one or later.
     let mut year = 1970 + day / 366;
     while days_before(year + 1, 1, 1) <= day {
@@ -70,6 +73,7 @@ pub(super) fn text(nanoseconds: u64, has_offset: bool) -> String {
     }
     let month = (2..=12).take_while(|&month| days_before(year, month, 1) <= day).last().unwrap_or(1);
     let day = day - days_before(year, month, 1) + 1;
+
     let hour = second / 3_600;
     let minute = second / 60 % 60;
     let second = second % 60;
@@ -86,8 +90,10 @@ pub(super) fn text(nanoseconds: u64, has_offset: bool) -> String {
 /// Splits a number of exactly this many digits off the text.
 fn number(text: &str, digits: usize) -> Option<(i64, &str)> {
     let (number, rest) = text.split_at_checked(digits)?;
-    let is_number = number.bytes().all(|digit| digit.is_ascii_digit());
-    is_number.then(|| number.parse().ok()).flatten().map(|number| (number, rest))
+    if !number.bytes().all(|digit| digit.is_ascii_digit()) {
+        return None;
+    }
+    Some((number.parse().ok()?, rest))
 }
 
 fn time_of_day(text: &str) -> Option<([i64; 3], &str)> {
@@ -101,7 +107,10 @@ fn time_of_day(text: &str) -> Option<([i64; 3], &str)> {
 fn fraction(text: &str) -> Option<(i64, &str)> {
     let Some(fraction) = text.strip_prefix(['.', ',']) else { return Some((0, text)) };
     let digits = fraction.bytes().take_while(u8::is_ascii_digit).count();
-    let (number, rest) = number(fraction, digits).filter(|_| (1..=9).contains(&digits))?;
+    if !(1..=9).contains(&digits) {
+        return None;
+    }
+    let (number, rest) = number(fraction, digits)?;
     Some((number * 10_i64.pow(9 - digits as u32), rest))
 }
 
@@ -115,6 +124,7 @@ fn offset(text: &str) -> Option<Option<i64>> {
         Some('-') => -1,
         Some(_) => return None,
     };
+
     let (hours, rest) = number(&text[1..], 2)?;
     let minutes = match rest.strip_prefix(':').unwrap_or(rest) {
         "" if rest.is_empty() => 0,

@@ -1,8 +1,4 @@
 //! Resolves the meaning of columns that only the whole table reveals.
-//!
-//! Each row of the table is one operation of a history. `is_acknowledgement`, `is_failure`, `is_not_found`
-//! and `is_nothing` recognise words such as `ok`, `timeout`, `NoSuchKey` and `null`. `is_blank` accepts an
-//! empty, zero or false cell.
 use super::{
     answers::{is_nothing, mixed_types},
     columns::{Column, Header},
@@ -52,6 +48,7 @@ pub(super) fn recognise_found(header: &mut Header, records: &[Record], legend: &
     if header.has(Column::Output) || header.declared.contains(&Column::Found) {
         return;
     }
+
     let is_result = |record: &Record| {
         let cell = |column| record.get(header.index_of(column)?);
         let function = cell(Column::Op).and_then(|name| Function::named(legend.function(name)?));
@@ -77,6 +74,7 @@ pub(super) fn recognise_status(header: &mut Header, rows: &[Record], legend: &Le
     else {
         return;
     };
+
     let cell = |cells: &Record, index| {
         cells
             .get(index)
@@ -86,20 +84,21 @@ pub(super) fn recognise_status(header: &mut Header, rows: &[Record], legend: &Le
             .unwrap_or_default()
     };
     let function = |cells: &Record| Function::named(legend.function(cells.get(op)?)?);
-    // Yields the value cells of all reads, or with `false` those of all other operations.
-    let values = |of_reads: bool| {
-        let rows = rows.iter().filter(move |cells| {
-            function(cells).is_some_and(|it| it.is_read() || Row::is_lookup(it)) == of_reads
-        });
+    let values_of = |reads: bool| {
+        let is_read = |function: Function| function.is_read() || Row::is_lookup(function);
+        let rows = rows.iter().filter(move |cells| function(cells).is_some_and(is_read) == reads);
         rows.map(move |cells| cell(cells, value)).filter(|value| !value.is_empty())
     };
-    if values(true).next().is_none() {
+    let read_values = values_of(true);
+    let other_values = values_of(false);
+    if read_values.clone().next().is_none() {
         return;
     }
+
     // If reads have written values in the other column, a word that no operation wrote is a status, even an
     // unfamiliar one.
-    let written = values(false).collect::<FastSet<_>>();
-    let are_values_read = values(true).any(|value| !is_blank(&value) && written.contains(&value))
+    let written = other_values.collect::<FastSet<_>>();
+    let are_values_read = read_values.clone().any(|value| !is_blank(&value) && written.contains(&value))
         && !rows.iter().any(|cells| matches!(function(cells), Some(Function::Append | Function::Contains)));
     let is_unfamiliar = |word: &str| {
         are_values_read
@@ -108,6 +107,7 @@ pub(super) fn recognise_status(header: &mut Header, rows: &[Record], legend: &Le
             && !is_acknowledgement(word)
             && (is_not_found(word) || !is_nothing(word))
     };
+
     let is_status = |word: &str| {
         !["true", "false", "no"].contains(&word)
             && (is_answered(word)
@@ -115,6 +115,7 @@ pub(super) fn recognise_status(header: &mut Header, rows: &[Record], legend: &Le
                 || glossary.exact(word).is_some()
                 || is_unfamiliar(word))
     };
+
     let mut words = rows.iter().map(|cells| cell(cells, output)).filter(|word| !word.is_empty());
     // A word such as `STORED` is a write's response, unless another word shows that the column has statuses.
     let has_unfamiliar =
@@ -131,6 +132,7 @@ pub(super) fn found_in(rows: &[Row<'_>]) -> Column {
     let is_word = |cell| is_acknowledgement(cell) || is_no(cell) || is_failure(cell) || is_not_found(cell);
     let has_values = reads().filter_map(|row| row.get(Column::Value)).any(|cell| !is_blank(cell));
     let has_answers = reads().filter_map(|row| row.get(Column::Output)).any(|cell| !is_word(cell));
+
     let Some(Row { header, .. }) = rows.first() else { return Column::Value };
     let is_declared =
         header.declared.contains(&Column::Output) && reads().any(|row| row.get(Column::Output).is_some());
@@ -148,14 +150,17 @@ pub(super) fn found_in(rows: &[Row<'_>]) -> Column {
 pub(super) fn written<'a>(rows: &'a [Row<'_>]) -> FastSet<&'a str> {
     let stored = |row: &'a Row<'_>| match row.function {
         Function::Cas => row.get(Column::To).or(row.get(Column::Value)),
-        function => row.get(Column::Value).or(row.get(Column::To)).filter(|_| Row::takes_value(function)),
+        function if Row::takes_value(function) => row.get(Column::Value).or(row.get(Column::To)),
+        _ => None,
     };
     let mut written: FastSet<&str> = rows.iter().filter_map(stored).collect();
+
     // A read finds what was appended or added among other things, and one cell may have both values of a
     // swap.
     let partial =
         rows.iter().filter(|row| matches!(row.function, Function::Append | Function::Add | Function::Cas));
     let parts: FastSet<&str> = partial.filter_map(stored).filter(|text| is_failure(text)).collect();
+
     let responses =
         rows.iter().filter_map(Row::response).filter(|text| !parts.is_empty() && is_failure(text));
     written
@@ -170,14 +175,22 @@ pub(super) fn keep_types_apart(rows: &mut [Row<'_>]) -> Result<(), HistoryError>
         let output = row.function.finds_values().then_some(row.found_in);
         [Column::Key, Column::Value, Column::From, Column::To].into_iter().chain(output)
     };
+
     let mut unquoted = FastSet::default();
     for row in rows.iter().filter(|row| row.header.line.is_none() && row.legend.loose_types != Some(true)) {
         let texts = stored(row).filter(|column| !row.is_quoted(*column)).filter_map(|column| row.get(column));
         unquoted.extend(texts.map(Value::parse).filter(|value| matches!(value, Value::Text(_))));
     }
-    for row in rows.iter_mut().filter(|_| !unquoted.is_empty()) {
+    if unquoted.is_empty() {
+        return Ok(());
+    }
+
+    for row in rows {
         for column in stored(row) {
-            let string = row.get(column).filter(|_| row.is_quoted(column)).map(Value::from);
+            if !row.is_quoted(column) {
+                continue;
+            }
+            let string = row.get(column).map(Value::from);
             let Some(string) = string.filter(|string| unquoted.contains(string)) else { continue };
             if row.legend.loose_types.is_none() {
                 return Err(mixed_types(row.line, &string, &string.characters()));
@@ -203,13 +216,15 @@ pub(super) fn refuse_other_codes(
     let cells = answered.filter_map(|(row, _)| Some((row, row.get(column)?)));
     let mut codes =
         cells.filter(|(row, cell)| !status::is_word(cell) && glossary.of(row.function, cell).is_none());
-    let is = |code: &str, number: u64| http::number(code) == Some(number);
+    let has_number = |code: &str, number: u64| http::number(code) == Some(number);
+
     if glossary.exact("0").is_none_or(|zero| zero != Meaning::Ok)
-        && codes.clone().all(|(_, code)| is(code, 1))
+        && codes.clone().all(|(_, code)| has_number(code, 1))
     {
         return Ok(());
     }
-    let is_success = |code: &str| is(code, 0) && glossary.exact("1") != Some(Meaning::Ok);
+
+    let is_success = |code: &str| has_number(code, 0) && glossary.exact("1") != Some(Meaning::Ok);
     let Some((row, code)) = codes.find(|(_, code)| !is_success(code)) else { return Ok(()) };
     let name = brief(row.header.name(column));
     let reason = format!(
@@ -247,6 +262,7 @@ pub(super) fn refuse_doubtful_sums(rows: &[Row<'_>]) -> Result<(), HistoryError>
     if rows.iter().any(has_amount_or_output) || valued.any(|row| row.function.is_read()) {
         return Ok(());
     }
+
     let [amount, output] =
         ["amount", "output"].map(|role| flag("column", first.header.name(Column::Value), role));
     let reason = format!(

@@ -54,6 +54,7 @@ impl HistoryBuilder {
         if at != drain.call && taken.len() > 1 {
             self.remark("the order of the values within one `drain` is not checked".to_owned());
         }
+
         for found in taken.into_iter().map(Some).chain([None]) {
             let client =
                 if at == drain.call || found.is_none() { drain.client } else { clients.beside(drain.client) };

@@ -182,6 +182,7 @@ impl<'a> Reader<'a> {
             sort::by_key(&mut elements, Edn::to_string);
             return Ok(Edn::Vector(elements));
         }
+
         let tag = self.token();
         let form = self.form(depth + 1)?;
         Ok(match (tag, &form) {
@@ -213,6 +214,7 @@ impl<'a> Reader<'a> {
             if self.take_if(|c| c == '}').is_some() {
                 return Ok(Edn::Map(entries));
             }
+
             let key = self.form(depth + 1)?;
             if entries.iter().any(|(other, _)| *other == key) {
                 return Err(self.bad(&format!("a map has the key {} twice", brief(&key))));
@@ -254,6 +256,7 @@ impl<'a> Reader<'a> {
                 other => text.push(other),
             }
         }
+
         Err(self.bad("a string has no closing quote"))
     }
 
@@ -265,6 +268,7 @@ impl<'a> Reader<'a> {
             let rest = self.token();
             return Ok(Edn::Other(format!("\\{character}{rest}")));
         }
+
         let token = self.token();
         Ok(match token {
             "" => return Err(self.bad("a form is missing")),
@@ -350,30 +354,36 @@ pub(super) fn fraction(text: &str) -> Cow<'_, str> {
 fn escaped(rest: &str) -> Option<(char, usize)> {
     let unit = |from: usize| {
         let digits = rest.get(from..from + 4)?;
-        let is_hexadecimal = digits.bytes().all(|digit| digit.is_ascii_hexdigit());
-        is_hexadecimal.then(|| u16::from_str_radix(digits, 16).ok()).flatten()
+        if !digits.bytes().all(|digit| digit.is_ascii_hexdigit()) {
+            return None;
+        }
+        u16::from_str_radix(digits, 16).ok()
     };
+
     let first = unit(0)?;
     if let Some(Ok(character)) = char::decode_utf16([first]).next() {
         return Some((character, 4));
     }
-    let second = rest.get(4..6).filter(|next| *next == "\\u").and_then(|_| unit(6))?;
-    let character = char::decode_utf16([first, second]).next()?.ok()?;
+
+    // The first unit is half of a surrogate pair.
+    if rest.get(4..6) != Some("\\u") {
+        return None;
+    }
+    let character = char::decode_utf16([first, unit(6)?]).next()?.ok()?;
     Some((character, 10))
 }
 
 /// Shortens a long sentence by eliding its middle.
 pub(crate) fn shortened(sentence: &str) -> String {
     const ENDS: usize = 150;
-    match sentence.char_indices().nth(2 * ENDS) {
-        None => sentence.to_owned(),
-        Some(_) => {
-            let beginning: String = sentence.chars().take(ENDS).collect();
-            let mut end: Vec<char> = sentence.chars().rev().take(ENDS).collect();
-            end.reverse();
-            format!("{beginning} … {}", end.into_iter().collect::<String>())
-        }
+    if sentence.chars().nth(2 * ENDS).is_none() {
+        return sentence.to_owned();
     }
+
+    let beginning: String = sentence.chars().take(ENDS).collect();
+    let mut end: Vec<char> = sentence.chars().rev().take(ENDS).collect();
+    end.reverse();
+    format!("{beginning} … {}", end.into_iter().collect::<String>())
 }
 
 /// Formats part of a history for a message, and truncates it if it is long.
@@ -383,6 +393,7 @@ pub(crate) fn brief(shown: impl fmt::Display) -> String {
         text: String,
         left: usize,
     }
+
     impl fmt::Write for Beginning {
         fn write_str(&mut self, more: &str) -> fmt::Result {
             for character in more.chars() {
@@ -392,6 +403,7 @@ pub(crate) fn brief(shown: impl fmt::Display) -> String {
             Ok(())
         }
     }
+
     let mut beginning = Beginning { text: String::new(), left: 80 };
     if write!(beginning, "{shown}").is_err() {
         beginning.text.push('…');
@@ -429,6 +441,7 @@ mod tests {
             let form = Reader::new(text).next_form().unwrap_or_else(|error| panic!("{text}: {error}"));
             form.expect("a form").value().expect("it is no nil")
         };
+
         for [one, other] in [
             ["1.50", "1.5"],
             ["15e-1", "1.5"],
@@ -444,6 +457,7 @@ mod tests {
         ] {
             assert_eq!(value(one), value(other));
         }
+
         for [one, other] in [
             [":a", r#""a""#],
             [r#"#inst "2024-05-01T12:00:00Z""#, r#"#inst "2024-05-01T12:00:00.001Z""#],

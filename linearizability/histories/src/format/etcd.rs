@@ -39,7 +39,8 @@ pub(super) fn read(mut builder: HistoryBuilder, text: &str) -> Result<History, H
     // number of unanswered requests that may have made one, and the greatest revision seen, with its line.
     let mut made = FastSet::default();
     let mut unknown = 0;
-    let mut greatest = (1, 0);
+    let (mut max_revision, mut max_revision_line) = (1, 0);
+
     for (line, object) in Objects::new(text) {
         let bad = |what: String| {
             let reason = format!(
@@ -50,17 +51,18 @@ pub(super) fn read(mut builder: HistoryBuilder, text: &str) -> Result<History, H
         let malformed = |error| bad(complaint(&error));
         let Line { client_id, mut input, call, mut output, r#return } =
             serde_json::from_str(object).map_err(malformed)?;
+
         // Go writes most errors as `{}`, which is not a zero.
         let has_error = ["Error", "Err"].into_iter().any(|name| output[name].is_object());
         drop_zeros(&mut input);
         drop_zeros(&mut output);
         let request = Request::deserialize(&input).map_err(malformed)?;
         let response = Response::deserialize(&output).map_err(malformed)?;
+
         let is_step = |step: &Request| {
             matches!(step.r#type, Kind::Range | Kind::Put | Kind::Delete) && step.range.revision == 0
         };
-        // The steps of both branches of a transaction: success, and then failure.
-        let steps = || request.steps(false).iter().chain(request.steps(true));
+        let steps = || request.txn.operations_on_success.iter().chain(&request.txn.operations_on_failure);
         if matches!(request.r#type, Kind::Put | Kind::Delete | Kind::Missing) || !steps().all(is_step) {
             return Err(bad(
                 "a transaction has ranges without a `Revision`, puts and deletes, and each has its `Type`"
@@ -70,6 +72,7 @@ pub(super) fn read(mut builder: HistoryBuilder, text: &str) -> Result<History, H
         if !response.client_error.is_empty() && response.refusal().is_none() {
             return Err(bad(format!("`ClientError` is `{}`", brief(&response.client_error))));
         }
+
         let client = Edn::Scalar(client_id.into());
         let op = Op::Etcd(input.to_string().into());
         // A negative or maximal return time, or an error, means that the outcome is unknown.
@@ -78,13 +81,14 @@ pub(super) fn read(mut builder: HistoryBuilder, text: &str) -> Result<History, H
             .filter(|at| *at < i64::MAX as u64 && response.error.is_empty() && !has_error);
         let may_write = request.r#type == Kind::LeaseRevoke || steps().any(|step| step.r#type != Kind::Range);
         unknown += usize::from(may_write && returned.is_none());
+
         let operation = match returned {
             Some(at) => {
                 if may_write {
                     made.insert(response.revision);
                 }
-                if response.revision > greatest.0 {
-                    greatest = (response.revision, line);
+                if response.revision > max_revision {
+                    (max_revision, max_revision_line) = (response.revision, line);
                 }
                 let mut entries =
                     response.txn.results.iter().chain([&response.range]).flat_map(|found| &found.entries);
@@ -95,17 +99,18 @@ pub(super) fn read(mut builder: HistoryBuilder, text: &str) -> Result<History, H
         };
         builder.push_of(line, operation, &clients)?;
     }
+
     // An empty store has revision 1.
-    let ((revision, line), writes) =
-        (greatest, made.iter().filter(|revision| **revision > 1).count() + unknown);
-    if revision - 1 > writes as i64 {
+    let writes = made.iter().filter(|revision| **revision > 1).count() + unknown;
+    if max_revision - 1 > writes as i64 {
         let reason = format!(
-            "`Revision` is {revision}, and the writes of this file lead to {} at most; check all clients of the run together: \
+            "`Revision` is {max_revision}, and the writes of this file lead to {} at most; check all clients of the run together: \
              join the files, on Unix with `cat client-*/operations.json > all.json`",
             writes + 1
         );
-        return Err(HistoryError::NoOperation { line, reason });
+        return Err(HistoryError::NoOperation { line: max_revision_line, reason });
     }
+
     builder.name_clients(&clients);
     builder.finish()
 }
@@ -114,7 +119,11 @@ pub(super) fn read(mut builder: HistoryBuilder, text: &str) -> Result<History, H
 /// they have.
 fn drop_zeros(json: &mut Json) {
     match json {
-        Json::Array(elements) => elements.iter_mut().for_each(drop_zeros),
+        Json::Array(elements) => {
+            for element in elements {
+                drop_zeros(element);
+            }
+        }
         Json::Object(members) => members.retain(|_, member| {
             drop_zeros(member);
             match member {

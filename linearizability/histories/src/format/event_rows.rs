@@ -24,6 +24,7 @@ pub(super) fn are_in(table: &Csv<'_>, legend: &Legend) -> bool {
     let Some(index) = table.names.iter().position(|name| name.eq_ignore_ascii_case("type")) else {
         return false;
     };
+
     let is_kind = |word: &str| Kind::named(&word.trim().to_lowercase()).is_some();
     let has_kinds = || {
         let records = table.clone().records().unwrap_or_default();
@@ -42,15 +43,20 @@ pub(super) fn of(text: &str, legend: &Legend) -> Result<Option<String>, HistoryE
     let records = table.records()?;
     let columns: Vec<Option<Column>> =
         table.names.iter().map(|name| Some(legend.meaning(name)?.column)).collect();
+
     // A word such as `none` is a value from the moment at which an operation writes it.
     let mut written = FastSet::default();
     let mut events = String::new();
     let mut lines = 1;
     for (line, cells) in records {
-        (lines..line).for_each(|_| events.push('\n'));
+        // Each event stays on the line of its row, so that errors name the right one.
+        for _ in lines..line {
+            events.push('\n');
+        }
         lines = line;
+
         let cells = table.named(cells);
-        let cell = |column| cells[columns.iter().position(|it| *it == Some(column))?].text.as_deref();
+        let cell = |column| cells[columns.iter().position(|known| *known == Some(column))?].text.as_deref();
         let kind = cells
             .iter()
             .find(|cell| cell.name.eq_ignore_ascii_case("type"))
@@ -60,6 +66,7 @@ pub(super) fn of(text: &str, legend: &Legend) -> Result<Option<String>, HistoryE
         if kind == "invoke" && function.is_some_and(Row::takes_value) {
             written.extend(cell(Column::Value).filter(|text| is_null(text)).map(str::to_owned));
         }
+
         events += &format!("{{:type :{kind}");
         for ((cell, column), name) in cells.iter().zip(&columns).zip(&table.names) {
             let Some(text) = cell.text.as_deref() else { continue };

@@ -11,9 +11,6 @@
 //!
 //! Real time is the order of the lines. Where `:index` says otherwise, that counts; without one, `:time`
 //! does.
-//!
-//! The *nemesis* is Jepsen's fault injector. `Unread` checks the members that this reader does not use, and
-//! refuses those that may change the verdict. A *silent* function, such as a write, normally returns nothing.
 use super::{
     columns::Column,
     edn::{Edn, Reader, brief},
@@ -107,6 +104,9 @@ struct EventPosition<'a> {
     line: usize,
 }
 
+/// Selects the index or the time of an event.
+type SortKey<'a> = fn(&EventPosition<'a>) -> Option<i64>;
+
 impl<'a> Events<'a> {
     pub(crate) fn new(text: &'a str) -> Result<Self, HistoryError> {
         let mut events = Self::in_lines(text)?;
@@ -154,6 +154,7 @@ impl<'a> Events<'a> {
         if let Syntax::Table { is_log } = self.syntax {
             return self.next_row(is_log);
         }
+
         if self.is_vector && self.reader.leave_vector()? {
             self.is_vector = false;
             let line = self.reader.line()?;
@@ -165,6 +166,7 @@ impl<'a> Events<'a> {
                 }
             };
         }
+
         let line = self.reader.line()?;
         Ok(self.reader.next_form()?.map(|form| (line, form)))
     }
@@ -176,6 +178,8 @@ impl<'a> Events<'a> {
             let Some(content) = rest.lines().next() else { return Ok(None) };
             let next = rest.find('\n').map_or("", |end| &rest[end + 1..]);
             self.reader = self.reader.moved_to(next, line + 1);
+
+            // Lines that are not events are skipped in a log, and in the text of an error.
             match Row::of(content) {
                 // The text of an error may mention `:ok`.
                 Some(_) if self.is_in_error && !is_log && !is_like_event(content) => {}
@@ -220,6 +224,7 @@ impl<'a> Events<'a> {
                 line: before,
             });
         }
+
         if positions.iter().any(|position| position.time.is_none()) && stamps.iter().all(Option::is_some) {
             // Other tools write fractions or dates. Only their order matters, so each becomes its rank.
             let mut sorted = stamps.clone();
@@ -228,33 +233,37 @@ impl<'a> Events<'a> {
                 position.time = Some(sorted.partition_point(|earlier| earlier < stamp) as i64);
             }
         }
-        let is_in_order = |key: fn(&EventPosition<'a>) -> Option<i64>, may_be_equal: bool| {
+
+        let is_in_order = |key: SortKey<'a>, may_be_equal: bool| {
             let keys = positions.iter().filter_map(key);
             keys.clone().zip(keys.skip(1)).all(|(one, next)| one < next || may_be_equal && one == next)
         };
-        let index: fn(&EventPosition<'a>) -> Option<i64> = |position| position.index;
-        let time: fn(&EventPosition<'a>) -> Option<i64> = |position| position.time;
-        let has_all = |key: fn(&EventPosition<'a>) -> Option<i64>| {
-            positions.iter().all(|position| key(position).is_some())
-        };
+        let index: SortKey<'a> = |position| position.index;
+        let time: SortKey<'a> = |position| position.time;
+        let has_all = |key: SortKey<'a>| positions.iter().all(|position| key(position).is_some());
         let has_index = positions.iter().any(|position| position.index.is_some());
         if has_index && is_in_order(index, false) || !has_index && is_in_order(time, true) {
             return Ok(None);
         }
+
         if has_all(index) {
             let mut indices: Vec<Option<i64>> = positions.iter().map(index).collect();
             sort::by(&mut indices, Ord::cmp);
             if indices.windows(2).all(|pair| pair[0] != pair[1]) {
                 sort::by_key(&mut positions, |position| position.index);
                 // The order of the indices counts, so times that disagree are left out.
-                positions.iter_mut().for_each(|position| position.time = None);
+                for position in &mut positions {
+                    position.time = None;
+                }
                 return Ok(Some(positions));
             }
         }
+
         if has_all(time) && positions.iter().all(|position| position.time >= Some(0)) {
             sort::by_key(&mut positions, |position| position.time);
             return Ok(Some(positions));
         }
+
         let key = if has_index { index } else { time };
         let backwards = positions.windows(2).find(|pair| key(&pair[1]) <= key(&pair[0]));
         Err(HistoryError::Log {
@@ -267,7 +276,7 @@ impl<'a> Events<'a> {
 }
 
 impl Event {
-    /// Returns `None` for an event of the nemesis, which is not a client.
+    /// Returns `None` for an event of the nemesis, which is Jepsen's fault injector and not a client.
     fn new(
         at: Option<u64>,
         line: usize,
@@ -276,6 +285,7 @@ impl Event {
     ) -> Result<Option<Event>, HistoryError> {
         let bad = |reason: String| HistoryError::Log { line, reason };
         let Edn::Map(entries) = form else { return Err(bad(format!("{} is not an event", brief(&form)))) };
+
         let mut process = None;
         let mut kind = None;
         let mut function = None;
@@ -301,17 +311,19 @@ impl Event {
                 _ => others.push((Column::named(name), name.to_owned(), entry)),
             }
         }
+
         let mut take = |column| {
             let index = others.iter().position(|(known, ..)| *known == Some(column))?;
             let (_, name, entry) = others.remove(index);
             Some((name, entry))
         };
-        let mut or = |own: Option<Edn>, column| own.or_else(|| Some(take(column)?.1));
-        process = or(process, Column::Client);
-        function = or(function, Column::Op);
-        key = or(key, Column::Key);
-        value = or(value, Column::Value);
+        let mut or_synonym = |own: Option<Edn>, column| own.or_else(|| take(column).map(|(_, entry)| entry));
+        process = or_synonym(process, Column::Client);
+        function = or_synonym(function, Column::Op);
+        key = or_synonym(key, Column::Key);
+        value = or_synonym(value, Column::Value);
         let output = take(Column::Output).or_else(|| take(Column::Found));
+
         let process = process.ok_or_else(|| lacks_member(line, "process", "client"))?;
         if process.word() == Some("nemesis") {
             return Ok(None);
@@ -329,17 +341,23 @@ impl Event {
                 None => return Err(bad(format!("`:f {}` does not name an operation", brief(&function)))),
             },
         };
+
         let key = key.filter(|key| *key != Edn::Nil);
         let has_value = value.is_some();
         let value = value.unwrap_or(Edn::Nil);
         let mut event =
             Event { line, at, process, kind, function, key, value, write_response: None, others: keys };
-        if let Some((name, output)) = output.filter(|_| kind == Kind::Ok) {
+        if kind == Kind::Ok
+            && let Some((name, output)) = output
+        {
             event.answer(name, output, has_value)?;
         }
-        for (_, name, entry) in others.iter().filter(|_| matches!(kind, Kind::Invoke | Kind::Ok)) {
-            let key = event.key.as_ref().map(Edn::text).unwrap_or_default();
-            unread.check(line, [event.name(), &key], name, &entry.text())?;
+
+        if matches!(kind, Kind::Invoke | Kind::Ok) {
+            for (_, name, entry) in &others {
+                let key = event.key.as_ref().map(Edn::text).unwrap_or_default();
+                unread.check(line, [event.name(), &key], name, &entry.text())?;
+            }
         }
         event.others.extend(others.into_iter().map(|(_, name, entry)| (name, entry)));
         Ok(Some(event))
@@ -347,14 +365,17 @@ impl Event {
 
     /// Passes on the members that may name the object.
     pub(crate) fn pass_unread(&self, columns: &mut Columns) {
-        self.others.iter().for_each(|(name, entry)| columns.cell(name, &entry.text()));
+        for (name, entry) in &self.others {
+            columns.cell(name, &entry.text());
+        }
     }
 
-    /// Accepts a response that is given beside the value, under this name. `has_value`: the event has a
-    /// value, if only nil.
+    /// Accepts a response that is given beside the value, under this name. A value of nil counts for
+    /// `has_value`.
     fn answer(&mut self, name: String, output: Edn, has_value: bool) -> Result<(), HistoryError> {
         let text = output.text();
-        let is_done = is_acknowledgement(&text);
+        let is_ack = is_acknowledgement(&text);
+
         match self.function.as_deref().and_then(Function::named) {
             Some(function) if function.is_silent() => self.write_response = Some(Box::new((name, output))),
             Some(function) if function.finds_values() && (has_value || is_flag(&name)) => {
@@ -362,13 +383,14 @@ impl Event {
                 // status, or the value that was read.
                 let is_unset = is_blank(&self.value.text());
                 let is_only_status =
-                    is_done && has_value && (output == Edn::Keyword("ok".into()) || self.value != Edn::Nil)
+                    is_ack && has_value && (output == Edn::Keyword("ok".into()) || self.value != Edn::Nil)
                         || matches!(output, Edn::Map(_)) && self.value != Edn::Nil;
+
                 if is_flag(&name) && is_no(&text) && is_unset {
                     self.value = Edn::Nil;
                 } else if !is_only_status && text != self.value.text() {
                     // The value of a `get-and-set` is what it wrote.
-                    if is_failure(&text) || is_done || !is_unset && function != Function::GetAndSet {
+                    if is_failure(&text) || is_ack || !is_unset && function != Function::GetAndSet {
                         return Err(HistoryError::unsupported_field(self.line, &name, text, self.name()));
                     }
                     self.value = output;
@@ -376,7 +398,7 @@ impl Event {
             }
             // A read without a value has found this word, even if it looks like a status.
             Some(function) if function.finds_values() => self.value = output,
-            known if is_done && (known.is_none() || output.word().is_some()) => {}
+            known if is_ack && (known.is_none() || output.word().is_some()) => {}
             Some(_) if !is_failure(&text) => self.value = output,
             _ => return Err(HistoryError::unsupported_field(self.line, &name, text, self.name())),
         }
@@ -426,6 +448,7 @@ impl<'a> Row<'a> {
         let mut event = vec![(keyword("type"), keyword(self.kind))];
         let mut forms = Reader::new(self.process).moved_to(self.process, line);
         let process = forms.next_form()?.unwrap_or(Edn::Nil);
+
         // Events of the nemesis have many forms, so the rest of their lines is not read.
         let mut has_error = true;
         if process.word() != Some("nemesis") {
@@ -434,6 +457,7 @@ impl<'a> Row<'a> {
             event.push((keyword("value"), forms.next_form()?.unwrap_or(Edn::Nil)));
             let error = forms.rest().trim();
             has_error = !error.is_empty();
+
             // A number, string or boolean in the place of the error is probably a second value, which must
             // not be dropped silently.
             let is_value = error.starts_with(|first: char| first.is_ascii_digit() || first == '"')
@@ -448,6 +472,7 @@ impl<'a> Row<'a> {
                 return Err(HistoryError::NoOperation { line, reason });
             }
         }
+
         event.push((keyword("process"), process));
         Ok((Edn::Map(event), has_error))
     }
@@ -460,15 +485,21 @@ fn is_like_event(line: &str) -> bool {
     let is_operation = |word: &str| {
         word.strip_prefix(':').is_some_and(|name| name == "txn" || Function::named(name).is_some())
     };
-    let begins = matches!(words[..], [process, kind, ..] if kind.starts_with(':') && (process.parse::<u64>().is_ok() || process == ":nemesis"));
-    begins
-        || words.windows(3).enumerate().any(|(index, row)| {
-            (index == 0 || row[0].parse::<u64>().is_ok())
-                && !row[0].contains('{')
-                && row[1].starts_with(':')
-                && is_operation(row[2])
-                && (line.contains('\t') || Kind::named(&row[1][1..]).is_some())
-        })
+    if let [process, kind, ..] = words[..]
+        && kind.starts_with(':')
+        && (process.parse::<u64>().is_ok() || process == ":nemesis")
+    {
+        return true;
+    }
+
+    words.windows(3).enumerate().any(|(index, row)| {
+        let (process, kind, function) = (row[0], row[1], row[2]);
+        (index == 0 || process.parse::<u64>().is_ok())
+            && !process.contains('{')
+            && kind.starts_with(':')
+            && is_operation(function)
+            && (line.contains('\t') || Kind::named(&kind[1..]).is_some())
+    })
 }
 
 /// How many lines of a text are searched for the first row of a table.
@@ -497,9 +528,11 @@ pub(super) fn are_jepsens(text: &str, legend: &Legend) -> bool {
     let kind = |form: Edn| {
         let column = |name: &Edn| Some(legend.meaning(&name.text())?.column);
         let declared = form.entries().iter().find(|(name, _)| column(name) == Some(Column::Type));
-        let kind = Kind::named(declared.map(|(_, kind)| kind).or(form.get("type"))?.word()?);
-        kind.filter(|_| !form.entries().iter().any(|(name, _)| column(name) == Some(Column::Start)))
+        let kind = Kind::named(declared.map(|(_, kind)| kind).or(form.get("type"))?.word()?)?;
+        let has_start = form.entries().iter().any(|(name, _)| column(name) == Some(Column::Start));
+        if has_start { None } else { Some(kind) }
     };
+
     let mut kinds =
         Objects::new(text).map_while(|(_, object)| reader(object).next_form().ok()?).map(kind).peekable();
     // Other tools also begin with `invoke`, but go on with `return`.
@@ -523,15 +556,17 @@ fn may_run_backwards(text: &str) -> bool {
             rest[..end].parse::<u64>().ok()
         })
     };
-    let name = if is_json(text) { ["\"index", "\"time"] } else { [":index", ":time"] };
-    let mut indices = numbers(name[0]).peekable();
+
+    let [index_name, time_name] = if is_json(text) { ["\"index", "\"time"] } else { [":index", ":time"] };
+    let mut indices = numbers(index_name).peekable();
     if indices.peek().is_some() {
         return !indices.is_sorted_by(|one, next| one < next);
     }
-    let has_whole_times = text.match_indices(name[1]).all(|(index, name)| {
+
+    let has_whole_times = text.match_indices(time_name).all(|(index, name)| {
         let rest = text[index + name.len()..].trim_start_matches(['"', ':', ' ']);
         !rest.trim_start_matches(char::is_numeric).starts_with(['.', '-'])
     });
     let has_stamps = ["timestamp", "\"ts\"", ":ts "].iter().any(|name| text.contains(name));
-    !has_whole_times || has_stamps || !numbers(name[1]).is_sorted()
+    !has_whole_times || has_stamps || !numbers(time_name).is_sorted()
 }

@@ -3,9 +3,6 @@
 //! Files have many fields that make no difference, such as the host. Those are ignored and listed. A field is
 //! refused if its name and what it holds suggest a condition, an expiry, an outcome, a response, or a part of
 //! the key.
-//!
-//! `letters` lowercases a text and drops its punctuation. `is_nothing` recognises the spellings of an absent
-//! value, such as `null` and `not found`. `is_answered` recognises statuses such as `ok` and `done`.
 use super::{
     answers::is_nothing,
     columns::{Column, letters},
@@ -85,7 +82,7 @@ pub(super) fn is_failure(text: &str) -> bool {
         .contains(&&*word)
         || ["err", "error", "timeout", "timedout", "exception"]
             .iter()
-            .any(|it| word.starts_with(it) || word.ends_with(it));
+            .any(|affix| word.starts_with(affix) || word.ends_with(affix));
     (is_named || is_indefinite(text)) && !is_nothing(text)
 }
 
@@ -105,7 +102,7 @@ enum Matters {
     /// A condition, or an expiry.
     IfSet,
     /// A response.
-    UnlessDone,
+    UnlessAcknowledged,
     IfError,
     /// A flag for a failure.
     IfTrue,
@@ -126,7 +123,10 @@ const NAMES: [(Matters, &[&str]); 8] = [
         "ifexists", "ifnotexists", "createifnotexists", "nx", "xx", "condition", "compare", "prev", "prevvalue", "previousvalue",
         "prevexist", "oldval", "priority",
     ]),
-    (Matters::UnlessDone, &["ret", "retval", "res", "resp", "out", "got", "observed", "actual", "seen", "observedvalue", "returnedvalue"]),
+    (Matters::UnlessAcknowledged, &[
+        "ret", "retval", "res", "resp", "out", "got", "observed", "actual", "seen", "observedvalue",
+        "returnedvalue",
+    ]),
     (Matters::IfError, &["errorcode", "errortype", "errors", "errno", "rc", "failure", "failuremessage"]),
     (Matters::IfTrue, &["timeout", "unknown", "aborted", "cancelled", "indeterminate", "pending", "maybe"]),
     (Matters::IfFalse, &["applied", "swapped", "succeeded", "successful", "committed", "acked", "acknowledged", "existed"]),
@@ -140,7 +140,7 @@ impl Matters {
         match Column::named(name) {
             Some(Column::Version) => Matters::IfNumber,
             Some(Column::From | Column::To | Column::Amount | Column::Value) => Matters::IfSet,
-            Some(Column::Output | Column::Found) => Matters::UnlessDone,
+            Some(Column::Output | Column::Found) => Matters::UnlessAcknowledged,
             Some(Column::Error) => Matters::IfError,
             Some(Column::TimedOut | Column::Failed) => Matters::IfTrue,
             Some(Column::Ok) => Matters::IfFalse,
@@ -193,6 +193,7 @@ impl Unread {
         if self.is_lenient || self.is_key(name) {
             return Ok(());
         }
+
         let matters = match self.names.get(name) {
             Some(known) => *known,
             None => *self.names.entry(name.to_owned()).or_insert(Matters::of(name)),
@@ -202,7 +203,7 @@ impl Unread {
             Matters::Never => false,
             Matters::IfNumber => text.parse::<u64>().is_ok(),
             Matters::IfSet => !is_blank(text),
-            Matters::UnlessDone => !is_empty(text) && !["ok", "true"].contains(&&*letters(text)),
+            Matters::UnlessAcknowledged => !is_empty(text) && !["ok", "true"].contains(&&*letters(text)),
             Matters::IfError => is_error(text),
             Matters::IfTrue => ["true", "yes", "1"].contains(&&*text.to_lowercase()),
             Matters::IfFalse => is_no(text) || text == "0",
@@ -212,6 +213,7 @@ impl Unread {
                 self.homes.entry((name.to_owned(), key.to_owned())).or_insert_with(|| text.to_owned()) != text
             }
         };
+
         if may_change_verdict {
             Err(HistoryError::unsupported_field(line, name, text, function))
         } else {
@@ -236,6 +238,7 @@ pub(crate) fn remedy(name: &str, function: &str) -> String {
     {
         return "if it makes no difference, pass --ignore-write-results".to_owned();
     }
+
     let is_expiry = ["ttl", "expir", "lease"].iter().any(|start| letters(name).starts_with(start));
     let meanings = match Matters::of(name) {
         Matters::IfSet if is_expiry => "no model has keys that expire".to_owned(),
@@ -268,7 +271,7 @@ pub(crate) fn remedy(name: &str, function: &str) -> String {
             argument(&brief(name)),
             column("output")
         ),
-        Matters::UnlessDone | Matters::IfFalse | Matters::IfFailure => format!(
+        Matters::UnlessAcknowledged | Matters::IfFalse | Matters::IfFailure => format!(
             "pass {} if it is the result, or {} if it says how the operation ended",
             column("output"),
             column("status")

@@ -2,10 +2,6 @@
 //! store, which differ in having a `:key`. [`events`](super::events) parses their syntax.
 //!
 //! The value that comes with the response counts, also of a write: a client may choose it after the call.
-//!
-//! `Survey` is a first pass that finds out whether values are plain, `[key value]` or
-//! `[key [version value]]`. `Recorder` pairs calls with completions. `End` is an operation's outcome, and
-//! `Evidence` is the word that decided it. `function.counts()` is true for increments.
 use std::ops::ControlFlow;
 
 use super::{
@@ -48,6 +44,7 @@ pub(super) fn read(
         checks_versions,
         ignores_write_results: builder.legend.ignore_write_results,
     };
+
     let mut events = Events::new(text)?;
     events.unread = Unread::new(builder.declared());
     let mut recorder = Recorder::new(builder);
@@ -56,6 +53,7 @@ pub(super) fn read(
     let mut is_choice_known = false;
     // The output of reading an empty collection, computed when it is first needed.
     let mut empty = None;
+
     while let Some(mut event) = events.next_event()? {
         quotes.apply(&mut event)?;
         if event.kind == EventKind::Invoke {
@@ -72,6 +70,7 @@ pub(super) fn read(
                     is_choice_known = true;
                 }
             }
+
             let mut evidence = Evidence::Word(event.kind.keyword());
             // A `nil` from a collection may mean "empty" or "no result". It counts as unknown, unless the
             // user has defined the word.
@@ -88,6 +87,7 @@ pub(super) fn read(
                     }
                 };
             }
+
             reader.pass_unread(&called.event, Some(&event), &mut recorder.builder);
             recorder.end(called, end, evidence)?;
         } else if event.kind != EventKind::Info {
@@ -96,9 +96,11 @@ pub(super) fn read(
         }
         // A process without a pending call reports something else, such as a crash.
     }
+
     if let names @ [_, ..] = &events.unread.names()[..] {
         recorder.builder.remark(format!("these members of events were ignored: {}", brief(names.join(", "))));
     }
+
     for called in recorder.still_open() {
         let end = reader.end(&called.event, None)?;
         reader.pass_unread(&called.event, None, &mut recorder.builder);
@@ -155,13 +157,19 @@ impl Reader {
     fn pass_unread(&self, called: &Event, ended: Option<&Event>, builder: &mut HistoryBuilder) {
         let Some(columns) = builder.columns() else { return };
         columns.begin_row();
-        [called].into_iter().chain(ended).for_each(|event| event.pass_unread(columns));
+        called.pass_unread(columns);
+        if let Some(ended) = ended {
+            ended.pass_unread(columns);
+        }
+
         // A lock takes no value but its client, so any other value may be its name.
         if matches!(self.function(called), Ok(Function::Acquire | Function::Release)) {
             match self.key_and_value(called).1 {
                 Edn::Nil => {}
                 Edn::Map(entries) => {
-                    entries.iter().for_each(|(name, it)| columns.cell(&name.text(), &it.text()))
+                    for (name, member) in &entries {
+                        columns.cell(&name.text(), &member.text());
+                    }
                 }
                 other => columns.cell("value", &other.text()),
             }
@@ -174,9 +182,11 @@ impl Reader {
         if drain::is_drain(called.name()) {
             return self.drained(called, ended);
         }
+
         let (key, argument_value) = self.key_and_value(called);
-        let unknown = |key| Ok(End::Unknown { key, op: self.op(function, called, &argument_value)? });
-        let Some(ended) = ended.filter(|ended| ended.kind != EventKind::Info) else { return unknown(key) };
+        let Some(ended) = ended.filter(|ended| ended.kind != EventKind::Info) else {
+            return Ok(End::Unknown { key, op: self.op(function, called, &argument_value)? });
+        };
         if self.function(ended)? != function {
             let reason = format!(
                 "`{}` ends the `{}` that its process called",
@@ -185,6 +195,7 @@ impl Reader {
             );
             return Err(HistoryError::Log { line: ended.line, reason });
         }
+
         if ended.kind == EventKind::Fail {
             // The operation did nothing, so it does not matter if its arguments cannot be read. A client may
             // have chosen them after the call.
@@ -198,10 +209,8 @@ impl Reader {
                 op => End::DidNotTakePlace { key, op },
             });
         }
+
         let (own_key, answer) = self.key_and_value(ended);
-        let unsupported_field = |field: &str, found: &Edn| {
-            Err(HistoryError::unsupported_field(ended.line, field, found, ended.name()))
-        };
         if let (Some(key), Some(other)) = (&key, &own_key)
             && key != other
         {
@@ -212,27 +221,42 @@ impl Reader {
             );
             return Err(HistoryError::NoOperation { line: ended.line, reason });
         }
-        let key = key.or(own_key);
+        self.answered(function, called, ended, key.or(own_key), &argument_value, answer)
+    }
+
+    /// Returns the outcome of a call that ended with `:ok` and this answer.
+    fn answered(
+        &self,
+        function: Function,
+        called: &Event,
+        ended: &Event,
+        key: Option<Value>,
+        argument_value: &Edn,
+        answer: Edn,
+    ) -> Result<End, HistoryError> {
         let is_delete = function == Function::Delete;
         let is_ignored =
-            self.ignores_write_results && function.is_silent() && (is_delete || argument_value != Edn::Nil);
+            self.ignores_write_results && function.is_silent() && (is_delete || *argument_value != Edn::Nil);
         let answer = if is_ignored { Edn::Nil } else { answer };
-        if is_delete && argument_value == Edn::Nil && matches!(answer, Edn::Scalar(Value::Number(0 | 1))) {
+        if is_delete && *argument_value == Edn::Nil && matches!(answer, Edn::Scalar(Value::Number(0 | 1))) {
             return Ok(End::Answered { key, op: Op::Delete, output: answer.value().into() });
         }
+
         // The completion's value may be a boolean result, a sum, a bare acknowledgement, or a payload: what
         // was read or written.
         let is_answer = matches!(answer, Edn::Bool(_)) && function.admits(&Output::Bool(true)).is_ok();
-        if let Some(sum) = sum(function, &argument_value, &answer) {
-            let op = self.op(function, called, &argument_value)?;
-            return Ok(End::Counted { key, op, sum, is_repeated: argument_value == answer });
+        if let Some(sum) = sum(function, argument_value, &answer) {
+            let op = self.op(function, called, argument_value)?;
+            return Ok(End::Counted { key, op, sum, is_repeated: *argument_value == answer });
         }
-        let has_payload = !is_answer && !is_bare_ack(&argument_value, &answer);
+        let has_payload = !is_answer && !is_bare_ack(argument_value, &answer);
+
         let differs_from_call = has_payload
-            && answer != argument_value
+            && answer != *argument_value
             && !Row::is_lookup(function)
             && function != Function::GetAndSet;
-        let is_no_value = argument_value != Edn::Nil && (is_no(&answer.text()) || is_failure(&answer.text()));
+        let is_no_value =
+            *argument_value != Edn::Nil && (is_no(&answer.text()) || is_failure(&answer.text()));
         let takes_none = function.counts() || is_delete;
         // Refuse an `:ok` whose value reads like a failure, and a payload for an operation that cannot have
         // one.
@@ -242,50 +266,62 @@ impl Reader {
         {
             return Err(HistoryError::unclear_response(ended.line, function, "value", &answer.text()));
         }
+
         // A client may choose its arguments after the call, so those of the completion are preferred.
         let chooses = has_payload && !function.counts() && function != Function::GetAndSet;
         let chosen = chooses.then(|| self.op(function, called, &answer));
-        let op = match (chosen, self.op(function, called, &argument_value)) {
+        let op = match (chosen, self.op(function, called, argument_value)) {
             // A swap may be answered with what it wrote, or with what it found.
             (Some(Err(_)), Ok(op)) if op.arguments().contains(&answer.value()) => op,
             (Some(Err(_)), Ok(_)) => {
-                return match answer.entries().iter().find(|(_, member)| matches!(member, Edn::Bool(_))) {
-                    Some((name, member)) => unsupported_field(&format!("value.{}", name.text()), member),
-                    None => {
-                        Err(HistoryError::unclear_response(ended.line, function, "value", &answer.text()))
+                let flag = answer.entries().iter().find(|(_, member)| matches!(member, Edn::Bool(_)));
+                return Err(match flag {
+                    Some((name, member)) => {
+                        let field = format!("value.{}", name.text());
+                        HistoryError::unsupported_field(ended.line, &field, member, ended.name())
                     }
-                };
+                    None => HistoryError::unclear_response(ended.line, function, "value", &answer.text()),
+                });
             }
-            (chosen, argument_value) => chosen.unwrap_or(argument_value)?,
+            (chosen, as_called) => chosen.unwrap_or(as_called)?,
         };
+
         if function == Function::Read && answer == Edn::Nil && self.survey.is_collection() {
             return Ok(End::ReadNil { key });
         }
         let output = self.output(function, ended, &answer)?;
-        let (op, output) = match (self.version(ended), op, output) {
-            (None, op, output) => (op, output),
-            (Some(&Edn::Scalar(Value::Number(version @ 0..))), op, output) => match (op, output) {
-                (Op::Read, Output::Value(value)) => {
-                    (Op::GetVersioned, Output::Array(vec![value, version.into()]))
-                }
-                (Op::Read, Output::Null) if version == 0 => (Op::GetVersioned, Output::Null),
-                // A write returns the version that it made.
-                (Op::Write(value), _) => {
-                    (Op::PutIfVersion { value, version: version - 1 }, Output::Bool(true))
-                }
-                (Op::Cas { from, to }, output) => {
-                    (Op::CasIfVersion { from, to, version: version - 1 }, output)
-                }
-                _ => return unsupported_field("version", &ended.value),
-            },
-            (Some(other), ..) => return unsupported_field("version", other),
-        };
+        let (op, output) = self.with_version(ended, op, output)?;
         Ok(End::Answered { key, op, output })
+    }
+
+    /// Turns an operation into its versioned form, if its completion has a version that is checked.
+    fn with_version(&self, ended: &Event, op: Op, output: Output) -> Result<(Op, Output), HistoryError> {
+        let unsupported =
+            |found: &Edn| HistoryError::unsupported_field(ended.line, "version", found, ended.name());
+        let version = match self.version(ended) {
+            None => return Ok((op, output)),
+            Some(&Edn::Scalar(Value::Number(version @ 0..))) => version,
+            Some(other) => return Err(unsupported(other)),
+        };
+
+        Ok(match (op, output) {
+            (Op::Read, Output::Value(value)) => {
+                (Op::GetVersioned, Output::Array(vec![value, version.into()]))
+            }
+            (Op::Read, Output::Null) if version == 0 => (Op::GetVersioned, Output::Null),
+            // A write returns the version that it made.
+            (Op::Write(value), _) => (Op::PutIfVersion { value, version: version - 1 }, Output::Bool(true)),
+            (Op::Cas { from, to }, output) => (Op::CasIfVersion { from, to, version: version - 1 }, output),
+            _ => return Err(unsupported(&ended.value)),
+        })
     }
 
     /// Returns the version in a value such as `[key [version value]]`, if it has one that is checked.
     fn version<'a>(&self, event: &'a Event) -> Option<&'a Edn> {
-        let [_, pair] = event.value.elements().filter(|_| self.checks_versions)? else { return None };
+        if !self.checks_versions {
+            return None;
+        }
+        let [_, pair] = event.value.elements()? else { return None };
         let [version, _] = pair.elements()? else { return None };
         Some(version).filter(|version| **version != Edn::Nil)
     }
@@ -314,6 +350,7 @@ impl Reader {
             if other.kind != EventKind::Invoke || other_key.as_ref() != key || !is_same {
                 return Ok(ControlFlow::Continue(()));
             }
+
             let reason = format!(
                 "the `value` of this `{}` is {}, which line {} writes, and not what it was called with; if that is the value that \
                  was there before, pass {}; if it makes no difference, pass --ignore-write-results",
@@ -338,6 +375,7 @@ impl Reader {
             }
             return Ok(End::DidNotTakePlace { key: None, op: Some(Op::Deq) });
         }
+
         let (key, taken) = self.key_and_value(ended);
         Ok(End::Drained {
             key: self.key_and_value(called).0.or(key),
@@ -357,9 +395,8 @@ impl Reader {
                 (key.or_else(|| own_key.value()), Edn::Vector(vec![from.clone(), to.clone()]))
             }
             (shape, Some([own_key, value])) => {
-                let is_versioned = shape == Shape::Versioned;
-                let value = if is_versioned { second(value) } else { None }.unwrap_or_else(|| value.clone());
-                (key.or_else(|| own_key.value()), value)
+                let unversioned = if shape == Shape::Versioned { second(value) } else { None };
+                (key.or_else(|| own_key.value()), unversioned.unwrap_or_else(|| value.clone()))
             }
             _ => (key, event.value.clone()),
         }
@@ -370,6 +407,8 @@ impl Reader {
         let name = function.name();
         let wanted = function.arguments();
         let whole: Option<&Edn> = Some(value).filter(|value| **value != Edn::Nil);
+
+        // A value holds one argument, or several in a vector or a map.
         let given: Vec<Option<&Edn>> = match (value, wanted) {
             (_, []) => Vec::new(),
             // The client that the lock belongs to, unless it is the process itself.
@@ -399,6 +438,7 @@ impl Reader {
                 given
             }
         };
+
         let mut arguments: Arguments = [None, None, None];
         for (index, &(field, kind)) in wanted.iter().enumerate() {
             let argument = given.get(index).copied().flatten();
@@ -438,6 +478,7 @@ impl Reader {
             expected,
             found: brief(value),
         };
+
         match (function, value) {
             (Function::Read, Edn::Map(_) | Edn::Vector(_)) if !self.survey.accounts.is_empty() => {
                 let balances = self.survey.accounts.balances(value);
@@ -490,7 +531,7 @@ fn is_bare_ack(argument_value: &Edn, answer: &Edn) -> bool {
     match answer {
         Edn::Nil => true,
         _ if *argument_value == Edn::Nil => false,
-        Edn::Bool(done) => *done && !matches!(argument_value, Edn::Bool(_)),
+        Edn::Bool(is_true) => *is_true && !matches!(argument_value, Edn::Bool(_)),
         answer => {
             answer != argument_value
                 && answer.word().is_some_and(|word| !word.is_empty() && is_acknowledgement(word))
@@ -503,10 +544,10 @@ fn is_bare_ack(argument_value: &Edn, answer: &Edn) -> bool {
 pub(super) fn member<'a>(map: &'a Edn, name: &str) -> Option<&'a Edn> {
     let Edn::Map(entries) = map else { return None };
     let under = |column: Option<Column>| {
-        let is_it = |form: &Edn| form.word().is_some_and(|word| Column::named(word) == column);
-        entries.iter().find(|(name, _)| is_it(name)).map(|(_, value)| value)
+        let names_column = |form: &Edn| form.word().is_some_and(|word| Column::named(word) == column);
+        entries.iter().find(|(name, _)| names_column(name)).map(|(_, value)| value)
     };
-    let value = || under(Some(Column::Value)).filter(|_| name == "to");
+    let value = || if name == "to" { under(Some(Column::Value)) } else { None };
     map.get(name).or_else(|| under(Column::named(name))).or_else(value)
 }
 

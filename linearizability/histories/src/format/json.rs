@@ -210,6 +210,7 @@ fn end_of_object(text: &str) -> Option<usize> {
     if !text.starts_with('{') {
         return text.find('\n');
     }
+
     let mut depth = 0_usize;
     let mut in_string = false;
     let mut is_escaped = false;

@@ -63,8 +63,11 @@ pub(super) fn read_text(builder: HistoryBuilder, text: &str) -> Result<History, 
     {
         return Err(HistoryError::no_json(line, first));
     }
+
     let mut lines = Lines::new(builder);
-    records(text).try_for_each(|(line, object)| lines.read(line, object.as_bytes()))?;
+    for (line, object) in records(text) {
+        lines.read(line, object.as_bytes())?;
+    }
     lines.finish()
 }
 
@@ -80,8 +83,12 @@ fn read(builder: HistoryBuilder, mut source: impl BufRead) -> Result<History, Hi
         if read.map_err(|source| HistoryError::Io { line, source })? == 0 {
             break;
         }
+
         // Editors on Windows put this before the first line.
-        let text = text.strip_prefix("\u{feff}".as_bytes()).filter(|_| line == 1).unwrap_or(&text);
+        let text = match text.strip_prefix("\u{feff}".as_bytes()) {
+            Some(rest) if line == 1 => rest,
+            _ => &text,
+        };
         if !text.trim_ascii().is_empty() {
             lines.read(line, text)?;
         }
@@ -118,7 +125,9 @@ impl Lines {
     }
 
     fn finish(mut self) -> Result<History, HistoryError> {
-        if let Some(error) = self.first_left_out.filter(|_| !self.has_operations) {
+        if !self.has_operations
+            && let Some(error) = self.first_left_out
+        {
             return Err(error);
         }
         self.builder.name_clients(&self.clients);
@@ -184,8 +193,9 @@ fn parse(line: usize, text: &[u8], clients: &mut Clients) -> Result<Operation, H
         let column = text.trim_ascii_end().iter().rev().take_while(|byte| **byte != b'\n').count();
         return Err(HistoryError::Syntax { line, column, reason: "missing field `output`".into() });
     }
+
     let client = clients.who(client);
-    let (key, op) = op.typed(line, client)?;
+    let (key, op) = op.into_op(line, client)?;
     let output = output.map_or(Output::Null, Output::from);
     let returned = match returned {
         Some(Natural(at)) => Some(Return { at, output }),
@@ -196,12 +206,13 @@ fn parse(line: usize, text: &[u8], clients: &mut Clients) -> Result<Operation, H
 }
 
 impl Fields<'_> {
-    fn typed(self, line: usize, client: u64) -> Result<(Option<Value>, Op), HistoryError> {
+    fn into_op(self, line: usize, client: u64) -> Result<(Option<Value>, Op), HistoryError> {
         let Some(function) = Function::named(&self.f) else {
             return Err(HistoryError::UnknownFunction { line, function: brief(self.f) });
         };
         let name = function.name();
-        let typed = |field, json: Json, kind: Kind| match json {
+
+        let check_kind = |field, json: Json, kind: Kind| match json {
             Json::Scalar(value) if kind.admits(&value) => Ok(value),
             other => Err(HistoryError::WrongType {
                 line,
@@ -211,7 +222,9 @@ impl Fields<'_> {
                 found: brief(Output::from(other)),
             }),
         };
-        let key = self.key.map(|json| typed("key", json, Kind::Scalar)).transpose()?;
+
+        let key = self.key.map(|json| check_kind("key", json, Kind::Scalar)).transpose()?;
+
         let mut arguments = [None, None, None];
         let given = [
             ("value", self.value),
@@ -225,7 +238,7 @@ impl Fields<'_> {
             let wanted = function.arguments().iter().position(|&(argument, _)| argument == field);
             match (wanted, json) {
                 (Some(index), Some(json)) => {
-                    arguments[index] = Some(typed(field, json, function.arguments()[index].1)?);
+                    arguments[index] = Some(check_kind(field, json, function.arguments()[index].1)?);
                 }
                 (Some(index), None) if function.counts() => arguments[index] = Some(1.into()),
                 // The owner of a lock defaults to the caller.
@@ -239,6 +252,7 @@ impl Fields<'_> {
                 (None, None) => {}
             }
         }
+
         Ok((key, Op::new(function, arguments).expect("all arguments are there, of the right kinds")))
     }
 }
@@ -262,6 +276,7 @@ fn write_line(sink: &mut impl Write, operation: &Operation) -> io::Result<()> {
         Some(Return { at, .. }) => write!(sink, "{at}")?,
         None => sink.write_all(b"null")?,
     }
+
     write!(sink, ",\"op\":{{\"f\":\"{}\"", op.name())?;
     if let Some(key) = key {
         write!(sink, ",\"key\":{key}")?;
@@ -272,6 +287,7 @@ fn write_line(sink: &mut impl Write, operation: &Operation) -> io::Result<()> {
             write!(sink, ",\"{field}\":{argument}")?;
         }
     }
+
     match returned.as_ref().map_or(&Output::Null, |end| &end.output) {
         Output::Array(values) => writeln!(sink, "}},\"output\":{}}}", array(values)),
         output => writeln!(sink, "}},\"output\":{output}}}"),

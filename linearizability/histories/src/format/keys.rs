@@ -34,13 +34,13 @@ impl KeyColumns {
     /// part of the key.
     pub fn new(keys: &[String], not_keys: &[String]) -> Self {
         let bare =
-            |names: &[String]| names.iter().map(|it| it.trim().trim_start_matches(':').into()).collect();
+            |names: &[String]| names.iter().map(|name| name.trim().trim_start_matches(':').into()).collect();
         KeyColumns { keys: bare(keys), not_keys: bare(not_keys) }
     }
 
     /// Returns whether the user has said of this column that it is a key, or that it is none.
     pub fn declares(&self, name: &str) -> bool {
-        self.is_key(name) || self.not_keys.iter().any(|it| it.eq_ignore_ascii_case(name))
+        self.is_key(name) || self.not_keys.iter().any(|column| column.eq_ignore_ascii_case(name))
     }
 
     /// Returns a column that is declared both ways.
@@ -49,7 +49,7 @@ impl KeyColumns {
     }
 
     pub(crate) fn is_key(&self, name: &str) -> bool {
-        self.keys.iter().any(|it| it.eq_ignore_ascii_case(name))
+        self.keys.iter().any(|column| column.eq_ignore_ascii_case(name))
     }
 }
 
@@ -127,11 +127,13 @@ impl Columns {
             self.key_cells[part].get_or_insert_with(|| text.to_owned());
             return;
         }
+
         let index = self.indices.get(name).copied().unwrap_or_else(|| {
             self.indices.insert(name.to_owned(), self.unread.len());
             self.unread.push(UnreadColumn { name: name.to_owned(), ..UnreadColumn::default() });
             self.unread.len() - 1
         });
+
         let column = &mut self.unread[index];
         if column.cells.last().is_none_or(|(row, _)| *row != self.rows) {
             column.cells.push((self.rows, hash(text)));
@@ -146,6 +148,7 @@ impl Columns {
         if self.key_cells.iter().all(Option::is_none) {
             return own;
         }
+
         let cells = self.key_cells.iter().map(|cell| cell.clone().unwrap_or_default());
         let parts: Vec<String> = own.iter().map(Value::characters).chain(cells).collect();
         Some(match &parts[..] {
@@ -173,11 +176,16 @@ impl Columns {
     /// Refuses a declared key that no operation has. `has_keys` says whether the file has a key under a usual
     /// name.
     pub(crate) fn check_found(&self, has_keys: bool) -> Result<(), HistoryError> {
+        if self.operations.is_empty() {
+            return Ok(());
+        }
+
         let is_missing = |(part, name): &(usize, &String)| {
             !(self.found.contains(part) || has_keys && Column::named(name) == Some(Column::Key))
         };
         let missing = self.declared.keys.iter().enumerate().find(is_missing);
-        let Some((_, name)) = missing.filter(|_| !self.operations.is_empty()) else { return Ok(()) };
+        let Some((_, name)) = missing else { return Ok(()) };
+
         let names: Vec<&str> = self.unread.iter().map(|column| &*column.name).collect();
         let others = if names.is_empty() { "none".to_owned() } else { brief(names.join(", ")) };
         let reason =
@@ -205,15 +213,19 @@ impl Columns {
         let open = self
             .unread
             .iter()
-            .filter(|it| !self.declared.declares(&it.name) && !is_label(&last_word(&it.name)));
+            .filter(|column| !self.declared.declares(&column.name) && !is_label(&last_word(&column.name)));
+
         let roles = |column: &UnreadColumn| -> &[_] {
             let is_rare = 2 * column.cells.len() <= self.operations.len();
-            match column.has_non_flags {
+            if column.name == "column-1" {
                 // Libraries number the rows in a first column without a name.
-                _ if column.name == "column-1" => &[],
-                false => &["output", "ok"],
-                true if is_rare && column.has_words => &["error"],
-                true => &[],
+                &[]
+            } else if !column.has_non_flags {
+                &["output", "ok"]
+            } else if is_rare && column.has_words {
+                &["error"]
+            } else {
+                &[]
             }
         };
         open.map(|column| (&*column.name, roles(column))).collect()
@@ -223,12 +235,14 @@ impl Columns {
         let cells: Vec<u64> = self.cells(column).into_iter().flatten().collect();
         let all = self.operations.len();
         let distinct = cells.iter().collect::<FastSet<_>>().len();
+
         let word = last_word(&column.name);
         let is_time = Meaning::of(&column.name)
-            .is_some_and(|it| matches!(it.column, Column::Start | Column::End | Column::Latency));
+            .is_some_and(|meaning| matches!(meaning.column, Column::Start | Column::End | Column::Latency));
         let is_measured = is_time || column.has_fractions && !column.has_words;
         let is_label = LABELS.contains(&&*word) || is_measured || 2 * cells.len() <= all;
         let is_constant = distinct == 0 || distinct == 1 && cells.len() == all;
+
         if is_constant || distinct == all && (all >= LONG || is_measured || SERIALS.contains(&&*word)) {
             None
         } else if is_label {
@@ -243,7 +257,9 @@ impl Columns {
         let mut parts = vec![0; self.operations.len()];
         for index in names.iter().filter_map(|name| self.indices.get(*name)) {
             let cells = self.cells(&self.unread[*index]);
-            parts.iter_mut().zip(cells).for_each(|(part, cell)| *part = hash((*part, cell)));
+            for (part, cell) in parts.iter_mut().zip(cells) {
+                *part = hash((*part, cell));
+            }
         }
         parts
     }
@@ -251,7 +267,9 @@ impl Columns {
     /// Returns the cell of each operation.
     fn cells(&self, column: &UnreadColumn) -> Vec<Option<u64>> {
         let mut by_row = vec![None; self.rows as usize + 1];
-        column.cells.iter().for_each(|(row, cell)| by_row[*row as usize] = Some(*cell));
+        for (row, cell) in &column.cells {
+            by_row[*row as usize] = Some(*cell);
+        }
         self.operations.iter().map(|row| by_row[*row as usize]).collect()
     }
 }
@@ -267,6 +285,7 @@ fn last_word(name: &str) -> String {
         follows_lower = letter.is_lowercase();
         spaced.extend(letter.to_lowercase());
     }
+
     let words = spaced.rsplit(|letter: char| !letter.is_alphabetic());
     let mut words = words.filter(|word| !["", "id", "name", "no", "num", "number"].contains(word));
     let word = words.next().unwrap_or(if spaced == "name" { "name" } else { "" });

@@ -5,9 +5,6 @@
 //! operation ended at 111.8. If it were taken to have ended at 110, a correct store could be reported as
 //! faulty. So each end is later by one unit of the last digits, but not later than the next call of its
 //! client, which is answered before it goes on.
-//!
-//! The pairs `units`, `digits` and `indices` are all `[start, latency]`: nanoseconds per unit, digits after
-//! the point, and column index.
 use super::{
     columns::{Column, Header, Meaning},
     date,
@@ -49,8 +46,9 @@ pub(super) fn add_times(
     let [Some(start), Some(latency)] = [given, Column::Latency].map(|column| header.index_of(column)) else {
         return Ok(());
     };
-    let client = header.index_of(Column::Client).filter(|_| !no_clients);
+    let client = if no_clients { None } else { header.index_of(Column::Client) };
     let finest = strip_units(header, rows, latency);
+
     let mut calls = Vec::with_capacity(rows.len());
     for (number, row) in rows.iter().enumerate() {
         // An invalid time is refused later, when it is read.
@@ -59,11 +57,13 @@ pub(super) fn add_times(
         let client = client.and_then(|index| row.get(index)).map(str::to_owned);
         calls.push(Call { client, start, number, latency: latency.transpose()? });
     }
+
     let digits = |index: usize| rows.iter().filter_map(|row| row.get(index)).map(digits).max();
     let digits = [start, latency].map(|index| digits(index).unwrap_or(0));
     sort::by(&mut calls, |one, next| (&one.client, one.start).cmp(&(&next.client, next.start)));
-    let units = units(header, [start, latency], &calls, digits)?;
-    let slack = resolution(units[0], digits[0]) + resolution(units[1], digits[1]).max(finest);
+    let [start_unit, latency_unit] = units(header, [start, latency], &calls, digits)?;
+    let [start_digits, latency_digits] = digits;
+    let slack = resolution(start_unit, start_digits) + resolution(latency_unit, latency_digits).max(finest);
 
     let has_offset = calls.first().and_then(|call| match call.start {
         Start::Date(date) => Some(date.has_offset),
@@ -73,24 +73,31 @@ pub(super) fn add_times(
         let Some(took) = call.latency else { continue };
         let neighbour = calls.get(if is_backwards { index.wrapping_sub(1) } else { index + 1 });
         let neighbour = neighbour.filter(|other| client.is_some() && other.client == call.client);
+
         let row = &mut rows[call.number];
-        let times = call.start.nanoseconds(units[0]).zip(nanoseconds(took, units[1]));
+        let times = call.start.nanoseconds(start_unit).zip(nanoseconds(took, latency_unit));
         let (time, took) = times
             .filter(|(time, took)| time.checked_add(*took).is_some())
             .ok_or_else(|| no_latency(row.line, row.get(latency).unwrap_or_default()))?;
-        let took = match neighbour.and_then(|other| Some(other.start.nanoseconds(units[0])?.abs_diff(time))) {
+        let room = neighbour.and_then(|other| Some(other.start.nanoseconds(start_unit)?.abs_diff(time)));
+        let took = match room {
             // The client had two operations at a time, which is refused later.
             Some(room) if room.saturating_add(slack) < took => took,
             Some(room) => room.min(took.saturating_add(slack)),
             None => took.saturating_add(slack),
         };
+
         let time = if is_backwards { time.saturating_sub(took) } else { time.saturating_add(took) };
-        let time = has_offset.map_or_else(|| text(time, units[0]), |has_offset| date::text(time, has_offset));
+        let time = match has_offset {
+            Some(has_offset) => date::text(time, has_offset),
+            None => text(time, start_unit),
+        };
         row.set(latency, Some(&time), false);
     }
+
     header.columns[latency] = Some(if is_backwards { Column::Start } else { Column::End });
-    header.units[latency] = has_offset.is_none().then_some(units[0]);
-    header.units[start] = has_offset.is_none().then_some(units[0]);
+    header.units[latency] = has_offset.is_none().then_some(start_unit);
+    header.units[start] = has_offset.is_none().then_some(start_unit);
     Ok(())
 }
 
@@ -102,6 +109,7 @@ fn strip_units(header: &mut Header, rows: &mut [Record], latency: usize) -> u64 
         let unit = Meaning::of(&format!("latency_{unit}"))?.unit?;
         Some((nanoseconds(decimal(number.trim())?, unit)?, resolution(unit, digits(number))))
     };
+
     let filled = rows.iter_mut().filter(|row| row.get(latency).is_some());
     let parsed: Option<Vec<_>> = filled.map(|row| Some((parse(row.get(latency)?)?, row))).collect();
     let mut finest = None;
@@ -121,7 +129,8 @@ fn no_latency(line: usize, text: &str) -> HistoryError {
     HistoryError::Time { line, reason }
 }
 
-/// Returns the units of starts and latencies, in nanoseconds.
+/// Returns the units of starts and latencies, in nanoseconds. Each pair is `[start, latency]`: the indices of
+/// their columns, and their digits after the point.
 fn units(
     header: &Header,
     indices: [usize; 2],
@@ -143,6 +152,7 @@ fn units(
     if let (Some(start), Some(latency)) = (start_unit, latency_unit) {
         return Ok([start, latency]);
     }
+
     let doubtful = indices.into_iter().zip([start_unit, latency_unit]).filter(|(_, unit)| unit.is_none());
     let flags = doubtful.clone().map(|(index, _)| {
         let role = header.columns[index].map_or("", Column::role);
@@ -178,11 +188,12 @@ fn unit_since_1970(calls: &[Call]) -> Option<u64> {
 /// calls again. So if one calls again within a hundred latencies, it would have called long before its
 /// response in the smaller unit.
 fn is_certain(units: [u64; 2], calls: &[Call], digits: [u32; 2]) -> bool {
+    let [start_unit, latency_unit] = units;
     let [start_resolution, latency_resolution] = [0, 1].map(|of| resolution(units[of], digits[of]));
     calls.windows(2).filter(|pair| pair[0].client.is_some() && pair[0].client == pair[1].client).any(|pair| {
-        let starts = [&pair[0], &pair[1]].map(|call| call.start.nanoseconds(units[0]));
+        let starts = [&pair[0], &pair[1]].map(|call| call.start.nanoseconds(start_unit));
         let ([Some(start), Some(next)], Some(took)) = (starts, pair[0].latency) else { return false };
-        let took = nanoseconds(took, units[1]).unwrap_or(0).saturating_sub(latency_resolution);
+        let took = nanoseconds(took, latency_unit).unwrap_or(0).saturating_sub(latency_resolution);
         next - start + start_resolution < took.saturating_mul(100)
     })
 }

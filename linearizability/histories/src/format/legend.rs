@@ -114,6 +114,7 @@ impl Legend {
         if self.operations.is_empty() {
             return Some(name);
         }
+
         let find = |name: &str| self.operations.iter().find(|(pattern, _)| matches(pattern, name));
         // Errors name an operation as the model does, so `write` also stands for its synonym `SET`.
         let by_model = || Function::named(name).and_then(|function| find(function.name()));
@@ -144,6 +145,7 @@ fn declare<T: PartialEq>(
     let parsed = declaration.rsplit_once('=').and_then(|(name, meaning)| Some((name, parse(meaning)?)));
     let (name, meaning) =
         parsed.ok_or_else(|| LegendError(format!("--{option} {declaration}: write {how}")))?;
+
     if known.iter().any(|(other, earlier)| other == name && *earlier != meaning) {
         return Err(LegendError(format!("--{option} gives `{name}` two meanings; leave one of them out")));
     }
@@ -157,10 +159,15 @@ pub fn matches(pattern: &str, text: &str) -> bool {
     let text = text.to_ascii_lowercase();
     let Some((first, others)) = pattern.split_once('*') else { return pattern == text };
     let (middle, last) = others.rsplit_once('*').unwrap_or(("", others));
-    let between = text.strip_prefix(first).and_then(|rest| rest.strip_suffix(last));
-    between.is_some_and(|between| {
-        middle.split('*').try_fold(between, |rest, part| Some(rest.split_once(part)?.1)).is_some()
-    })
+
+    let Some(mut rest) = text.strip_prefix(first).and_then(|rest| rest.strip_suffix(last)) else {
+        return false;
+    };
+    for part in middle.split('*') {
+        let Some((_, after)) = rest.split_once(part) else { return false };
+        rest = after;
+    }
+    true
 }
 
 /// Formats a flag such as `--column who=client` for a shell.

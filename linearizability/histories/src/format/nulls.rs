@@ -6,22 +6,31 @@
 use super::{columns::Column, csv::is_null, doubts, fields::yes_or_no, http::Outcome, row::Row};
 use crate::{Output, hash::FastSet};
 
-/// The cells that were emptied, each as (row, column, text).
+/// The cells that were emptied.
 #[derive(Default)]
-pub(super) struct Nulls(Vec<(usize, Column, String)>);
+pub(super) struct Nulls {
+    cells: Vec<Emptied>,
+}
+
+struct Emptied {
+    row: usize,
+    column: Column,
+    text: String,
+}
 
 impl Nulls {
     /// Empties the cells that may be nulls.
     pub(super) fn take(rows: &mut [Row<'_>]) -> Nulls {
         let mut nulls = Nulls::default();
         let written: FastSet<String> =
-            doubts::written(rows).into_iter().filter(|it| is_null(it)).map(Into::into).collect();
+            doubts::written(rows).into_iter().filter(|text| is_null(text)).map(Into::into).collect();
+
         for (number, row) in rows.iter_mut().enumerate().filter(|(_, row)| row.header.line.is_some()) {
             for column in [Column::Value, Column::From, Column::To, Column::Owner, Column::Output] {
                 let Some(text) = row.get(column).filter(|text| is_null(text)) else { continue };
                 let is_quoted = row.is_quoted(column) && !text.is_empty();
                 if !is_quoted && !written.contains(text) {
-                    nulls.0.push((number, column, text.to_owned()));
+                    nulls.cells.push(Emptied { row: number, column, text: text.to_owned() });
                     row.set(column, None);
                 }
             }
@@ -34,30 +43,35 @@ impl Nulls {
         let is_blank = |row: &Row<'_>, outcome: &Outcome| {
             Row::is_lookup(row.function) && *outcome == Outcome::Answered && row.response().is_none()
         };
-        self.0.retain(|(number, column, _)| {
-            is_blank(&rows[*number], &outcomes[*number]) && rows[*number].found_in == *column
+        self.cells.retain(|cell| {
+            is_blank(&rows[cell.row], &outcomes[cell.row]) && rows[cell.row].found_in == cell.column
         });
+
+        // The word is the file's notation for no value only if no read reports that in another way.
         let is_missing = |(row, outcome): &(&Row<'_>, &Outcome)| {
             is_blank(row, outcome)
                 || Row::is_lookup(row.function) && **outcome == Outcome::AnsweredWith(Output::Null)
         };
-        let is_only_notation = rows.iter().zip(outcomes).filter(is_missing).count() == self.0.len()
-            && self.0.iter().all(|(.., text)| *text == self.0[0].2);
+        let is_only_notation = rows.iter().zip(outcomes).filter(is_missing).count() == self.cells.len()
+            && self.cells.iter().all(|cell| cell.text == self.cells[0].text);
+
         let is_found = |row: &Row<'_>| {
             row.get(Column::Found).and_then(yes_or_no) == Some(true)
                 || row
                     .get(Column::Status)
                     .is_some_and(|word| ["hit", "found"].contains(&&*word.to_lowercase()))
         };
-        for (number, column, text) in &self.0 {
-            let row = &mut rows[*number];
+        for Emptied { row, column, text } in &self.cells {
+            let row = &mut rows[*row];
             if !is_only_notation || is_found(row) || row.legend.is_absent(text).is_some() {
                 row.set(*column, Some(text));
             }
         }
+
+        // An empty cell is the empty text if its row says that the key was found, or the user says so.
         for (row, outcome) in rows.iter_mut().zip(outcomes).filter(|(row, _)| row.header.line.is_some()) {
             if is_blank(row, outcome)
-                && self.0.is_empty()
+                && self.cells.is_empty()
                 && (is_found(row) || row.legend.is_absent("") == Some(false))
             {
                 row.set(row.found_in, Some(""));

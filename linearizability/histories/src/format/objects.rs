@@ -28,11 +28,10 @@ pub(super) struct Source<'a> {
 
 impl<'a> Source<'a> {
     pub(super) fn of(text: &'a str, legend: &'a Legend) -> Option<Self> {
-        text.trim_start().starts_with(['{', '[']).then(|| Source {
-            text,
-            legend,
-            has_documents: OnceCell::new(),
-        })
+        if !text.trim_start().starts_with(['{', '[']) {
+            return None;
+        }
+        Some(Source { text, legend, has_documents: OnceCell::new() })
     }
 
     fn forms(&self) -> impl Iterator<Item = Result<(usize, Edn), HistoryError>> {
@@ -66,12 +65,13 @@ impl<'a> Source<'a> {
             {
                 return None;
             }
+
             let cells = self.cells("", &form);
             let columns: Vec<Column> =
                 cells.iter().filter_map(|cell| Some(self.legend.meaning(&cell.name)?.column)).collect();
             // A line of a log may name an action, too.
             if columns.contains(&Column::Op)
-                && columns.iter().any(|it| *it != Column::Op && it.is_of_operation())
+                && columns.iter().any(|column| *column != Column::Op && column.is_of_operation())
             {
                 return Some(cells);
             }
@@ -79,7 +79,7 @@ impl<'a> Source<'a> {
                 widest = cells;
             }
         }
-        Some(widest).filter(|cells| cells.len() >= 4)
+        (widest.len() >= 4).then_some(widest)
     }
 
     fn cells(&self, prefix: &str, object: &Edn) -> Vec<Cell> {
@@ -90,14 +90,18 @@ impl<'a> Source<'a> {
                 cells.extend(self.cells(&format!("{name}."), member));
                 continue;
             }
-            let arguments =
-                member.elements().filter(|it| it.len() <= MAX_ARGUMENTS && Meaning::of(&name).is_none());
-            if let Some(arguments) = arguments.filter(|_| self.is_group(&name)) {
+
+            if let Some(arguments) = member.elements()
+                && arguments.len() <= MAX_ARGUMENTS
+                && Meaning::of(&name).is_none()
+                && self.is_group(&name)
+            {
                 let numbered =
                     (0..).map(|index| Edn::Scalar(Value::Number(index))).zip(arguments.iter().cloned());
                 cells.extend(self.cells(&format!("{name}."), &Edn::Map(numbered.collect())));
                 continue;
             }
+
             let text = match member {
                 Edn::Nil => None,
                 Edn::Map(_) | Edn::Vector(_) => Some(json(member)),
@@ -110,10 +114,15 @@ impl<'a> Source<'a> {
 
     /// Returns whether an object under this name groups several columns, and is not one value.
     fn is_group(&self, name: &str) -> bool {
+        if self.legend.role(name).is_some() {
+            return false;
+        }
         let prefix = format!("{}.", name.to_ascii_lowercase());
+        if self.legend.columns.iter().any(|(declared, _)| declared.starts_with(&prefix)) {
+            return true;
+        }
+
         match Meaning::of(name).map(|meaning| meaning.column) {
-            _ if self.legend.role(name).is_some() => false,
-            _ if self.legend.columns.iter().any(|(declared, _)| declared.starts_with(&prefix)) => true,
             None | Some(Column::Op) => true,
             Some(Column::Output) => !self.has_documents(),
             Some(_) => prefix == "input." && !self.has_documents(),
@@ -144,7 +153,7 @@ fn json(form: &Edn) -> String {
         Edn::Vector(elements) => format!("[{}]", elements.iter().map(json).collect::<Vec<_>>().join(",")),
         Edn::Map(entries) => {
             let mut members: Vec<String> =
-                entries.iter().map(|(name, it)| format!("{}:{}", json(name), json(it))).collect();
+                entries.iter().map(|(name, member)| format!("{}:{}", json(name), json(member))).collect();
             crate::sort::by(&mut members, Ord::cmp);
             format!("{{{}}}", members.join(","))
         }

@@ -100,8 +100,8 @@ impl Glossary {
 
     /// Looks up a word that the user has defined for this operation alone.
     pub(super) fn scoped(&self, function: Function, word: &str) -> Option<Meaning> {
-        let is_it = |(scope, own): (Function, &str)| scope == function && own.eq_ignore_ascii_case(word);
-        self.0.iter().find(|known| known.scope().is_some_and(is_it)).map(|known| known.meaning)
+        let applies = |(scope, own): (Function, &str)| scope == function && own.eq_ignore_ascii_case(word);
+        self.0.iter().find(|known| known.scope().is_some_and(applies)).map(|known| known.meaning)
     }
 
     /// Looks up a word that the user has spelled out, for this operation or for all.
@@ -137,6 +137,7 @@ pub(super) fn is_indefinite(text: &str) -> bool {
     if letters.len() < "eof".len() {
         return false;
     }
+
     let mut rest = &*letters;
     let mut is_lost = false;
     let known = || LOST.split(' ').chain(AROUND.split(' '));
@@ -222,6 +223,7 @@ impl Tally {
             Evidence::Word(word) | Evidence::Unclear(_, word) => (word, false),
             Evidence::Unfamiliar(word) | Evidence::Error(word) => (word, true),
         };
+
         let may_succeed = matches!(evidence, Evidence::Unfamiliar(_));
         let count = |counts: &mut FastMap<String, Count>, word: &str| {
             if let Some(count) = counts.get_mut(word) {
@@ -239,6 +241,7 @@ impl Tally {
                 counts.insert(word.to_owned(), count);
             }
         };
+
         count(&mut self.by_ending[ending as usize], word);
         if let Evidence::Unclear(function, _) = evidence {
             count(&mut self.doubts, &format!("{}:{word}", function.name()));
@@ -261,11 +264,9 @@ impl Tally {
     fn sorted(counts: &FastMap<String, Count>) -> Vec<&Count> {
         let mut counts = counts.values().collect::<Vec<_>>();
         sort::by(&mut counts, |one, other| {
-            (other.operations, one.first_line, &one.word).cmp(&(
-                one.operations,
-                other.first_line,
-                &other.word,
-            ))
+            let most_frequent_first = other.operations.cmp(&one.operations);
+            most_frequent_first
+                .then_with(|| (one.first_line, &one.word).cmp(&(other.first_line, &other.word)))
         });
         counts
     }

@@ -12,7 +12,7 @@ use super::{
     columns::{Column, Meaning},
     legend::Legend,
     row::Row,
-    sheet::{Cell, Record, Sheet},
+    sheet::{Cell, Sheet},
 };
 use crate::{HistoryError, function::Function, hash::FastMap};
 
@@ -28,20 +28,23 @@ fn is_among(words: &[&str], text: &str) -> bool {
 
 /// Adds the columns for the type and the time to a legend, if the first row of its table is a call.
 pub(super) fn complete(legend: &Legend, first: &[Cell]) -> Legend {
-    let has =
-        |column| first.iter().any(|cell| legend.meaning(&cell.name).is_some_and(|it| it.column == column));
+    let has = |column| {
+        first.iter().any(|cell| legend.meaning(&cell.name).is_some_and(|meaning| meaning.column == column))
+    };
     let unread =
         || first.iter().filter(|cell| legend.role(&cell.name).is_none() && Meaning::of(&cell.name).is_none());
+
     let is_call = |cell: &&Cell| cell.text.as_deref().is_some_and(|text| is_among(&CALLS, text));
-    let is_open = ![Column::Type, Column::Start, Column::End, Column::Latency].into_iter().any(has);
-    let kind = unread().find(is_call).filter(|_| is_open);
+    let has_type_or_times = [Column::Type, Column::Start, Column::End, Column::Latency].into_iter().any(has);
+    let kind = if has_type_or_times { None } else { unread().find(is_call) };
+
     let is_time = |cell: &&Cell| {
-        is_among(
-            &["time", "timestamp", "@timestamp", "ts", "t", "at"],
-            cell.name.split('_').next().unwrap_or_default(),
-        )
+        let first_word = cell.name.split('_').next().unwrap_or_default();
+        is_among(&["time", "timestamp", "@timestamp", "ts", "t", "at"], first_word)
     };
-    let time = unread().find(is_time).filter(|_| (kind.is_some() || has(Column::Type)) && !has(Column::Time));
+    let needs_time = (kind.is_some() || has(Column::Type)) && !has(Column::Time);
+    let time = if needs_time { unread().find(is_time) } else { None };
+
     let mut legend = legend.clone();
     for (cell, role) in [(kind, "type"), (time, "time")] {
         legend.columns.extend(cell.map(|cell| (cell.name.clone(), Meaning::of_role(role))));
@@ -54,9 +57,10 @@ pub(super) fn complete(legend: &Legend, first: &[Cell]) -> Legend {
 pub(super) fn join(Sheet { header, records, legend, .. }: &mut Sheet) -> Result<(), HistoryError> {
     let Some(kind) = header.index_of(Column::Type) else { return Ok(()) };
     let [client, op, time, value] =
-        [Column::Client, Column::Op, Column::Time, Column::Value].map(|it| header.index_of(it));
+        [Column::Client, Column::Op, Column::Time, Column::Value].map(|column| header.index_of(column));
     let [start, end] =
         [Column::Start, Column::End].map(|column| header.add(Meaning::guessed(column), "time"));
+
     let call_type = records.first().and_then(|first| first.get(kind)).map(str::to_owned);
     let mut open = FastMap::<Option<String>, usize>::default();
     for (number, mut event) in std::mem::take(records).into_iter().enumerate() {
@@ -66,6 +70,7 @@ pub(super) fn join(Sheet { header, records, legend, .. }: &mut Sheet) -> Result<
             );
             HistoryError::NoOperation { line: event.line, reason }
         };
+
         let who = client.and_then(|index| event.get(index)).map(str::to_owned);
         let now = time.map_or(Some(number.to_string()), |index| event.get(index).map(str::to_owned));
         if event.get(kind) == call_type.as_deref() {
@@ -75,13 +80,15 @@ pub(super) fn join(Sheet { header, records, legend, .. }: &mut Sheet) -> Result<
             records.push(event);
             continue;
         }
+
+        // A return adds its cells to the row of its call.
         let call = &mut records[open.remove(&who).ok_or_else(|| refuse("has no call"))?];
         let function = op.and_then(|index| Function::named(legend.function(call.get(index)?)?));
         for index in 0..header.columns.len() {
-            let Some(text) = event.get(index).filter(|text| index != kind || !is_among(&RETURNS, text))
-            else {
+            let Some(text) = event.get(index) else { continue };
+            if index == kind && is_among(&RETURNS, text) {
                 continue;
-            };
+            }
             let differs = call.get(index).is_some_and(|own| own != text);
             let is_result = Some(index) == value
                 && call.get(index) != Some(text)
@@ -93,12 +100,14 @@ pub(super) fn join(Sheet { header, records, legend, .. }: &mut Sheet) -> Result<
             };
             call.set(target, Some(text), event.is_quoted(index));
         }
+
         call.set(end, now.as_deref(), false);
         call.others.append(&mut event.others);
     }
-    let counts = |call: &Record| {
+
+    // Ignored operations are dropped only now, because a return may lack the name of its operation.
+    records.retain(|call| {
         op.and_then(|index| call.get(index)).is_none_or(|name| legend.function(name).is_some())
-    };
-    records.retain(counts);
+    });
     Ok(())
 }

@@ -10,8 +10,8 @@
 //! Input and output are types of the program that recorded them: see [`members`]. An operation that returns
 //! at the end of time, or never, got no response.
 //!
-//! Porcupine is a linearizability checker in Go. A first pass learns the file's `Conventions`, such as which
-//! flags it ever sets. `Unread` refuses unknown members that may change the verdict.
+//! Porcupine is a linearizability checker in Go. The file is read twice, because the meaning of a flag
+//! depends on whether any operation sets it.
 mod members;
 
 use self::members::Conventions;
@@ -32,7 +32,7 @@ pub(super) fn is_recognised(text: &str) -> bool {
     let has = |name: &str| object.contains(&format!("\"{name}\""));
     let is_flat = || {
         let form = Reader::json(object).next_form().ok().flatten();
-        form.is_some_and(|form| any(&form, members::NAME).and_then(Edn::word).is_some())
+        form.is_some_and(|form| first_member(&form, members::NAME).and_then(Edn::word).is_some())
     };
     (has("ClientId") && (has("Input") || has("Kind")) || has("clientId") && (has("input") || has("kind")))
         && !is_flat()
@@ -47,6 +47,7 @@ pub(super) fn read(mut builder: HistoryBuilder, text: &str) -> Result<History, H
             Ok(())
         })?;
     }
+
     let mut clients = Clients::default();
     // Porcupine does not need clients, so a file may have the same one everywhere.
     let mut first_client = None;
@@ -54,9 +55,12 @@ pub(super) fn read(mut builder: HistoryBuilder, text: &str) -> Result<History, H
     let has_events = for_each_call(text, &legend, Unread::new(builder.declared()), |call| {
         if let Some(columns) = builder.columns() {
             columns.begin_row();
-            call.others.iter().for_each(|(name, text)| columns.cell(name, text));
+            for (name, text) in &call.others {
+                columns.cell(name, text);
+            }
         }
         has_clients |= *first_client.get_or_insert_with(|| call.client.clone()) != call.client;
+
         let (key, op, outcome) = conventions.operation(&call, &mut builder)?;
         let output = match outcome {
             Outcome::AnsweredWith(output) => Some(output),
@@ -73,17 +77,15 @@ pub(super) fn read(mut builder: HistoryBuilder, text: &str) -> Result<History, H
             None => Operation::called(clients.of_unanswered(&call.client), call.at, op),
         };
         let operation = Operation { key, ..operation };
+
         // A drain empties a queue, and is recorded as a series of dequeues.
-        if any(&call.input, members::NAME).and_then(Edn::word).is_some_and(drain::is_drain) {
-            return builder.push_drain(
-                call.line,
-                &operation,
-                drain::taken_by(call.line, &operation)?,
-                &mut clients,
-            );
+        if first_member(&call.input, members::NAME).and_then(Edn::word).is_some_and(drain::is_drain) {
+            let taken = drain::taken_by(call.line, &operation)?;
+            return builder.push_drain(call.line, &operation, taken, &mut clients);
         }
         builder.push_of(call.line, operation, &clients)
     })?;
+
     if has_events {
         builder.sort_by_call();
     }
@@ -121,6 +123,7 @@ impl Call {
                 }
             }
         }
+
         if let Edn::Map(entries) = &mut self.input {
             for (_, name) in entries.iter_mut().filter(|(name, _)| members::NAME.contains(&&*name.text())) {
                 let text = name.text().into_owned();
@@ -141,77 +144,102 @@ fn for_each_call(
     mut unread: Unread,
     mut visit: impl FnMut(Call) -> Result<(), HistoryError>,
 ) -> Result<bool, HistoryError> {
-    const MEMBERS: [&str; 8] = ["ClientId", "Input", "Call", "Output", "Return", "Kind", "Value", "Id"];
     // The events that are calls and did not return yet, by their `Id`s, and how many events there were.
     let mut open = FastMap::<String, Call>::default();
     let mut now = 0;
     let mut visit = |call: Call| call.translated(legend).map_or(Ok(()), &mut visit);
+
     for (line, object) in Objects::new(text) {
         let form = Reader::json(object).moved_to(object, line).next_form()?.unwrap_or(Edn::Nil);
-        let mut others = Vec::new();
-        for (name, entry) in form
-            .entries()
-            .iter()
-            .filter(|(name, entry)| *entry != Edn::Nil && legend.role(&name.text()) != Some(None))
-        {
-            if !MEMBERS.iter().any(|known| known.eq_ignore_ascii_case(&name.text())) {
-                unread.check(line, ["Operation", ""], &name.text(), &entry.text())?;
-                others.push((name.text().into_owned(), entry.text().into_owned()));
-            }
-        }
-        let bad = |reason| Err(HistoryError::Log { line, reason });
+        let others = other_members(line, &form, legend, &mut unread)?;
+
         let client = || needed(line, &form, &["ClientId", "clientId"]).cloned();
-        // An object without `Kind` is a whole operation. Otherwise it is an event: a return if `Kind` is
-        // true, and a call if not.
-        let Some(kind) = any(&form, &["Kind", "kind"]) else {
-            let time = |form: &Edn| match form {
-                Edn::Scalar(Value::Number(time @ 0..)) => Ok(*time as u64),
-                other => {
-                    let reason = format!("a time must be a non-negative integer, not {}", brief(other));
-                    Err(HistoryError::Log { line, reason })
-                }
-            };
+        // Only events have a `Kind`, which is true for a return.
+        let Some(kind) = first_member(&form, &["Kind", "kind"]) else {
+            let time = |form: &Edn| parse_time(line, form);
             let client = client()?;
             let input = needed(line, &form, &["Input", "input"])?.clone();
             let at = time(needed(line, &form, &["Call", "call"])?)?;
-            let returned = any(&form, &["Return", "return"]).map(time).transpose()?;
+            let returned = first_member(&form, &["Return", "return"]).map(time).transpose()?;
             let returned = returned.filter(|&returned| returned < i64::MAX as u64);
-            let output = any(&form, &["Output", "output"]).cloned().unwrap_or(Edn::Nil);
+            let output = first_member(&form, &["Output", "output"]).cloned().unwrap_or(Edn::Nil);
             visit(Call { line, client, input, at, returned, output, others })?;
             continue;
         };
+
         now += 1;
         let id = needed(line, &form, &["Id", "id"])?.to_string();
-        let value = any(&form, &["Value", "value"]).cloned().unwrap_or(Edn::Nil);
+        let value = first_member(&form, &["Value", "value"]).cloned().unwrap_or(Edn::Nil);
         if matches!(kind, Edn::Bool(true) | Edn::Scalar(Value::Number(1))) {
             let Some(call) = open.remove(&id) else {
-                return bad(format!(
-                    "the operation with the `Id` {} returns, but was not called",
-                    brief(&id)
-                ));
+                let reason =
+                    format!("the operation with the `Id` {} returns, but was not called", brief(&id));
+                return Err(HistoryError::Log { line, reason });
             };
             visit(Call { returned: Some(now), output: value, ..call })?;
-        } else if let Some(Call { line: other, .. }) = open.insert(
-            id,
-            Call { line, client: client()?, input: value, at: now, returned: None, output: Edn::Nil, others },
-        ) {
-            return bad(format!("this call has the `Id` of the one in line {other}, which has not returned"));
+        } else {
+            let call = Call {
+                line,
+                client: client()?,
+                input: value,
+                at: now,
+                returned: None,
+                output: Edn::Nil,
+                others,
+            };
+            if let Some(Call { line: other, .. }) = open.insert(id, call) {
+                let reason =
+                    format!("this call has the `Id` of the one in line {other}, which has not returned");
+                return Err(HistoryError::Log { line, reason });
+            }
         }
     }
+
     let mut open = open.into_values().collect::<Vec<_>>();
     sort::by_key(&mut open, |call| call.at);
-    open.into_iter().try_for_each(visit)?;
+    for call in open {
+        visit(call)?;
+    }
     Ok(now > 0)
 }
 
+/// Returns the members that Porcupine does not define, with their texts. Refuses one that may change the
+/// verdict.
+fn other_members(
+    line: usize,
+    form: &Edn,
+    legend: &Legend,
+    unread: &mut Unread,
+) -> Result<Vec<(String, String)>, HistoryError> {
+    const MEMBERS: [&str; 8] = ["ClientId", "Input", "Call", "Output", "Return", "Kind", "Value", "Id"];
+    let mut others = Vec::new();
+    for (name, entry) in form.entries() {
+        let name = name.text();
+        let is_ignored = *entry == Edn::Nil || legend.role(&name) == Some(None);
+        if !is_ignored && !MEMBERS.iter().any(|known| known.eq_ignore_ascii_case(&name)) {
+            unread.check(line, ["Operation", ""], &name, &entry.text())?;
+            others.push((name.into_owned(), entry.text().into_owned()));
+        }
+    }
+    Ok(others)
+}
+
+fn parse_time(line: usize, form: &Edn) -> Result<u64, HistoryError> {
+    let Edn::Scalar(Value::Number(time @ 0..)) = form else {
+        let reason = format!("a time must be a non-negative integer, not {}", brief(form));
+        return Err(HistoryError::Log { line, reason });
+    };
+    Ok(*time as u64)
+}
+
 fn needed<'a>(line: usize, form: &'a Edn, names: &[&str]) -> Result<&'a Edn, HistoryError> {
-    any(form, names).ok_or_else(|| {
+    first_member(form, names).ok_or_else(|| {
         let reason = format!("an operation of Porcupine needs the field `{}`", names[0]);
         HistoryError::Log { line, reason }
     })
 }
 
 /// Returns the member with the first of these names that is present, unless it is null.
-fn any<'a>(form: &'a Edn, names: &[&str]) -> Option<&'a Edn> {
+fn first_member<'a>(form: &'a Edn, names: &[&str]) -> Option<&'a Edn> {
     names.iter().find_map(|name| form.get(name)).filter(|form| **form != Edn::Nil)
 }

@@ -20,7 +20,7 @@ pub(super) struct Quotes {
 impl Quotes {
     pub(super) fn new(text: &str, loose_types: Option<bool>) -> Result<Self, HistoryError> {
         let mut quotes = Quotes { loose_types, ..Quotes::default() };
-        // A string may come before its twin, so the twins must be known in advance.
+        // A string may come before the same text without quotes, so those must be known in advance.
         if loose_types == Some(false) {
             for_each_event(text, |mut event| quotes.apply(&mut event).map(ControlFlow::Continue))?;
         }
@@ -33,31 +33,47 @@ impl Quotes {
         if self.loose_types == Some(true) {
             return Ok(());
         }
+
         // The `true` with which a write or a swap ends is no value.
         let is_data = event.kind == Kind::Invoke
             || event.kind == Kind::Ok && Function::named(event.name()).is_some_and(Function::finds_values);
         let response = event.write_response.as_deref_mut().map(|(_, form)| form);
-        let mut forms = event.key.iter_mut().chain([&mut event.value]).chain(response);
-        forms.try_for_each(|form| self.visit(event.line, form, is_data))
+        for form in event.key.iter_mut().chain([&mut event.value]).chain(response) {
+            self.visit(event.line, form, is_data)?;
+        }
+        Ok(())
     }
 
     fn visit(&mut self, line: usize, form: &mut Edn, is_data: bool) -> Result<(), HistoryError> {
         let asks = is_data && self.loose_types.is_none();
         match form {
-            Edn::Vector(elements) => elements.iter_mut().try_for_each(|it| self.visit(line, it, is_data))?,
-            Edn::Map(entries) => entries.iter_mut().try_for_each(|(_, it)| self.visit(line, it, is_data))?,
-            Edn::Scalar(string @ Value::Text(_)) => match self.unquoted.contains(string) {
-                true if asks => return Err(mixed_types(line, &*string, &string.characters())),
-                true if self.loose_types == Some(false) => *string = string.to_string().into(),
-                false if asks => drop(self.quoted.insert(string.clone())),
-                _ => {}
-            },
-            Edn::Bool(_) | Edn::Keyword(_) | Edn::Other(_) if is_data => {
-                let twin = Value::from(form.to_string());
-                if self.quoted.contains(&twin) {
-                    return Err(mixed_types(line, &*form, &twin));
+            Edn::Vector(elements) => {
+                for element in elements {
+                    self.visit(line, element, is_data)?;
                 }
-                self.unquoted.insert(twin);
+            }
+            Edn::Map(entries) => {
+                for (_, member) in entries {
+                    self.visit(line, member, is_data)?;
+                }
+            }
+            Edn::Scalar(string @ Value::Text(_)) if self.unquoted.contains(string) => {
+                if asks {
+                    return Err(mixed_types(line, &*string, &string.characters()));
+                }
+                if self.loose_types == Some(false) {
+                    *string = string.to_string().into();
+                }
+            }
+            Edn::Scalar(string @ Value::Text(_)) if asks => {
+                self.quoted.insert(string.clone());
+            }
+            Edn::Bool(_) | Edn::Keyword(_) | Edn::Other(_) if is_data => {
+                let as_string = Value::from(form.to_string());
+                if self.quoted.contains(&as_string) {
+                    return Err(mixed_types(line, &*form, &as_string));
+                }
+                self.unquoted.insert(as_string);
             }
             _ => {}
         }

@@ -73,6 +73,7 @@ impl Recorder {
             End::Answered { .. } | End::Counted { .. } | End::Drained { .. } => Ending::Succeeded,
         };
         self.builder.count(event.line, ending, evidence);
+
         let (key, op, output) = match end {
             End::Answered { key, op, output } => (key, op, Some(output)),
             End::Counted { key, op, sum, is_repeated } => {
@@ -96,6 +97,7 @@ impl Recorder {
                 return Ok(());
             }
         };
+
         if output.is_none() {
             // The operation is open forever, so its process continues as another client.
             self.clients.replace(&event.process);

@@ -1,8 +1,6 @@
 //! Converts a table row to an operation: its request and response.
 //!
-//! The table is a recorded history, such as a CSV file. `Outcome` says whether the row's operation was
-//! answered, had no effect, or is unknown. `Unread` refuses unused cells that may change the verdict. A
-//! *swap* is a compare-and-set, and `function.counts()` is true for increments.
+//! The table is a recorded history, such as a CSV file. Messages call a compare-and-set a swap.
 use super::{
     answers::NO_VALUE,
     columns::{Column, Header},
@@ -52,28 +50,29 @@ impl<'a> Row<'a> {
         legend: &'a Legend,
         records: Vec<Record>,
     ) -> Result<Vec<Self>, HistoryError> {
-        let row = |record: Record| {
-            let line = record.line;
-            let mut row = Row {
-                line,
-                header,
-                legend,
-                record,
-                function: Function::Read,
-                values: Values::Whole,
-                found_in: Column::Output,
-            };
-            row.check_complete()?;
-            row.function = Function::named(row.known_name()).ok_or_else(|| row.unknown_function())?;
-            // An HTTP log has the same method for a write with a condition as for one without.
-            let has_condition = header.declared.contains(&Column::From)
-                && row.get(Column::From).is_some_and(|it| !is_null(it));
-            if has_condition && matches!(row.function, Function::Put | Function::Write) {
-                row.function = Function::Cas;
-            }
-            Ok(row)
+        records.into_iter().map(|record| Self::new(header, legend, record)).collect()
+    }
+
+    fn new(header: &'a Header, legend: &'a Legend, record: Record) -> Result<Self, HistoryError> {
+        let mut row = Row {
+            line: record.line,
+            header,
+            legend,
+            record,
+            function: Function::Read,
+            values: Values::Whole,
+            found_in: Column::Output,
         };
-        records.into_iter().map(row).collect()
+        row.check_complete()?;
+        row.function = Function::named(row.known_name()).ok_or_else(|| row.unknown_function())?;
+
+        // An HTTP log has the same method for a write with a condition as for one without.
+        let has_condition = header.declared.contains(&Column::From)
+            && row.get(Column::From).is_some_and(|cell| !is_null(cell));
+        if has_condition && matches!(row.function, Function::Put | Function::Write) {
+            row.function = Function::Cas;
+        }
+        Ok(row)
     }
 
     /// Returns the cell of a column, or `None` if it is empty.
@@ -93,7 +92,7 @@ impl<'a> Row<'a> {
 
     /// Returns a cell with its type. Quotes make a string in JSON, but not in CSV, where programs may quote
     /// every cell.
-    fn typed(&self, column: Column) -> Option<Value> {
+    fn value(&self, column: Column) -> Option<Value> {
         let is_string = self.header.line.is_none() && self.is_quoted(column);
         self.get(column).map(|text| if is_string { text.into() } else { Value::parse(text) })
     }
@@ -104,7 +103,7 @@ impl<'a> Row<'a> {
             _ if self.values == Values::Texts => self.get(column).map(Value::from),
             // Priorities are compared as numbers.
             Function::Insert | Function::DeleteMin => self.get(column).map(Value::parse),
-            _ => self.typed(column),
+            _ => self.value(column),
         }
     }
 
@@ -119,6 +118,7 @@ impl<'a> Row<'a> {
         if !function.contains(' ') || self.header.has(Column::Key) {
             return HistoryError::UnknownFunction { line, function };
         }
+
         let column = self.header.name(Column::Op);
         let words = [(0, "op"), (1, "key"), (2, "value")]
             .map(|(index, role)| flag("column", &format!("{column}.{index}"), role));
@@ -166,11 +166,13 @@ impl<'a> Row<'a> {
             Some(Column::Value) if function == Function::Delete => self.legend.ignore_write_results,
             _ => true,
         };
+
         // A field cannot cast more doubt on an operation of unknown outcome, and a failed read changed
         // nothing.
         let is_irrelevant = |name: &str| {
             *outcome == Outcome::Unknown && (function.is_read() || !fields::qualifies_write(name))
         };
+
         let indices = (0..self.header.columns.len()).filter(|index| !is_read(*index));
         let cells = indices.filter_map(|index| Some((&*self.header.names[index], self.record.get(index)?)));
         let operation = [Column::Op, Column::Key].map(|column| self.get(column).unwrap_or_default());
@@ -185,8 +187,16 @@ impl<'a> Row<'a> {
                 unread.check(self.line, operation, name, text)?;
             }
         }
-        let has_other_value =
-            self.get(Column::Value).is_some_and(|it| !is_blank(it) && self.get(Column::Output) != Some(it));
+
+        self.refuse_two_results(outcome)
+    }
+
+    /// Refuses a read whose value and output differ, unless the user has said which of them is its result.
+    fn refuse_two_results(&self, outcome: &Outcome) -> Result<(), HistoryError> {
+        let function = self.function;
+        let has_other_value = self
+            .get(Column::Value)
+            .is_some_and(|value| !is_blank(value) && self.get(Column::Output) != Some(value));
         let is_guessed = self.found_in == Column::Output && !self.header.declared.contains(&Column::Output);
         if Self::is_lookup(function) && is_guessed && has_other_value && *outcome == Outcome::Answered {
             let [value, output] =
@@ -208,6 +218,7 @@ impl<'a> Row<'a> {
     pub(super) fn pass_unread(&self, columns: &mut Columns) {
         columns.begin_row();
         let is_of_lock = matches!(self.function, Function::Acquire | Function::Release);
+
         for (index, (column, name)) in self.header.columns.iter().zip(&self.header.names).enumerate() {
             let Some(text) = self.record.get(index) else { continue };
             let is_unread = match column {
@@ -220,6 +231,7 @@ impl<'a> Row<'a> {
                 columns.cell(name, text);
             }
         }
+
         for (name, text) in &self.record.others {
             if !is_null(text) || columns.declared.is_key(name) {
                 columns.cell(name, text);
@@ -245,11 +257,13 @@ impl<'a> Row<'a> {
         } else {
             clients.of_unanswered(&client)
         };
+
         let op = Op::new(self.function, self.arguments(who)?);
         let op = op.expect("all arguments are there, of the right kinds");
         let start = self.get(Column::Start).unwrap_or_default();
         let operation = Operation::called(client, times.read(line, start)?, op);
-        let operation = Operation { key: self.typed(Column::Key), ..operation };
+        let operation = Operation { key: self.value(Column::Key), ..operation };
+
         Ok(match end {
             Some(end) => {
                 let output = match outcome {
@@ -288,6 +302,7 @@ impl<'a> Row<'a> {
                 }
                 _ => None,
             });
+
             let given = given.ok_or_else(|| self.lacks_argument(column, field))?;
             if !kind.admits(&given) {
                 return Err(HistoryError::WrongType {
@@ -311,12 +326,16 @@ impl<'a> Row<'a> {
         if self.get(Column::To).is_some() && self.header.declared.contains(&Column::Value) {
             return self.stored(Column::Value);
         }
+
         let [from, to] = pair(self.get(Column::Value)?)?;
         let value = if column == Column::From { from } else { to };
-        Some(match self.header.line {
-            _ if self.values == Values::Texts => value.characters().into(),
-            Some(_) => Value::parse(&value.characters()),
-            None => value,
+        Some(if self.values == Values::Texts {
+            value.characters().into()
+        } else if self.header.line.is_some() {
+            // The cells of CSV have no types.
+            Value::parse(&value.characters())
+        } else {
+            value
         })
     }
 
@@ -331,6 +350,7 @@ impl<'a> Row<'a> {
         if flags.is_empty() {
             flags.push(flag("column", "NAME", field));
         }
+
         let mut reason = format!(
             "this `{}` has no `{field}`; if another column has it, pass {}; if it is another operation, pass {}",
             brief(name),
@@ -345,7 +365,7 @@ impl<'a> Row<'a> {
 
     /// Returns when it was answered, if it was.
     pub(super) fn end(&self, outcome: &Outcome) -> Option<&str> {
-        self.get(Column::End).filter(|_| *outcome != Outcome::Unknown)
+        if *outcome == Outcome::Unknown { None } else { self.get(Column::End) }
     }
 
     /// Returns the column with the response. The value column serves only if there is no output column, and
@@ -356,12 +376,12 @@ impl<'a> Row<'a> {
             || function.counts()
             || function == Function::Cas
                 && !(self.header.has(Column::From) && self.get(Column::To).is_some());
-        match () {
-            () if Self::is_lookup(function) => self.found_in,
-            () if self.header.has(Column::Output) || is_occupied || function == Function::Delete => {
-                Column::Output
-            }
-            () => Column::Value,
+        if Self::is_lookup(function) {
+            self.found_in
+        } else if self.header.has(Column::Output) || is_occupied || function == Function::Delete {
+            Column::Output
+        } else {
+            Column::Value
         }
     }
 
@@ -390,36 +410,39 @@ impl<'a> Row<'a> {
         let went_well = || (returns_bool && has_success_status()).then_some("true");
         let answer = self.response().or_else(went_well);
         let found = self.stored(self.response_column());
+
         if function == Function::GetVersioned && found.is_some() {
             return Output::Array(found.into_iter().chain(self.get(Column::Version).map(number)).collect());
         }
+        let Some(answer) = answer else { return Output::Null };
+
         // The number of a lock is its fence, and that of an addition may be the sum.
-        let has_number = matches!(function, Function::Acquire | Function::Add);
-        let as_bool = |answer: &str| {
-            let admits_bool = function.admits(&Output::Bool(true)).is_ok();
-            let is_done = (returns_bool && is_acknowledgement(answer)).then_some(true);
-            yes_or_no(answer)
-                .or(is_done)
-                .filter(|_| admits_bool && !(has_number && number(answer) != answer.into()))
-        };
-        let list = |answer: &str| {
-            let is_list = function == Function::Read && self.values == Values::Listed;
-            serde_json::from_str::<Json>(answer).ok().filter(|json| is_list && matches!(json, Json::Array(_)))
-        };
-        match answer {
-            None => Output::Null,
-            Some(answer) => match (as_bool(answer), list(answer)) {
-                (Some(flag), _) => Output::Bool(flag),
-                // The cells that were added have no types in CSV, so the elements have none either.
-                (_, Some(Json::Array(list))) if self.header.line.is_some() => {
-                    Output::Array(list.iter().map(|element| Value::parse(&element.characters())).collect())
-                }
-                (_, Some(list)) => Output::from(list),
-                _ if function.finds_values() || matches!(function, Function::Put | Function::Write) => {
-                    Output::from(found)
-                }
-                _ => Output::Value(number(answer)),
-            },
+        let is_number =
+            matches!(function, Function::Acquire | Function::Add) && number(answer) != answer.into();
+        if function.admits(&Output::Bool(true)).is_ok() && !is_number {
+            if let Some(flag) = yes_or_no(answer) {
+                return Output::Bool(flag);
+            }
+            if returns_bool && is_acknowledgement(answer) {
+                return Output::Bool(true);
+            }
+        }
+
+        if function == Function::Read
+            && self.values == Values::Listed
+            && let Ok(Json::Array(list)) = serde_json::from_str(answer)
+        {
+            if self.header.line.is_none() {
+                return Output::Array(list);
+            }
+            // The cells that were added have no types in CSV, so the elements have none either.
+            return Output::Array(list.iter().map(|element| Value::parse(&element.characters())).collect());
+        }
+
+        if function.finds_values() || matches!(function, Function::Put | Function::Write) {
+            Output::from(found)
+        } else {
+            Output::Value(number(answer))
         }
     }
 }
@@ -438,6 +461,7 @@ fn pair(cell: &str) -> Option<[Value; 2]> {
         Ok([Json::Null, Json::Scalar(to)]) => return Some([NO_VALUE.into(), to]),
         _ => {}
     }
+
     let within = |open, close| cell.strip_prefix(open).and_then(|cell| cell.strip_suffix(close));
     let bare = within('[', ']').or_else(|| within('(', ')')).unwrap_or(cell);
     let is_arrow = |separator: &&str| ["->", "=>", "→"].contains(separator);
@@ -445,10 +469,14 @@ fn pair(cell: &str) -> Option<[Value; 2]> {
     let separator = separators.into_iter().find(|separator| bare.trim().contains(separator))?;
     let parts = bare.trim().split(separator).map(str::trim).filter(|part| !part.is_empty());
     let parts = parts.map(|part| part.trim_matches(['"', '\'']).to_owned()).collect::<Vec<_>>();
+
     // A text may have blanks and commas.
     let is_pair =
         is_arrow(&separator) || bare != cell || parts.iter().all(|part| part.parse::<i64>().is_ok());
-    parts.iter().map(|part| Value::parse(part)).collect::<Vec<_>>().try_into().ok().filter(|_| is_pair)
+    if !is_pair {
+        return None;
+    }
+    parts.iter().map(|part| Value::parse(part)).collect::<Vec<_>>().try_into().ok()
 }
 
 #[cfg(test)]

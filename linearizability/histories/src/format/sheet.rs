@@ -1,7 +1,6 @@
 //! Sorts the named cells of a table into columns, by the user's legend and by the usual names.
 //!
-//! The cells come from CSV or from objects. A `Meaning` is the role that a name has, with a rank that decides
-//! among several such names.
+//! The cells come from CSV or from objects. If several names have the same role, their ranks decide.
 use super::{
     clocks,
     columns::{Column, Header, Meaning},
@@ -72,7 +71,7 @@ impl Sheet {
         let mut chosen = Vec::<(Meaning, Cell)>::new();
         for mut cell in self.split(line, cells)? {
             let meaning = self.meaning(&cell.name);
-            cell.text = self.tidy(meaning.map(|it| it.column), &cell);
+            cell.text = self.tidy(meaning.map(|meaning| meaning.column), &cell);
             let unused = match meaning {
                 Some(meaning) => choose(line, &mut chosen, (meaning, cell))?,
                 None => Some(cell).filter(|cell| self.legend.role(&cell.name).is_none()),
@@ -82,6 +81,7 @@ impl Sheet {
         if !chosen.iter().any(|(meaning, _)| meaning.column.is_of_operation()) {
             return Ok(false);
         }
+
         for (meaning, cell) in chosen {
             let index = self.header.add(meaning, &cell.name);
             if self.header.units[index] != meaning.unit {
@@ -92,11 +92,14 @@ impl Sheet {
             }
             record.set(index, cell.text.as_deref(), cell.is_quoted);
         }
+
         let name = self.header.index_of(Column::Op).and_then(|index| record.get(index));
         // Events are paired first, because a completion may lack the name of its operation.
         let counts =
             self.header.has(Column::Type) || name.is_none_or(|name| self.legend.function(name).is_some());
-        self.records.extend(counts.then_some(record));
+        if counts {
+            self.records.push(record);
+        }
         Ok(counts)
     }
 
@@ -108,6 +111,7 @@ impl Sheet {
                 split.push(cell);
                 continue;
             };
+
             let name = |index: usize| format!("{}.{index}", cell.name);
             let mut words = csv::words(line, cell.text.as_deref().unwrap_or_default())?;
             // A further word, such as `NX`, may change what the operation does.
@@ -119,6 +123,7 @@ impl Sheet {
                 );
                 return Err(HistoryError::NoOperation { line, reason });
             }
+
             words.resize(count, Cell::default());
             for (index, word) in words.into_iter().enumerate() {
                 split.push(Cell {
@@ -148,24 +153,24 @@ impl Sheet {
             let may_be_number = self.header.line.is_none() && !cell.is_quoted;
             return Some(if may_be_number { fraction(text).into_owned() } else { text.to_owned() });
         }
+
         let text = text.trim();
         let is_never = matches!(column, Column::End | Column::Latency)
             && ["-", "-1", "nan", "na", "n/a", "inf", "infinity"]
                 .iter()
-                .any(|it| text.eq_ignore_ascii_case(it));
+                .any(|word| text.eq_ignore_ascii_case(word));
+        if is_null(text) || is_never {
+            return None;
+        }
         let has_comma = self.legend.decimal_comma && column.is_time();
-        (!is_null(text) && !is_never)
-            .then(|| if has_comma { text.replace(',', ".") } else { text.to_owned() })
+        Some(if has_comma { text.replace(',', ".") } else { text.to_owned() })
     }
 
     /// Returns the cells of a row that no column takes.
     pub(super) fn unread<'c>(&self, cells: &'c [Cell]) -> impl Iterator<Item = &'c Cell> {
         let is_read = |name: &String| {
-            self.header
-                .names
-                .iter()
-                .zip(&self.header.columns)
-                .any(|(it, column)| it == name && column.is_some())
+            let mut columns = self.header.names.iter().zip(&self.header.columns);
+            columns.any(|(known, column)| known == name && column.is_some())
         };
         cells.iter().filter(move |cell| {
             self.legend.role(&cell.name).is_none()
@@ -178,7 +183,7 @@ impl Sheet {
     pub(super) fn check(&self, first: &[Cell]) -> Result<(), HistoryError> {
         let line = self.header.line.unwrap_or(1);
         let has = |column| self.header.has(column);
-        let is_seen = |name: &str| self.meanings.keys().any(|it| it.eq_ignore_ascii_case(name));
+        let is_seen = |name: &str| self.meanings.keys().any(|seen| seen.eq_ignore_ascii_case(name));
         if let Some((name, _)) =
             self.legend.columns.iter().find(|(name, role)| role.is_some() && !is_seen(name))
         {
@@ -188,26 +193,17 @@ impl Sheet {
                 format!("--column names `{}`, which the file does not have; it has {names}", brief(name));
             return Err(HistoryError::NoOperation { line, reason });
         }
+
         let times = [Column::Start, Column::End, Column::Latency];
-        let has_times = has(Column::Type) || times.into_iter().filter(|it| has(*it)).count() > 1;
-        let has_text = |text: &str| !text.is_empty();
+        let has_times = has(Column::Type) || times.into_iter().filter(|column| has(*column)).count() > 1;
         let is_time = |text: &str| {
             decimal(&text.replace(',', ".")).is_some()
                 || date::parse(text).is_some()
                 || clocks::hour(text).is_some()
         };
         let is_operation = |text: &str| Function::named(text).is_some();
-        let flags = |role: &str, fits: &dyn Fn(&str) -> bool| {
-            let fitting = self.unread(first).filter(|cell| fits(cell.text.as_deref().unwrap_or_default()));
-            let flags: Vec<String> =
-                fitting.take(MAX_NAMES).map(|cell| flag("column", &cell.name, role)).collect();
-            (!flags.is_empty()).then(|| flags.join(" or "))
-        };
-        let ask = |role: &str, fits: &dyn Fn(&str) -> bool| {
-            flags(role, fits)
-                .or_else(|| flags(role, &has_text))
-                .unwrap_or_else(|| flag("column", "NAME", role))
-        };
+        let ask = |role: &str, fits: &dyn Fn(&str) -> bool| self.propose(first, role, fits);
+
         let mut questions = Vec::new();
         if !has(Column::Client) && !self.legend.no_clients {
             questions.push(format!(
@@ -224,6 +220,7 @@ impl Sheet {
             questions.extend(lacking.map(|(_, role)| format!("the {role}: {}", ask(role, &is_time))));
             questions.push("two of start, end and latency suffice; if calls and returns have rows of their own, pass --column NAME=type".to_owned());
         }
+
         if questions.is_empty() {
             return Ok(());
         }
@@ -231,6 +228,22 @@ impl Sheet {
             line,
             reason: format!("say which column has\n  {}", questions.join("\n  ")),
         })
+    }
+
+    /// Returns the flags that would give a role to the unread cells of a row: to those that fit it, or else
+    /// to any with a text.
+    fn propose(&self, row: &[Cell], role: &str, fits: &dyn Fn(&str) -> bool) -> String {
+        let has_text = |text: &str| !text.is_empty();
+        for accepts in [fits, &has_text] {
+            let candidates =
+                self.unread(row).filter(|cell| accepts(cell.text.as_deref().unwrap_or_default()));
+            let flags: Vec<String> =
+                candidates.take(MAX_NAMES).map(|cell| flag("column", &cell.name, role)).collect();
+            if !flags.is_empty() {
+                return flags.join(" or ");
+            }
+        }
+        flag("column", "NAME", role)
     }
 }
 
@@ -248,6 +261,7 @@ fn choose(
         chosen.push(new);
         return Ok(None);
     };
+
     // Different operations may have their arguments, results or errors in different columns.
     let is_shared =
         column == Column::Error || column.is_text() && (old.0.is_declared() || new.0.is_declared());
@@ -256,13 +270,15 @@ fn choose(
     if rank(&new) > rank(old) {
         std::mem::swap(old, &mut new);
     }
-    if new.0.is_declared() && is_filled(&new.1) && new.1.text != old.1.text {
-        let [one, other] = [&old.1.name, &new.1.name].map(brief);
+
+    let ((_, winner), (loser_meaning, loser)) = (&*old, new);
+    if loser_meaning.is_declared() && is_filled(&loser) && loser.text != winner.text {
+        let [one, other] = [&winner.name, &loser.name].map(brief);
         let reason = format!(
             "`{one}` and `{other}` have the same role, but differ; pass {} instead, or --key for a part of the key",
             flag("column", &other, "ignore")
         );
         return Err(HistoryError::NoOperation { line, reason });
     }
-    Ok(Some(new.1).filter(|_| !new.0.is_declared()))
+    Ok(if loser_meaning.is_declared() { None } else { Some(loser) })
 }

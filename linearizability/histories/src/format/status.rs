@@ -1,7 +1,6 @@
 //! Decides how the operation in a table's row ended, and which cell says so.
 //!
-//! Each cell that speaks of the outcome gives a `Signal`, and the signal of the first `Rank` decides. A
-//! *silent* function, such as a put, normally returns nothing.
+//! Each cell that speaks of the outcome gives a `Signal`, and the signal of the first `Rank` decides.
 use super::{
     columns::{Column, letters},
     doubts::{self, is_answered},
@@ -73,10 +72,12 @@ impl<'a> Statuses<'a> {
             says_true
                 || cells.any(|cell| is_acknowledgement(cell) || matches!(http::number(cell), Some(200..=299)))
         };
+
         let codes: Vec<Column> = [Column::Code, Column::Status].into_iter().filter(has_codes).collect();
         let has_http_success = codes.iter().any(|column| {
             rows.iter().any(|row| matches!(row.get(*column).and_then(http::number), Some(200..=299)))
         });
+
         Statuses {
             codes,
             has_http_success,
@@ -96,11 +97,13 @@ impl<'a> Statuses<'a> {
     pub(super) fn of<'r>(&self, row: &'r Row<'_>) -> (Outcome, Evidence<'r>) {
         let mut signals: Vec<Signal<'r>> =
             COLUMNS.into_iter().filter_map(|column| self.status(row, column)).collect();
-        let has = |signals: &[Signal<'_>], rank| signals.iter().any(|signal| signal.0 == rank);
+        let has = |signals: &[Signal<'_>], wanted| signals.iter().any(|(rank, ..)| *rank == wanted);
         let is_confirmed = has(&signals, Rank::Success);
-        if signals.iter().map(|signal| signal.0).min() == Some(Rank::Bare) {
+        // A bare failure may have its cause in a column that is not read otherwise.
+        if signals.iter().map(|(rank, ..)| *rank).min() == Some(Rank::Bare) {
             signals.extend(reason(row).map(|text| self.word(row.function, text, false)));
         }
+
         let is_denied = has(&signals, Rank::Bare);
         signals.extend(self.response(row, is_confirmed));
         signals.extend(self.found(row));
@@ -108,12 +111,16 @@ impl<'a> Statuses<'a> {
         if signals.is_empty() && lacks_status {
             signals.push(self.word(row.function, "(blank)", true));
         }
-        let signal = signals.into_iter().min_by_key(|signal| signal.0);
+
+        let signal = signals.into_iter().min_by_key(|(rank, ..)| *rank);
         let (rank, outcome, evidence) =
             signal.unwrap_or((Rank::Success, Outcome::Answered, Evidence::Response));
+
         let is_refused = rank == Rank::Defined && matches!(outcome, Outcome::NoEffect | Outcome::Unknown);
+        if row.get(Column::End).is_none() && !is_refused {
+            return (Outcome::Unknown, Evidence::Response);
+        }
         match evidence {
-            _ if row.get(Column::End).is_none() && !is_refused => (Outcome::Unknown, Evidence::Response),
             Evidence::Unfamiliar(word) if is_denied => (outcome, Evidence::Error(word)),
             // The row contradicts itself, and only the user knows which cell counts.
             Evidence::Error(word) if is_confirmed && !is_denied => (outcome, Evidence::Unfamiliar(word)),
@@ -125,7 +132,8 @@ impl<'a> Statuses<'a> {
         let function = row.function;
         let cell = row.get(column)?;
         let success = (Rank::Success, Outcome::Answered, Evidence::Word(cell));
-        let code = http::number(cell).filter(|_| self.codes.contains(&column));
+        let code = if self.codes.contains(&column) { http::number(cell) } else { None };
+
         Some(match (column, yes_or_no(cell)) {
             (Column::TimedOut | Column::Failed, Some(false)) => return None,
             (Column::TimedOut, Some(true)) => {
@@ -171,9 +179,11 @@ impl<'a> Statuses<'a> {
             let rank = if meaning == Meaning::Ok { Rank::Success } else { rank };
             (rank, meaning.outcome(function), Evidence::Word(word))
         };
+
         let is_bare = is_bare_failure(word) || yes_or_no(word) == Some(false);
         let is_absent =
             is_not_found(word) || is_lack(word) && Row::is_lookup(function) && !function.is_read();
+
         match self.glossary.of(function, word) {
             Some(meaning)
                 if is_bare && (meaning == Meaning::NotFound || self.glossary.exact(word).is_none()) =>
@@ -200,11 +210,8 @@ impl<'a> Statuses<'a> {
     fn bare<'r>(&self, function: Function, word: &'r str) -> Signal<'r> {
         let may_be_definite = yes_or_no(word) == Some(false) || letters(word).starts_with("fail");
         let is_unclear = may_be_definite && self.glossary.by_pattern(word) != Some(Meaning::Unknown);
-        (
-            Rank::Bare,
-            Outcome::Unknown,
-            if is_unclear { Evidence::Unclear(function, word) } else { Evidence::Word(word) },
-        )
+        let evidence = if is_unclear { Evidence::Unclear(function, word) } else { Evidence::Word(word) };
+        (Rank::Bare, Outcome::Unknown, evidence)
     }
 
     /// Returns the signal of a response that is a status, and not a result. `is_confirmed` says that the row
@@ -217,42 +224,45 @@ impl<'a> Statuses<'a> {
         // operation.
         let is_defined = self.glossary.scoped(function, cell).is_some() && !is_confirmed
             || is_word(cell) && !is_flag && self.glossary.exact(cell).is_some();
-        let is_status = if Row::is_lookup(function)
-            && row.found_in == Column::Value
-            && row.get(Column::Output).is_some()
-        {
-            is_defined || is_failure(cell) || is_no(cell) || is_not_found(cell)
-        } else if function.finds_values() || function == Function::GetVersioned {
-            // A value never decides an outcome by its looks: it can only raise a question, and only in a row
-            // without a status.
-            let is_data = is_confirmed
-                || self.written.contains(cell)
-                || row.get(Column::Found).and_then(yes_or_no) == Some(true)
-                || row.legend.is_absent(cell).is_some();
-            return (!is_data && (is_defined || is_failure(cell))).then(|| {
+
+        let is_status =
+            if Row::is_lookup(function) && row.found_in == Column::Value && row.get(Column::Output).is_some()
+            {
+                is_defined || is_failure(cell) || is_no(cell) || is_not_found(cell)
+            } else if function.finds_values() || function == Function::GetVersioned {
+                // A value never decides an outcome by its looks: it can only raise a question, and only in a
+                // row without a status.
+                let is_data = is_confirmed
+                    || self.written.contains(cell)
+                    || row.get(Column::Found).and_then(yes_or_no) == Some(true)
+                    || row.legend.is_absent(cell).is_some();
+                if is_data || !(is_defined || is_failure(cell)) {
+                    return None;
+                }
                 let (outcome, evidence) = self.glossary.unfamiliar(cell, function);
-                (if outcome == Outcome::Answered { Rank::Success } else { Rank::Result }, outcome, evidence)
-            });
-        } else if function == Function::Delete && is_flag {
-            return self.deletion(row, cell);
-        } else if function.admits(&Output::Bool(true)).is_ok() {
-            is_word(cell) && !is_flag && (is_defined || !is_acknowledgement(cell))
-        } else {
-            let is_missing = function == Function::Delete && is_not_found(cell);
-            let is_failed = !is_confirmed && (is_failure(cell) || is_no(cell));
-            let is_old_value = self.written.contains(cell) && !is_flag;
-            self.glossary.scoped(function, cell).is_some()
-                || !is_old_value && (is_defined || is_missing || is_failed)
-        };
-        is_status.then(|| match self.word(function, cell, true) {
+                let rank = if outcome == Outcome::Answered { Rank::Success } else { Rank::Result };
+                return Some((rank, outcome, evidence));
+            } else if function == Function::Delete && is_flag {
+                return self.deletion(row, cell);
+            } else if function.admits(&Output::Bool(true)).is_ok() {
+                is_word(cell) && !is_flag && (is_defined || !is_acknowledgement(cell))
+            } else {
+                let is_missing = function == Function::Delete && is_not_found(cell);
+                let is_failed = !is_confirmed && (is_failure(cell) || is_no(cell));
+                let is_old_value = self.written.contains(cell) && !is_flag;
+                self.glossary.scoped(function, cell).is_some()
+                    || !is_old_value && (is_defined || is_missing || is_failed)
+            };
+
+        if !is_status {
+            return None;
+        }
+        Some(match self.word(function, cell, true) {
             // The cell holds the status itself, so it must not be parsed as a result.
             (_, Outcome::Answered, evidence) if !Row::is_lookup(function) => {
-                let has_none = function.admits(&Output::Null).is_ok();
-                (
-                    Rank::Result,
-                    Outcome::AnsweredWith(if has_none { Output::Null } else { Output::Bool(true) }),
-                    evidence,
-                )
+                let admits_null = function.admits(&Output::Null).is_ok();
+                let output = if admits_null { Output::Null } else { Output::Bool(true) };
+                (Rank::Result, Outcome::AnsweredWith(output), evidence)
             }
             signal => signal,
         })
@@ -269,6 +279,7 @@ impl<'a> Statuses<'a> {
             "1" => has_both || !self.writes_return_one,
             _ => has_both && has_removed,
         };
+
         let outcome = match self.glossary.scoped(Function::Delete, cell) {
             Some(Meaning::Ok) => Outcome::AnsweredWith(Output::Null),
             Some(meaning) => meaning.outcome(Function::Delete),
@@ -285,7 +296,8 @@ impl<'a> Statuses<'a> {
         let cell = row.get(Column::Found)?;
         let function = row.function;
         let output = match yes_or_no(cell) {
-            None => return Row::is_lookup(function).then(|| self.status(row, Column::Found))?,
+            None if Row::is_lookup(function) => return self.status(row, Column::Found),
+            None => return None,
             Some(false) if Row::is_lookup(function) => Output::Null,
             Some(is_found) if function == Function::Contains => Output::Bool(is_found),
             Some(true) if function == Function::Delete => Output::Value(1.into()),
@@ -310,7 +322,7 @@ fn missed_delete(rank: Rank, word: &str) -> Signal<'_> {
 /// Returns the text that explains a failure, from a column that rows of successes may use for anything.
 fn reason<'r>(row: &'r Row<'_>) -> Option<&'r str> {
     let is_reason = |name: &str| {
-        ["err", "exc", "message", "msg", "reason", "detail", "cause"].iter().any(|it| name.contains(it))
+        ["err", "exc", "message", "msg", "reason", "detail", "cause"].iter().any(|word| name.contains(word))
     };
     let mut texts =
         row.record.others.iter().filter(|(name, _)| is_reason(&letters(name))).map(|(_, text)| text.trim());

@@ -50,10 +50,12 @@ impl Survey {
                 survey.has_changes = true;
                 survey.first_update.get_or_insert(function);
             }
+
             // A failed or indeterminate operation may complete with any value, such as an error.
             if matches!(event.kind, Kind::Fail | Kind::Info) {
                 return Ok(ControlFlow::Continue(()));
             }
+
             if !is_shape_certain && let Some(shape) = shape(&event, function) {
                 survey.shape = shape;
                 is_shape_certain = function.arguments().is_empty();
@@ -65,12 +67,14 @@ impl Survey {
                 survey.reads_nil = event.value == Edn::Nil;
                 is_absence_certain = survey.reads_nil || event.value.word() == Some("");
             }
+
             let is_known = is_shape_certain
                 && survey.has_changes
                 && (is_absence_certain || event.key.is_none())
                 && !survey.has_transfers();
             Ok(if is_known { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
         })?;
+
         if !survey.has_transfers() && chosen != Some(DataType::Bank) {
             survey.accounts = Accounts::default();
         }
@@ -101,6 +105,7 @@ impl Survey {
             is_counter |= is_read && matches!(self.without_key(&event), Edn::Scalar(Value::Number(_)));
             Ok(if is_counter { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
         });
+
         let balances = self.accounts.balances(&Edn::Map(Vec::new())).unwrap_or_default();
         if is_counter {
             Output::Value(0.into())
@@ -124,10 +129,11 @@ impl Survey {
 /// Returns the shape of all values, if this event shows it, or `None` if several are possible.
 fn shape(event: &Event, function: Function) -> Option<Shape> {
     let has_no_arguments = function.arguments().is_empty();
-    let pair = |form: &Edn| matches!(form, Edn::Vector(elements) if elements.len() == 2);
+    let is_pair = |form: &Edn| matches!(form, Edn::Vector(elements) if elements.len() == 2);
     if event.key.is_some() {
         return Some(Shape::Plain);
     }
+
     let value = match &event.value {
         Edn::Nil if has_no_arguments && event.kind == Kind::Invoke => return Some(Shape::Plain),
         Edn::Nil => return None,
@@ -139,17 +145,18 @@ fn shape(event: &Event, function: Function) -> Option<Shape> {
         },
         _ => return (!has_no_arguments).then_some(Shape::Plain),
     };
+
     let versioned = |is_versioned| if is_versioned { Shape::Versioned } else { Shape::Independent };
     match (function, event.kind) {
         // A read may return a pair, but it is only called with one if that names a key.
-        (_, Kind::Invoke) if has_no_arguments => Some(versioned(pair(value))),
+        (_, Kind::Invoke) if has_no_arguments => Some(versioned(is_pair(value))),
         _ if has_no_arguments => None,
         (Function::Transfer, _) if matches!(value, Edn::Map(_)) => Some(Shape::Independent),
         (Function::Cas, _) => match value {
-            Edn::Vector(inner) => Some(versioned(inner.last().is_some_and(pair))),
+            Edn::Vector(inner) => Some(versioned(inner.last().is_some_and(is_pair))),
             _ => Some(Shape::Plain),
         },
-        (Function::Write, _) => Some(versioned(pair(value))),
+        (Function::Write, _) => Some(versioned(is_pair(value))),
         (function, _) if function.arguments().len() == 1 => Some(Shape::Independent),
         _ => Some(Shape::Plain),
     }

@@ -71,6 +71,7 @@ pub(super) fn read(mut builder: HistoryBuilder, text: &str) -> Result<History, H
     let first = first_row(text, &legend).unwrap_or_default();
     let table = Csv::of(text, &legend);
     let mut sheet = Sheet::new(table.as_ref().map(|table| table.line), pairs::complete(&legend, &first));
+
     let mut left_out = 0;
     if let Some(mut table) = table {
         // The header alone says which columns there are.
@@ -86,7 +87,10 @@ pub(super) fn read(mut builder: HistoryBuilder, text: &str) -> Result<History, H
             left_out += usize::from(!sheet.add(line, cells)?);
         }
     }
-    (0..left_out).for_each(|_| builder.leave_out());
+    for _ in 0..left_out {
+        builder.leave_out();
+    }
+
     sheet.check(&first)?;
     pairs::join(&mut sheet)?;
     sheet.header.prefer_end();
@@ -98,20 +102,27 @@ pub(super) fn read(mut builder: HistoryBuilder, text: &str) -> Result<History, H
 fn history(mut builder: HistoryBuilder, sheet: Sheet) -> Result<History, HistoryError> {
     let Sheet { legend, mut header, mut records, .. } = sheet;
     let glossary = builder.glossary.clone();
+
+    // First pass: infer what the columns mean.
     clocks::unify_units(&mut header, &mut records);
     let lacks_dates = clocks::add_dates(&header, &mut records)?;
     latency::add_times(&mut header, &mut records, legend.no_clients)?;
     doubts::recognise_found(&mut header, &records, &legend);
     doubts::recognise_status(&mut header, &records, &legend, &glossary);
+
     let mut rows = Row::all(&header, &legend, records)?;
     let nulls = Nulls::take(&mut rows);
     // Only the whole table shows which kind of values it has, and which column has the results of reads.
     let values = doubts::values(&rows);
     let found_in = doubts::found_in(&rows);
-    rows.iter_mut().for_each(|row| (row.values, row.found_in) = (values, found_in));
+    for row in &mut rows {
+        row.values = values;
+        row.found_in = found_in;
+    }
+
+    // Second pass: decide the outcome of each row.
     let mut outcomes = Vec::with_capacity(rows.len());
     let statuses = Statuses::new(&rows, &glossary);
-    // `unread` refuses a cell that no operation uses but that may change the verdict, such as a `ttl`.
     let mut unread = Unread::new(builder.declared());
     for row in &rows {
         let (outcome, evidence) = statuses.of(row);
@@ -119,20 +130,26 @@ fn history(mut builder: HistoryBuilder, sheet: Sheet) -> Result<History, History
         row.check_unread(&outcome, &mut unread)?;
         outcomes.push(outcome);
     }
-    for column in [Column::Code, Column::Status].into_iter().filter(|_| statuses.codes.is_empty()) {
-        doubts::refuse_other_codes(&rows, &outcomes, column, &glossary)?;
+    if statuses.codes.is_empty() {
+        for column in [Column::Code, Column::Status] {
+            doubts::refuse_other_codes(&rows, &outcomes, column, &glossary)?;
+        }
     }
+
     nulls.restore(&mut rows, &outcomes);
     doubts::keep_types_apart(&mut rows)?;
     // Tell the builder which column has the responses, so that it can interpret those of writes.
     builder.answers_in(header.name(if header.has(Column::Output) { Column::Output } else { Column::Value }));
     doubts::refuse_doubtful_sums(&rows)?;
+
     let written = rows.iter().zip(&outcomes).flat_map(|(row, outcome)| {
         let times = [row.get(Column::Start), row.end(outcome)];
         times.into_iter().flatten().map(|time| (row.line, time))
     });
     let unit = header.index_of(Column::Start).and_then(|start| header.units[start]);
     let mut times = Times::of(written, unit);
+
+    // Third pass: add the operations.
     let mut clients = Clients::default();
     for (row, outcome) in rows.iter().zip(outcomes) {
         if let Some(columns) = builder.columns() {
@@ -140,6 +157,7 @@ fn history(mut builder: HistoryBuilder, sheet: Sheet) -> Result<History, History
             // key.
             row.pass_unread(columns);
         }
+
         let has_effect = outcome != Outcome::NoEffect;
         let operation = row.operation(outcome, &mut times, &mut clients)?;
         if has_effect && drain::is_drain(row.known_name()) {
@@ -152,9 +170,12 @@ fn history(mut builder: HistoryBuilder, sheet: Sheet) -> Result<History, History
             builder.fail(row.line, operation.key.as_ref(), &operation.op);
         }
     }
+
     builder.name_clients(&clients);
     if lacks_dates {
-        times.written.values_mut().for_each(clocks::remove_date);
+        for time in times.written.values_mut() {
+            clocks::remove_date(time);
+        }
     }
     builder.name_times(times);
     builder.finish()

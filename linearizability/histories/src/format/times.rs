@@ -50,21 +50,22 @@ impl Times {
     pub(super) fn of<'a>(times: impl Iterator<Item = (usize, &'a str)>, unit: Option<u64>) -> Self {
         let mut first = None;
         let mut has_point = false;
-        let mut greatest = 0;
+        let mut max_whole = 0;
         let mut needed = 0;
         for (line, text) in times {
             if let Some(Decimal { whole, billionths }) = decimal(text) {
                 has_point |= text.contains(['.', 'e', 'E']);
-                greatest = greatest.max(whole);
+                max_whole = max_whole.max(whole);
                 needed = needed.max(digits(billionths));
                 first.get_or_insert((Kind::Number, line));
             } else if let Some(Ok(date)) = date::parse(text) {
                 first.get_or_insert((Kind::of(date), line));
             }
         }
+
         let (kind, line) = first.unwrap_or((Kind::Number, 1));
         // For an epoch time in milliseconds, 64 bits have room for seven decimals.
-        let fits = |decimals: &u32| greatest < u64::MAX / 10_u64.pow(*decimals) - 1;
+        let fits = |decimals: &u32| max_whole < u64::MAX / 10_u64.pow(*decimals) - 1;
         let decimals = if has_point { (needed..=DECIMALS).rev().find(fits).unwrap_or(needed) } else { 0 };
         Times { kind, line, decimals, unit, written: FastMap::default() }
     }
@@ -107,6 +108,7 @@ impl Times {
                 )));
             }
         };
+
         if kind != self.kind {
             return Err(bad(format!(
                 "`{}` is {}, but line {} has {}; write all times of the file as numbers of one unit, or all as dates \
@@ -124,6 +126,7 @@ impl Times {
                 self.decimals,
             )));
         };
+
         if kind != Kind::Number || self.decimals > 0 {
             self.written.entry(time).or_insert_with(|| text.into());
         }
@@ -163,12 +166,14 @@ pub(super) fn decimal(text: &str) -> Option<Decimal> {
         Some((mantissa, exponent)) => (mantissa, exponent.parse::<i32>().ok()?),
         None => (text, 0),
     };
+
     let (before, after) = mantissa.split_once('.').unwrap_or((mantissa, ""));
     let digits = || before.bytes().chain(after.bytes());
     let is_number = digits().next().is_some() && digits().all(|digit| digit.is_ascii_digit());
     if !is_number || exponent.unsigned_abs() > 99 {
         return None;
     }
+
     let point = i32::try_from(before.len()).ok()? + exponent;
     // Treat the digits as padded with zeros on both sides.
     let digit = |index: i32| {
@@ -206,6 +211,7 @@ mod tests {
         check("5.2e-05", Some((0, 52_000)));
         check("1.7145648001E+9", Some((1_714_564_800, 100_000_000)));
         check("12e1", Some((120, 0)));
+
         for wrong in [
             "",
             ".",

@@ -20,12 +20,17 @@ pub(super) fn events(
     if legend.columns.is_empty() && legend.operations.is_empty() && glossary.0.is_empty() {
         return Ok(None);
     }
+
     let mut events = Events::in_lines(text)?;
     let mut translated = String::new();
     let mut lines = 1;
     while let Some((line, form)) = events.next_form()? {
-        (lines..line).for_each(|_| translated.push('\n'));
+        // Each event stays on its line, so that errors name the right one.
+        for _ in lines..line {
+            translated.push('\n');
+        }
         lines = line;
+
         if !matches!(form, Edn::Map(_)) {
             // The reader reports this form.
             translated += &format!("{form} ");
@@ -75,10 +80,11 @@ impl Members {
     fn translated(mut self, legend: &Legend, glossary: &Glossary) -> Option<Self> {
         let role = |name: &str| Some(legend.role(name)??.column);
         let mut declared: Vec<(Column, Edn)> =
-            self.0.iter().filter_map(|(name, it)| Some((role(name)?, it.clone()))).collect();
+            self.0.iter().filter_map(|(name, member)| Some((role(name)?, member.clone()))).collect();
         // The sort puts the name of the operation before its result, and the result before the outcome.
         crate::sort::by_key(&mut declared, |(column, member)| (*column as u8, *member != Edn::Nil));
         self.0.retain(|(name, _)| role(name).is_none());
+
         for (column, member) in declared.iter().filter(|(_, member)| *member != Edn::Nil).cloned() {
             match column {
                 Column::Client => self.set("process", member),
@@ -92,6 +98,8 @@ impl Members {
                 _ => {}
             }
         }
+
+        // The operation gets the name that the legend gives it.
         let mut function = None;
         for (_, name) in self.0.iter_mut().filter(|(name, _)| Column::named(name) == Some(Column::Op)) {
             let text = name.text().into_owned();
@@ -101,11 +109,17 @@ impl Members {
             }
             function = function.or(Function::named(&name.text()));
         }
-        let member = |column| declared.iter().rfind(|(known, _)| *known == column).map(|(_, it)| it.clone());
-        if let Some(from) = member(Column::From).filter(|_| function == Some(Function::Cas)) {
+
+        let member =
+            |column| declared.iter().rfind(|(known, _)| *known == column).map(|(_, member)| member.clone());
+        if function == Some(Function::Cas)
+            && let Some(from) = member(Column::From)
+        {
             let to = member(Column::To).unwrap_or_else(|| self.get("value").clone());
             self.set("value", Edn::Vector(vec![from, to]));
         }
+
+        // The type, the declared members and the response may each change the outcome.
         let kind = self.get("type").text().into_owned();
         if Kind::named(&kind).is_none() {
             self.end(&kind, glossary.exact(&kind), function);
@@ -115,8 +129,9 @@ impl Members {
                 self.complete(column, member, function, glossary);
             }
         }
-        if let Some(function) =
-            function.filter(|it| !it.finds_values() && self.get("type").word() == Some("ok"))
+        if let Some(function) = function
+            && !function.finds_values()
+            && self.get("type").word() == Some("ok")
         {
             self.define_response(function, glossary);
         }
@@ -127,7 +142,8 @@ impl Members {
     fn define_response(&mut self, function: Function, glossary: &Glossary) {
         let position = |column| self.0.iter().position(|(name, _)| Column::named(name) == Some(column));
         let Some(index) = position(Column::Output).or(position(Column::Value)) else { return };
-        if let meaning @ Some(_) = glossary.scoped(function, &self.0[index].1.text()) {
+        let (_, response) = &self.0[index];
+        if let meaning @ Some(_) = glossary.scoped(function, &response.text()) {
             self.0.remove(index);
             self.end("ok", meaning, Some(function));
         }
@@ -164,10 +180,8 @@ impl Members {
             Some(Meaning::Ok) => "ok",
             Some(Meaning::Unknown) => "info",
             Some(Meaning::NotFound) if function.is_some_and(|function| !function.is_silent()) => {
-                self.set(
-                    "value",
-                    if function.is_some_and(Row::is_lookup) { Edn::Nil } else { Edn::Bool(false) },
-                );
+                let value = if function.is_some_and(Row::is_lookup) { Edn::Nil } else { Edn::Bool(false) };
+                self.set("value", value);
                 "ok"
             }
             Some(Meaning::Fail | Meaning::NotFound) => "fail",

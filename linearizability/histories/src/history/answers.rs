@@ -2,22 +2,21 @@
 //! writes.
 //!
 //! Values compare as they were written. If a read finds `"5"` where 5 was written, or an `N/A` that no client
-//! wrote, either the store or the log has changed the value, and only the user knows which. A `Symbol` is an
-//! interned value, and `Symbol::NONE` is null.
+//! wrote, either the store or the log has changed the value, and only the user knows which.
 use std::sync::Arc;
 
-use super::{Answer, HistoryBuilder, Packed, put, wrappers::layers};
+use super::{Answer, Class, HistoryBuilder, Packed, put, wrappers::layers};
 use crate::{
-    DataType, History, HistoryError, Op, Value,
+    DataType, History, HistoryError, Legend, Op, Value,
     format::{
-        answers::{self, NO_VALUE, is_nothing, mixed_types, twins},
+        answers::{self, NO_VALUE, is_nothing, mixed_types, other_spellings},
         csv::is_null,
         edn::brief,
         legend::flag,
     },
     function::{Function, Kind},
     hash::FastSet,
-    symbol::Symbol,
+    symbol::{Interner, Symbol},
 };
 
 /// An operation that would have put a value into an object, but did not take effect.
@@ -50,6 +49,7 @@ impl HistoryBuilder {
         if !types.is_empty() {
             self.types = types;
         }
+
         let key = self.whole_key(key.cloned());
         let interner = Arc::make_mut(&mut self.history.interner);
         let mut symbol = |value: Option<&Value>| value.map_or(Symbol::NONE, |value| interner.symbol(value));
@@ -65,7 +65,11 @@ impl HistoryBuilder {
     /// literal, or operations find that text and never a null.
     pub(super) fn interpret_initial(&mut self) {
         let History { operations, interner, initial, .. } = &mut self.history;
-        let Some(value) = initial.as_ref().filter(|_| self.is_from_file) else { return };
+        if !self.is_from_file {
+            return;
+        }
+        let Some(value) = initial else { return };
+
         let is_found = |symbol| {
             operations.iter().any(|Packed { class, .. }| match class.function {
                 Function::Cas => class.arguments[0] == symbol,
@@ -73,6 +77,7 @@ impl HistoryBuilder {
             })
         };
         let is_text = || interner.known(value).is_some_and(is_found) && !is_found(Symbol::NONE);
+
         let word = value.characters();
         if self.legend.is_absent(&word).unwrap_or_else(|| !word.is_empty() && is_null(&word) && !is_text()) {
             *initial = None;
@@ -81,10 +86,11 @@ impl HistoryBuilder {
 
     /// Applies the legend to the keys and values of a file, and refuses those that it leaves in doubt.
     pub(super) fn interpret_answers(&mut self) -> Result<(), HistoryError> {
-        if self.is_from_file {
-            self.unwrap_results();
-            self.refuse_wrapped_results()?;
+        if !self.is_from_file {
+            return Ok(());
         }
+        self.unwrap_results();
+        self.refuse_wrapped_results()?;
 
         let is_doubtful =
             |text: &str| answers::number(text).is_some() || is_nothing(text) || text == NO_VALUE;
@@ -92,7 +98,7 @@ impl HistoryBuilder {
             || !self.legend.values.is_empty()
             || !self.legend.wrappers.is_empty()
             || self.absent.is_some();
-        if self.is_from_file && has_work {
+        if has_work {
             self.respell();
             self.refuse_doubtful_values()?;
             self.name_absence()?;
@@ -100,13 +106,14 @@ impl HistoryBuilder {
         Ok(())
     }
 
-    fn has(&self, is_it: fn(Function) -> bool) -> bool {
-        self.history.operations.iter().any(|operation| is_it(operation.class.function))
+    fn has_function(&self, is_wanted: fn(Function) -> bool) -> bool {
+        self.history.operations.iter().any(|operation| is_wanted(operation.class.function))
     }
 
     /// Returns whether appends join the values to longer texts.
     fn has_texts(&self) -> bool {
-        self.history.data_type == DataType::KeyValue && self.has(|function| function == Function::Append)
+        self.history.data_type == DataType::KeyValue
+            && self.has_function(|function| function == Function::Append)
     }
 
     /// Gives one spelling to the values that the user has declared equal.
@@ -115,78 +122,53 @@ impl HistoryBuilder {
         let has_texts = self.has_texts();
         let is_numeric = matches!(self.history.data_type, DataType::Counter | DataType::Bank);
         let History { operations, interner, initial, data_type, .. } = &mut self.history;
-        let counted: FastSet<Symbol> =
-            operations.iter().filter(|it| it.class.function.counts()).map(|it| it.key).collect();
         let interner = Arc::make_mut(interner);
-        let untyped = |value: Value| match &value {
-            Value::Number(_) if has_texts => value.characters().into(),
-            Value::Text(text) if !has_texts => answers::number(text).map_or(value, Value::Number),
-            _ => value,
-        };
+        let increments = operations.iter().filter(|operation| operation.class.function.counts());
+        let counter_keys: FastSet<Symbol> = increments.map(|operation| operation.key).collect();
+
         // Go's empty string for a missing value is the initial value of a register, and null elsewhere.
-        let absent = self.absent.as_ref().filter(|absent| initial.as_ref() == Some(absent));
-        let nothing = absent.map_or(Symbol::NONE, |absent| interner.symbol(absent));
-        let is_declared = |value: &Value| self.legend.is_absent(&value.characters()) == Some(true);
+        let absent = self.absent.as_ref();
+        let missing = match absent {
+            Some(absent) if initial.as_ref() == Some(absent) => interner.symbol(absent),
+            _ => Symbol::NONE,
+        };
+        let is_register = data_type.is_register();
+        let mut speller = Speller { interner, legend: &self.legend, absent, missing, is_register, has_texts };
+
         for Packed { key, class, .. } in operations {
             // A sum is a number however it is spelled, because no operation wrote it.
-            let is_untyped = is_loose || is_numeric || counted.contains(key);
-            let respelled = |value| if is_untyped { untyped(value) } else { value };
-            if let Some(value) = interner.value(*key).filter(|_| is_loose) {
-                *key = interner.symbol(&untyped(value));
+            let ignores_type = is_loose || is_numeric || counter_keys.contains(key);
+            if is_loose && let Some(name) = speller.interner.value(*key) {
+                *key = speller.intern(name, true);
             }
-            for (argument, (_, kind)) in class.arguments.iter_mut().zip(class.function.arguments()) {
-                if let Some(value) = interner.value(*argument).filter(|_| *kind == Kind::Scalar) {
-                    let is_absent = data_type.is_register() && is_declared(&value);
-                    *argument = interner.symbol(&if is_absent { NO_VALUE.into() } else { respelled(value) });
-                }
+            speller.respell_arguments(class, ignores_type);
+            if class.function.finds_values() {
+                class.answer = speller.respell_answer(class.answer, ignores_type);
             }
-            class.answer = match class.answer {
-                answer if !class.function.finds_values() => answer,
-                Answer::Value(found) => Answer::Value(match interner.value(found) {
-                    None => found,
-                    Some(value) if is_declared(&value) => nothing,
-                    Some(value) if !data_type.is_register() && self.absent.as_ref() == Some(&value) => {
-                        nothing
-                    }
-                    Some(value) => interner.symbol(&respelled(value)),
-                }),
-                Answer::Array(node) if is_untyped => {
-                    let elements: Vec<Value> = interner.array_values(node).into_iter().map(untyped).collect();
-                    Answer::Array(interner.array(&elements))
-                }
-                answer => answer,
-            };
         }
     }
 
     /// Refuses a value that was found but never written, if it may be the log's spelling of another value or
     /// of none.
     fn refuse_doubtful_values(&mut self) -> Result<(), HistoryError> {
+        self.respell_initial();
+
         let asks_for_types = self.legend.loose_types.is_none() && !self.has_texts();
-        let History { operations, interner, failed, initial, .. } = &mut self.history;
-        // A command line cannot give the initial value a type, so it takes the one in which reads find it.
-        let is_found = |value: &Value| {
-            let answer = interner.known(value).map(Answer::Value);
-            operations.iter().any(|it| it.class.function.finds_values() && Some(it.class.answer) == answer)
-        };
-        if let Some(initial) = initial.as_mut().filter(|initial| !is_found(initial)) {
-            *initial = twins(initial).into_iter().find(is_found).unwrap_or_else(|| initial.clone());
-        }
+        let History { operations, interner, failed, initial, .. } = &self.history;
         let written = operations.iter().filter_map(|operation| Some((operation.key, operation.class.put()?)));
         let written: FastSet<_> =
             written.chain(failed.iter().map(|failed| (failed.key, failed.value))).collect();
+
         let mut keys = FastSet::default();
-        for &Packed { key, class, line, .. } in operations.iter() {
+        for &Packed { key, class, line, .. } in operations {
             let line = line as usize;
-            let refuse_twin = |value: &Value, occurs: &dyn Fn(Symbol) -> bool| {
-                let twin = twins(value)
-                    .into_iter()
-                    .find(|twin| asks_for_types && interner.known(twin).is_some_and(occurs));
-                twin.map_or(Ok(()), |twin| Err(mixed_types(line, value, &twin)))
-            };
-            if let Some(name) = interner.value(key).filter(|_| keys.insert(key)) {
-                refuse_twin(&name, &|twin| keys.contains(&twin))?;
+            if asks_for_types
+                && let Some(name) = interner.value(key)
+                && keys.insert(key)
+            {
+                refuse_other_spelling(line, &name, interner, |other| keys.contains(&other))?;
             }
+
             let (found, may_be_absent) = match (class.function, class.answer) {
                 (Function::Cas, answer) => (vec![class.arguments[0]], answer == Answer::Bool(true)),
                 (Function::Contains | Function::Remove, _) => (vec![class.arguments[0]], false),
@@ -195,49 +177,81 @@ impl HistoryBuilder {
                 _ => continue,
             };
             let unwritten = found.into_iter().filter(|found| !written.contains(&(key, *found)));
-            for value in
-                unwritten.filter_map(|found| interner.value(found)).filter(|it| initial.as_ref() != Some(it))
-            {
-                refuse_twin(&value, &|twin| written.contains(&(key, twin)))?;
-                let text = value.characters();
-                // A log with `Ok(Some(5))` also has `Ok(None)`.
-                let is_wrapped_nothing =
-                    !self.legend.wrappers.is_empty() && layers(&text).any(|inner| is_nothing(&text[inner]));
-                if may_be_absent
-                    && (is_nothing(&text) || is_wrapped_nothing)
-                    && self.legend.is_absent(&text).is_none()
-                {
-                    let [absent, literal] =
-                        ["absent", "literal"].map(|meaning| flag("value", &text, meaning));
-                    let reason = format!(
-                        "this `{}` found {}, which no operation wrote there; pass {absent} if that stands for no value, or {literal} if \
-                         the store returned it",
-                        class.function.name(),
-                        brief(value)
-                    );
-                    if self.legend.lists_readings {
-                        let readings = ["absent", "literal"].map(|meaning| format!("{text}={meaning}"));
-                        return Err(HistoryError::DoubtfulValue { line, reason, readings });
-                    }
-                    return Err(HistoryError::NoOperation { line, reason });
+            for value in unwritten.filter_map(|found| interner.value(found)) {
+                if initial.as_ref() == Some(&value) {
+                    continue;
+                }
+                if asks_for_types {
+                    refuse_other_spelling(line, &value, interner, |other| written.contains(&(key, other)))?;
+                }
+                if may_be_absent {
+                    self.refuse_word_for_absence(line, class.function, &value)?;
                 }
             }
         }
         Ok(())
     }
 
+    /// Gives the initial value the type in which reads find it, because a command line cannot give it one.
+    fn respell_initial(&mut self) {
+        let History { operations, interner, initial, .. } = &mut self.history;
+        let is_found = |value: &Value| {
+            let answer = interner.known(value).map(Answer::Value);
+            operations
+                .iter()
+                .any(|Packed { class, .. }| class.function.finds_values() && Some(class.answer) == answer)
+        };
+        if let Some(initial) = initial
+            && !is_found(initial)
+            && let Some(found) = other_spellings(initial).into_iter().find(is_found)
+        {
+            *initial = found;
+        }
+    }
+
+    /// Asks whether a word such as `N/A`, which no operation wrote, stands for no value.
+    fn refuse_word_for_absence(
+        &self,
+        line: usize,
+        function: Function,
+        value: &Value,
+    ) -> Result<(), HistoryError> {
+        let text = value.characters();
+        // A log with `Ok(Some(5))` also has `Ok(None)`.
+        let is_wrapped_nothing =
+            !self.legend.wrappers.is_empty() && layers(&text).any(|inner| is_nothing(&text[inner]));
+        if !(is_nothing(&text) || is_wrapped_nothing) || self.legend.is_absent(&text).is_some() {
+            return Ok(());
+        }
+
+        let [absent, literal] = ["absent", "literal"].map(|meaning| flag("value", &text, meaning));
+        let reason = format!(
+            "this `{}` found {}, which no operation wrote there; pass {absent} if that stands for no value, \
+             or {literal} if the store returned it",
+            function.name(),
+            brief(value)
+        );
+        if self.legend.lists_readings {
+            let readings = ["absent", "literal"].map(|meaning| format!("{text}={meaning}"));
+            return Err(HistoryError::DoubtfulValue { line, reason, readings });
+        }
+        Err(HistoryError::NoOperation { line, reason })
+    }
+
     /// Gives a missing key a value of its own where the model's null does not serve: if a swap expects it, or
     /// reads find Go's empty string.
     fn name_absence(&mut self) -> Result<(), HistoryError> {
-        let extends = self.has(|function| function.counts() || function == Function::Append);
+        let extends = self.has_function(|function| function.counts() || function == Function::Append);
         let History { operations, interner, initial, data_type, .. } = &mut self.history;
         let interner = Arc::make_mut(interner);
         let placeholder = interner.known(&NO_VALUE.into());
-        let is_null =
-            |it: &Packed| it.class.function.finds_values() && it.class.answer == Answer::Value(Symbol::NONE);
-        let is_count = |it: &Packed, count| {
-            it.class.function == Function::Delete && it.class.answer == Answer::Value(Symbol(count))
+        let is_null = |Packed { class, .. }: &Packed| {
+            class.function.finds_values() && class.answer == Answer::Value(Symbol::NONE)
         };
+        let has_deleted = |Packed { class, .. }: &Packed, count| {
+            class.function == Function::Delete && class.answer == Answer::Value(Symbol(count))
+        };
+
         let absent = match &self.absent {
             _ if !data_type.is_register() => return Ok(()),
             Some(absent) if placeholder.is_some() || !operations.iter().any(is_null) => absent.clone(),
@@ -245,14 +259,16 @@ impl HistoryBuilder {
             None if placeholder.is_some() => if extends { "" } else { NO_VALUE }.into(),
             _ => return Ok(()),
         };
-        if let Some(delete) = operations.iter().find(|it| is_count(it, 1)) {
+        if let Some(delete) = operations.iter().find(|operation| has_deleted(operation, 1)) {
             let reason = "the result of a `delete` cannot be checked in a history that compares with missing keys; pass --ignore-write-results";
             return Err(HistoryError::NoOperation { line: delete.line as usize, reason: reason.to_owned() });
         }
+
+        // A missing key now holds that value, so a delete becomes a write of it.
         let symbol = interner.symbol(&absent);
         initial.get_or_insert(absent);
         for operation in operations {
-            let finds_nothing = is_null(operation) || is_count(operation, 0);
+            let finds_nothing = is_null(operation) || has_deleted(operation, 0);
             let class = &mut operation.class;
             if class.function == Function::Delete {
                 class.function = if finds_nothing { Function::GetAndSet } else { Function::Put };
@@ -261,8 +277,91 @@ impl HistoryBuilder {
             if finds_nothing {
                 class.answer = Answer::Value(symbol);
             }
-            class.arguments = class.arguments.map(|it| if Some(it) == placeholder { symbol } else { it });
+            for argument in &mut class.arguments {
+                if Some(*argument) == placeholder {
+                    *argument = symbol;
+                }
+            }
         }
         Ok(())
     }
+}
+
+/// Rewrites the symbols of operations, so that values which the user has declared equal have the same one.
+struct Speller<'a> {
+    interner: &'a mut Interner,
+    legend: &'a Legend,
+    /// What the format writes for a missing value, if it has no null.
+    absent: Option<&'a Value>,
+    /// The response of a read that finds no value.
+    missing: Symbol,
+    is_register: bool,
+    /// Whether appends join values. Numbers then become texts, and otherwise texts become numbers.
+    has_texts: bool,
+}
+
+impl Speller<'_> {
+    fn respell_arguments(&mut self, class: &mut Class, ignores_type: bool) {
+        for (argument, (_, kind)) in class.arguments.iter_mut().zip(class.function.arguments()) {
+            if *kind != Kind::Scalar {
+                continue;
+            }
+            let Some(value) = self.interner.value(*argument) else { continue };
+            *argument = if self.is_register && self.is_declared_absent(&value) {
+                self.interner.symbol(&NO_VALUE.into())
+            } else {
+                self.intern(value, ignores_type)
+            };
+        }
+    }
+
+    fn respell_answer(&mut self, answer: Answer, ignores_type: bool) -> Answer {
+        match answer {
+            Answer::Value(found) => {
+                let Some(value) = self.interner.value(found) else { return answer };
+                let is_missing =
+                    self.is_declared_absent(&value) || !self.is_register && self.absent == Some(&value);
+                Answer::Value(if is_missing { self.missing } else { self.intern(value, ignores_type) })
+            }
+            Answer::Array(node) if ignores_type => {
+                let elements = self.interner.array_values(node).into_iter();
+                let elements: Vec<Value> = elements.map(|element| self.with_common_type(element)).collect();
+                Answer::Array(self.interner.array(&elements))
+            }
+            _ => answer,
+        }
+    }
+
+    fn intern(&mut self, value: Value, ignores_type: bool) -> Symbol {
+        let value = if ignores_type { self.with_common_type(value) } else { value };
+        self.interner.symbol(&value)
+    }
+
+    /// Converts `5`, `"5"` and `"5.0"` to the type that the history uses for numbers.
+    fn with_common_type(&self, value: Value) -> Value {
+        match &value {
+            Value::Number(_) if self.has_texts => value.characters().into(),
+            Value::Text(text) if !self.has_texts => answers::number(text).map_or(value, Value::Number),
+            _ => value,
+        }
+    }
+
+    fn is_declared_absent(&self, value: &Value) -> bool {
+        self.legend.is_absent(&value.characters()) == Some(true)
+    }
+}
+
+/// Refuses a value that also `occurs` with another type, as `"5"` beside 5.
+fn refuse_other_spelling(
+    line: usize,
+    value: &Value,
+    interner: &Interner,
+    occurs: impl Fn(Symbol) -> bool,
+) -> Result<(), HistoryError> {
+    for other in other_spellings(value) {
+        if interner.known(&other).is_some_and(&occurs) {
+            return Err(mixed_types(line, value, &other));
+        }
+    }
+    Ok(())
 }

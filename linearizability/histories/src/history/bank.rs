@@ -9,9 +9,9 @@ use crate::{
 };
 
 /// The number of reads that are used to infer the initial balances.
-const READS: usize = 200;
+const MAX_READS: usize = 200;
 /// A read says too little if more than this many transfers may or may not precede it.
-const OPEN: usize = 10;
+const MAX_OPEN: usize = 10;
 
 /// A transfer that may have taken effect.
 struct Transfer {
@@ -38,6 +38,7 @@ fn starts<'t>(
             *balance = *value;
         }
     }
+
     let take_back = |balances: &mut Vec<i64>, Transfer { from, to, amount, .. }: &Transfer| {
         balances[*from] += amount;
         balances[*to] -= amount;
@@ -45,15 +46,23 @@ fn starts<'t>(
     let mut open = Vec::new();
     for transfer in begun {
         // Equal times are concurrent.
-        match transfer.end.is_some_and(|end| end < call) {
-            true => take_back(&mut balances, transfer),
-            false => open.push(transfer),
+        if transfer.end.is_some_and(|end| end < call) {
+            take_back(&mut balances, transfer);
+        } else {
+            open.push(transfer);
         }
     }
+    if open.len() > MAX_OPEN {
+        return None;
+    }
+
+    // Each open transfer may or may not have preceded the read.
     let mut starts = BTreeSet::from([balances]);
-    for transfer in (open.len() <= OPEN).then_some(open)? {
+    for transfer in open {
         let mut others: Vec<Vec<i64>> = starts.iter().cloned().collect();
-        others.iter_mut().for_each(|balances| take_back(balances, transfer));
+        for balances in &mut others {
+            take_back(balances, transfer);
+        }
         starts.extend(others);
     }
     Some(starts)
@@ -85,6 +94,7 @@ impl HistoryBuilder {
         if self.history.start != Start::Open || !is_single_bank {
             return;
         }
+
         let mut reads = Vec::new();
         let mut transfers = Vec::new();
         for Operation { op, call, returned, .. } in self.history.operations() {
@@ -100,12 +110,15 @@ impl HistoryBuilder {
                 _ => {}
             }
         }
+
         sort::by_number(&mut reads, |(call, ..)| *call);
         sort::by_number(&mut transfers, |transfer| transfer.call);
-        let starts = reads.iter().take(READS).filter_map(|(call, end, values)| {
+        let starts = reads.iter().take(MAX_READS).filter_map(|(call, end, values)| {
             let begun = transfers.iter().take_while(|transfer| transfer.call <= *end);
             starts(self.history.accounts, values, begun, *call)
         });
+
+        // Each read narrows the possible starts, until one is left.
         let mut possible: Option<BTreeSet<Vec<i64>>> = None;
         for starts in starts {
             possible = Some(match possible {
@@ -147,10 +160,14 @@ impl HistoryBuilder {
                 _ => {}
             }
         }
+
         let Some((other, accounts)) = read else { return Ok(named_in_transfers) };
         if named_in_transfers > accounts {
-            let names = |op: Op| matches!(op, Op::Transfer { from, to, .. } if from.max(to) as usize + 1 == named_in_transfers);
-            let number = (0..history.len()).find(|&number| names(history.operation(number).op));
+            let names_last = |op: Op| match op {
+                Op::Transfer { from, to, .. } => from.max(to) as usize + 1 == named_in_transfers,
+                _ => false,
+            };
+            let number = (0..history.len()).find(|&number| names_last(history.operation(number).op));
             let line = history.line(number.expect("the maximum stands somewhere"));
             return Err(HistoryError::Accounts {
                 line,

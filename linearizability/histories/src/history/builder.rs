@@ -1,8 +1,7 @@
 //! Builds a history from single operations.
 //!
 //! The builder interns values as symbols, and narrows down the data type with each operation. The
-//! crate-private methods serve the file readers. *Unread* columns are those that a reader does not know, and
-//! *declared* ones are those that the user has marked as part of the key, or not.
+//! crate-private methods serve the file readers.
 use std::sync::Arc;
 
 use super::{Answer, Class, History, Packed, Start};
@@ -109,12 +108,13 @@ impl HistoryBuilder {
         if function.needs_key() && key.is_none() {
             return Err(HistoryError::MissingField { line, function: function.name(), field: "key" });
         }
+
         // A write's response may be the old value. It is set aside here so that the checks below pass, and
         // interpreted in `finish`.
-        let reported = returned
-            .as_mut()
-            .map(|end| self.take_write_response(line, function, &mut end.output))
-            .transpose()?;
+        let reported = match &mut returned {
+            Some(end) => self.take_write_response(line, function, &mut end.output)?,
+            None => None,
+        };
         if let Some(Return { at, output }) = &returned {
             function.admits(output).map_err(|expected| HistoryError::WrongOutput {
                 line,
@@ -129,6 +129,7 @@ impl HistoryBuilder {
             }
         }
         self.check_type(line, &op, returned.as_ref().map(|end| &end.output))?;
+
         let client = self.client(client);
         let interner = Arc::make_mut(&mut self.history.interner);
         let mut symbol = |value: Option<Value>| value.map_or(Symbol::NONE, |value| interner.symbol(&value));
@@ -136,11 +137,14 @@ impl HistoryBuilder {
         let arguments = op.arguments().map(symbol);
         let (returned, answer) = match returned {
             None => (u64::MAX, Answer::Open),
-            Some(Return { at, output }) => (at, pack(interner, &reported.flatten().unwrap_or(output))),
+            Some(Return { at, output }) => (at, pack(interner, &reported.unwrap_or(output))),
         };
+
         let class = Class { function, arguments, answer };
         self.history.operations.push(Packed { call, returned, client, key, line: line as u32, class });
-        self.columns().into_iter().for_each(Columns::add_operation);
+        if let Some(columns) = self.columns() {
+            columns.add_operation();
+        }
         Ok(())
     }
 
@@ -206,7 +210,9 @@ impl HistoryBuilder {
 
     /// Gives the clients their numbers, all different, and the names that the file has for them.
     pub(crate) fn name_clients(&mut self, clients: &Clients) {
-        self.history.clients.iter_mut().for_each(|client| *client = clients.number(*client));
+        for client in &mut self.history.clients {
+            *client = clients.number(*client);
+        }
         Arc::make_mut(&mut self.history.names).clients = clients.names();
     }
 
@@ -238,7 +244,9 @@ impl HistoryBuilder {
     /// gets a client of its own.
     pub(crate) fn part_clients(&mut self) {
         if self.check_clients().is_err() {
-            (0..).zip(&mut self.history.operations).for_each(|(client, operation)| operation.client = client);
+            for (client, operation) in (0..).zip(&mut self.history.operations) {
+                operation.client = client;
+            }
             self.history.clients = (0..self.history.len() as u64).collect();
             Arc::make_mut(&mut self.history.names).clients.clear();
         }
@@ -246,10 +254,11 @@ impl HistoryBuilder {
 
     /// Turns the responses of increments into bare acknowledgements.
     pub(crate) fn forget_sums(&mut self) {
-        let answered = |operation: &&mut Packed| operation.class.function.counts() && !operation.is_open();
-        self.history.operations.iter_mut().filter(answered).for_each(|operation| {
-            operation.class.answer = Answer::Value(Symbol::NONE);
-        });
+        for operation in &mut self.history.operations {
+            if operation.class.function.counts() && !operation.is_open() {
+                operation.class.answer = Answer::Value(Symbol::NONE);
+            }
+        }
     }
 
     /// Sets the names of the accounts, in the order of their numbers.
@@ -270,18 +279,21 @@ impl HistoryBuilder {
     pub fn finish(mut self) -> Result<History, HistoryError> {
         let has_ties = self.check_clients();
         self.history.has_ties = has_ties.map_err(|error| error.dated(&self.history.names.times))?;
+
         // Writes that answer with the old value become `get-and-set`.
         self.interpret_writes()?;
         self.history.data_type = match self.chosen {
             Some(chosen) => chosen,
             None => self.guess()?,
         };
+
         if self.history.data_type.is_register() {
             self.interpret_initial();
             self.history.initial = self.history.initial.or_else(|| self.absent.clone());
         }
         self.check_initial()?;
         self.interpret_answers()?;
+
         match self.history.data_type {
             DataType::Bank => {
                 self.history.accounts = self.count_accounts()?;
@@ -294,6 +306,7 @@ impl HistoryBuilder {
             DataType::Counter => self.convert_adds_to_increments(),
             _ => {}
         }
+
         self.history.operations.shrink_to_fit();
         Ok(self.history)
     }
@@ -302,7 +315,7 @@ impl HistoryBuilder {
     /// or no type is left.
     fn check_type(&mut self, line: usize, op: &Op, output: Option<&Output>) -> Result<(), HistoryError> {
         let types = op.types(output);
-        let numbers = output.filter(|_| self.is_from_file).and_then(answers::as_numbers);
+        let numbers = if self.is_from_file { output.and_then(answers::as_numbers) } else { None };
         let types_of_numbers = numbers.map_or(types, |numbers| op.types(Some(&numbers)));
         let operation = || match output {
             Some(output) => brief(format_args!("`{op}` → {output}")),
@@ -312,6 +325,7 @@ impl HistoryBuilder {
         if let Some(data_type) = self.chosen.filter(|chosen| !is_possible(chosen)) {
             return Err(HistoryError::NotOfType { line, operation: operation(), data_type });
         }
+
         self.types = self.types.intersection(types);
         self.types_of_numbers = self.types_of_numbers.intersection(types_of_numbers);
         if self.types.is_empty() {
@@ -320,6 +334,7 @@ impl HistoryBuilder {
         if !self.types.is_empty() || self.chosen.is_some() {
             return Ok(());
         }
+
         let clashes = |number: &usize| {
             let other = self.history.operation(*number);
             let output = other.returned.map(|end| end.output);
@@ -341,13 +356,8 @@ impl HistoryBuilder {
             // If there are only reads, all types give the same verdict.
             [first, ..] if self.history.start == Start::Open => Ok(first),
             [Register, CasRegister, KeyValue, Counter] | [Set, Bank, AppendLog] => {
-                Err(HistoryError::Ambiguous {
-                    candidates: candidates
-                        .iter()
-                        .map(|candidate| candidate.name())
-                        .collect::<Vec<_>>()
-                        .join(", "),
-                })
+                let names: Vec<&str> = candidates.iter().map(|candidate| candidate.name()).collect();
+                Err(HistoryError::Ambiguous { candidates: names.join(", ") })
             }
             [first, ..] => Ok(first),
             [] => {
@@ -405,6 +415,7 @@ impl HistoryBuilder {
         if !in_time.is_sorted_by_key(moment) {
             in_time.sort_unstable_by_key(moment);
         }
+
         let mut latest: Vec<Option<&Packed>> = vec![None; self.history.clients.len()];
         let mut has_ties = false;
         for number in in_time {

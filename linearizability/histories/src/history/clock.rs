@@ -18,7 +18,8 @@ impl History {
     /// let table = "client,op,key,value,start,end\n".to_owned() + &(0..200).map(row).collect::<String>();
     /// let history = History::read(&table, &ReadOptions::default())?;
     /// let remark = history.remark_on_times(&Verdict::Linearizable { order: (0..200).collect() }).unwrap();
-    /// assert!(remark.starts_with("200 of 200 operations begin and end at a time stamp that others have, too"));
+    /// let beginning = "200 of 200 operations begin and end at a time stamp that others have, too";
+    /// assert!(remark.starts_with(beginning));
     /// # Ok::<(), synod_linearizability::HistoryError>(())
     /// ```
     pub fn remark_on_times(&self, verdict: &Verdict) -> Option<String> {
@@ -48,7 +49,8 @@ impl History {
         let answered = self.operations.iter().filter(|operation| !operation.is_open());
         let mut ends = answered.map(|end| (end.key, end.returned, end.client)).collect::<Vec<_>>();
         ends.sort_unstable();
-        let counts = |operation: &&Packed| {
+
+        let shares_time = |operation: &&Packed| {
             let Packed { key, call, returned, client, .. } = **operation;
             let first = ends.partition_point(|&(other, at, _)| (other, at) < (key, call));
             let after = ends.partition_point(|&(other, at, _)| (other, at) <= (key, call));
@@ -57,6 +59,6 @@ impl History {
             let mut outer = same_time.first().into_iter().chain(same_time.last());
             (!instant || returned == call) && outer.any(|(.., other)| *other != client)
         };
-        self.operations.iter().filter(counts).count()
+        self.operations.iter().filter(shares_time).count()
     }
 }

@@ -96,10 +96,13 @@ impl History {
     /// Adds account names to a model's description of a state.
     #[doc(hidden)]
     pub fn state_in_words(&self, state: &str) -> String {
-        let balances = state.strip_prefix('[').and_then(|state| state.strip_suffix(']'));
-        let balances = balances.filter(|_| !self.names.accounts.is_empty());
-        let balances = balances.map(|balances| balances.split(", ").map(Value::from).collect::<Vec<_>>());
-        balances.map_or_else(|| state.to_owned(), |balances| self.balances(&balances))
+        if self.names.accounts.is_empty() {
+            return state.to_owned();
+        }
+        let Some(balances) = state.strip_prefix('[').and_then(|state| state.strip_suffix(']')) else {
+            return state.to_owned();
+        };
+        self.balances(&balances.split(", ").map(Value::from).collect::<Vec<_>>())
     }
 
     fn account(&self, number: usize) -> &str {
@@ -107,9 +110,9 @@ impl History {
     }
 
     fn balances(&self, balances: &[Value]) -> String {
-        let one = |(number, balance): (usize, &Value)| {
+        let entry = |(number, balance): (usize, &Value)| {
             format!("{}: {}", self.account(number), balance.characters())
         };
-        format!("{{{}}}", balances.iter().enumerate().map(one).collect::<Vec<_>>().join(", "))
+        format!("{{{}}}", balances.iter().enumerate().map(entry).collect::<Vec<_>>().join(", "))
     }
 }

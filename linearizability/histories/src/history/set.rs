@@ -1,6 +1,4 @@
 //! Brings the responses of a set into one form.
-//!
-//! A small natural number is its own symbol. `class.put()` is the element that it adds.
 use std::sync::Arc;
 
 use super::{Answer, HistoryBuilder};
@@ -15,15 +13,19 @@ impl HistoryBuilder {
     /// search rejects the read.
     pub(super) fn read_sets(&mut self) {
         let mut additions = FastMap::<(Symbol, Symbol), usize>::default();
-        for operation in self.history.operations.iter().filter(|_| self.is_from_file) {
-            if let Some(element) = operation.class.put() {
-                *additions.entry((operation.key, element)).or_default() += 1;
+        if self.is_from_file {
+            for operation in &self.history.operations {
+                if let Some(element) = operation.class.put() {
+                    *additions.entry((operation.key, element)).or_default() += 1;
+                }
             }
         }
+
         let interner = Arc::make_mut(&mut self.history.interner);
         for operation in &mut self.history.operations {
             self.history.is_read_whole |= operation.class.function == Function::Read;
             match (operation.class.function, operation.class.answer) {
+                // The numbers 0 and 1 are their own symbols.
                 (Function::Add, Answer::Value(Symbol(new @ (0 | 1)))) => {
                     operation.class.answer = Answer::Bool(new == 1);
                 }

@@ -34,16 +34,19 @@ impl Clock {
     pub fn new(spans: &[Span], lengths: &[(u64, u64)]) -> Option<Clock> {
         let origin = spans.iter().map(|span| span.call).min().unwrap_or(0);
         let returns = spans.iter().map(|span| span.returned).filter(|&at| at < u64::MAX);
-        let greatest = returns.chain(spans.iter().map(|span| span.call)).max().unwrap_or(origin);
-        let longer = lengths.iter().map(|(_, length)| length).sum::<u64>();
-        (greatest - origin).checked_add(longer).filter(|&end| end < u64::MAX)?;
-        let mut before = 0;
-        let moment = |&(at, length): &(u64, u64)| {
-            let start = at - origin + before;
-            before += length;
-            (at, start, length)
-        };
-        Some(Clock { origin, moments: lengths.iter().map(moment).collect() })
+        let last = returns.chain(spans.iter().map(|span| span.call)).max().unwrap_or(origin);
+        let extra_ticks = lengths.iter().map(|(_, length)| length).sum::<u64>();
+        if (last - origin).saturating_add(extra_ticks) == u64::MAX {
+            return None;
+        }
+
+        let mut moments = Vec::with_capacity(lengths.len());
+        let mut ticks_before = 0;
+        for &(at, length) in lengths {
+            moments.push((at, at - origin + ticks_before, length));
+            ticks_before += length;
+        }
+        Some(Clock { origin, moments })
     }
 
     /// Returns the stretched time of tick `index` within the moment `at`, or of its last tick if it has

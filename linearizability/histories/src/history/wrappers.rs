@@ -24,7 +24,10 @@ impl HistoryBuilder {
         let passes = wrappers.len().min(MAX_LAYERS);
         let mut unwrapped = FastSet::default();
         for (pattern, unwraps) in iter::repeat_n(wrappers, passes).flatten() {
-            let (Some((before, after)), true) = (pattern.split_once('*'), unwraps) else { continue };
+            if !unwraps {
+                continue;
+            }
+            let Some((before, after)) = pattern.split_once('*') else { continue };
             let written = self.written_values();
             let interner = Arc::make_mut(&mut self.history.interner);
 
@@ -67,11 +70,8 @@ impl HistoryBuilder {
         // A read after several appends only begins with a written value.
         let has_appends = operations.iter().any(|operation| operation.class.function == Function::Append);
         let is_known = |text: &str| {
-            let ends = text
-                .char_indices()
-                .skip(1)
-                .take(if has_appends { MAX_PREFIX } else { 0 })
-                .map(|(end, _)| end);
+            let max_prefix = if has_appends { MAX_PREFIX } else { 0 };
+            let ends = text.char_indices().skip(1).take(max_prefix).map(|(end, _)| end);
             ends.chain([text.len()]).any(|end| spellings(&text[..end]).iter().any(is_written))
         };
 

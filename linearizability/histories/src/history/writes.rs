@@ -2,16 +2,13 @@
 //! there before.
 //!
 //! One write alone does not tell these apart, so the responses of all writes are looked at together.
-//!
-//! `class.put()` is the value that an operation stores. `is_acknowledgement` and `is_nothing` recognise words
-//! such as `ok` and `nil`, and `twins` lists the other spellings of a value, such as 5 for `"5"`.
 use std::sync::Arc;
 
 use super::{Answer, HistoryBuilder, Packed};
 use crate::{
     HistoryError, Output, Value,
     format::{
-        answers::{is_nothing, twins},
+        answers::{is_nothing, other_spellings},
         edn::brief,
         fields::{is_acknowledgement, is_zero},
     },
@@ -40,7 +37,11 @@ impl HistoryBuilder {
             *output = Output::Null;
         }
         let is_surplus = function.admits(output).is_err() && function.admits(&Output::Null).is_ok();
-        let Some(field) = self.answer_field.as_ref().filter(|_| is_surplus) else { return Ok(None) };
+        if !is_surplus {
+            return Ok(None);
+        }
+        let Some(field) = &self.answer_field else { return Ok(None) };
+
         let reported = match std::mem::replace(output, Output::Null) {
             Output::Value(value) => value,
             other => other.to_string().into(),
@@ -57,85 +58,134 @@ impl HistoryBuilder {
     /// Makes each write a `get-and-set` if writes answer with the old value, and forgets their responses if
     /// these say nothing.
     pub(super) fn interpret_writes(&mut self) -> Result<(), HistoryError> {
-        let is_write = |operation: &Packed| {
-            matches!(operation.class.function, Function::Write | Function::Put) && !operation.is_open()
-        };
         let Some(field) = self.answer_field.as_deref().map(brief) else { return Ok(()) };
-        let interner = &self.history.interner;
-        let operations = &self.history.operations;
-        // Each item is (write, symbol of its response, text of its response). `reported` leaves out the null
-        // responses.
-        let answers =
-            operations.iter().filter(|write| is_write(write)).map(|write| match write.class.answer {
-                Answer::Value(reported) => {
-                    (write, reported, interner.value(reported).map(|reported| reported.characters()))
-                }
-                _ => unreachable!("a write is answered with a value, or with null"),
-            });
-        let reported =
-            || answers.clone().filter_map(|(write, reported, text)| Some((write, reported, text?)));
-        let Some((first, first_response, first_text)) = reported().next() else { return Ok(()) };
-        let is_echo = |write: &Packed, reported: Symbol| write.class.arguments[0] == reported;
+        let Some((first, first_response, first_text)) = self.reported_responses().next() else {
+            return Ok(());
+        };
+        let operations = self.history.operations.iter();
+        let written: FastSet<_> =
+            operations.filter_map(|operation| Some((operation.key, operation.class.put()?))).collect();
+
         // Return codes, and counts of rows.
         let is_code = is_zero(&first_text) || ["1", "200", "201", "204"].contains(&&*first_text);
-        let written: FastSet<_> =
-            operations.iter().filter_map(|it| Some((it.key, it.class.put()?))).collect();
-        let is_constant = answers.clone().all(|(_, reported, _)| reported == first_response);
+        let is_constant = self.write_responses().all(|(_, response, _)| response == first_response);
         // A word such as `done` that an operation wrote may be an old value.
-        let may_be_old = |write: &Packed, reported| !is_constant && written.contains(&(write.key, reported));
-        // The responses say nothing if all are acknowledgements, all echo the written value, or all are the
-        // same code.
-        let is_uninformative = reported()
-            .all(|(write, reported, text)| is_acknowledgement(&text) && !may_be_old(write, reported))
-            || answers.clone().all(|(write, reported, _)| is_echo(write, reported))
+        let may_be_old = |write: &Packed, response| !is_constant && written.contains(&(write.key, response));
+        let are_acknowledgements = self
+            .reported_responses()
+            .all(|(write, response, text)| is_acknowledgement(&text) && !may_be_old(write, response));
+        let is_uninformative = are_acknowledgements
+            || self.write_responses().all(|(write, response, _)| is_echo(write, response))
             || is_code && is_constant;
-        let initial = self.history.initial.clone().or_else(|| self.absent.clone());
-        if !is_uninformative {
-            // The responses count as old values only if each is the initial value, or was written to its key.
-            let is_written = |key: Symbol, reported: Symbol| {
-                let is_put =
-                    |value: &Value| interner.known(value).is_some_and(|it| written.contains(&(key, it)));
-                interner
-                    .value(reported)
-                    .is_some_and(|reported| is_put(&reported) || twins(&reported).iter().any(is_put))
-            };
-            let is_start = |text: &str| {
-                is_nothing(text)
-                    || self.legend.is_absent(text) == Some(true)
-                    || initial.as_ref().is_some_and(|it| it.characters() == text)
-            };
-            let unexplained = reported()
-                .filter(|(write, reported, text)| !is_written(write.key, *reported) && !is_start(text));
-            // For the error message, prefer a response that is not an acknowledgement.
-            let unexplained = unexplained.min_by_key(|(.., text)| is_acknowledgement(text));
-            // Some write must have been the first, and echoes alone prove nothing.
-            let is_plausible = answers.clone().any(|(.., text)| text.is_none_or(|text| is_start(&text)))
-                && reported().any(|(write, reported, _)| !is_echo(write, reported));
-            if let Some((write, _, text)) =
-                unexplained.or((!is_plausible).then_some((first, first_response, first_text)))
-            {
-                return Err(HistoryError::unclear_response(
-                    write.line as usize,
-                    write.class.function,
-                    &field,
-                    &text,
+
+        if is_uninformative {
+            let is_initial =
+                self.initial_or_absent().is_some_and(|initial| initial.characters() == first_text);
+            if is_code && is_initial && !first_text.is_empty() {
+                self.remark(format!(
+                    "`{field}` of each write is {first_text}, which counts as a return code, and not as the \
+                     old value"
                 ));
             }
-            self.remark(format!("`{field}` of a write counts as the value that was there before"));
-        } else if is_code && initial.is_some_and(|it| it.characters() == first_text && !first_text.is_empty())
-        {
-            self.remark(format!("`{field}` of each write is {first_text}, which counts as a return code, and not as the old value"));
+            self.forget_write_responses();
+            return Ok(());
         }
-        let symbol = |absent: &Value| Arc::make_mut(&mut self.history.interner).symbol(absent);
-        let nothing = self.absent.as_ref().filter(|_| !is_uninformative).map_or(Symbol::NONE, symbol);
-        for Packed { class, .. } in self.history.operations.iter_mut().filter(|it| is_write(it)) {
-            if is_uninformative || class.answer == Answer::Value(Symbol::NONE) {
-                class.answer = Answer::Value(nothing);
-            }
-            if !is_uninformative {
-                class.function = Function::GetAndSet;
-            }
+
+        let refuse = |write: &Packed, text: &str| {
+            Err(HistoryError::unclear_response(write.line as usize, write.class.function, &field, text))
+        };
+        if let Some((write, text)) = self.unexplained_response(&written) {
+            return refuse(write, &text);
         }
+        // Some write must have been the first, and echoes alone prove nothing.
+        let is_plausible =
+            self.write_responses().any(|(.., text)| text.is_none_or(|text| self.is_start(&text)))
+                && self.reported_responses().any(|(write, response, _)| !is_echo(write, response));
+        if !is_plausible {
+            return refuse(first, &first_text);
+        }
+
+        self.remark(format!("`{field}` of a write counts as the value that was there before"));
+        self.convert_writes_to_get_and_set();
         Ok(())
     }
+
+    /// Yields each answered write with its response, and with the text of that unless it is null.
+    fn write_responses(&self) -> impl Iterator<Item = (&Packed, Symbol, Option<String>)> {
+        self.history.operations.iter().filter(|operation| is_answered_write(operation)).map(|write| {
+            let Answer::Value(response) = write.class.answer else {
+                unreachable!("a write is answered with a value, or with null")
+            };
+            (write, response, self.history.interner.value(response).map(|value| value.characters()))
+        })
+    }
+
+    /// Like `write_responses`, without those that are null.
+    fn reported_responses(&self) -> impl Iterator<Item = (&Packed, Symbol, String)> {
+        self.write_responses().filter_map(|(write, response, text)| Some((write, response, text?)))
+    }
+
+    /// Returns a response that cannot be an old value, because it is not the initial value and was not
+    /// written to its key. `written` has each key with each value that was written to it.
+    fn unexplained_response(&self, written: &FastSet<(Symbol, Symbol)>) -> Option<(&Packed, String)> {
+        let interner = &self.history.interner;
+        let is_written = |key: Symbol, response: Symbol| {
+            let is_put =
+                |value: &Value| interner.known(value).is_some_and(|symbol| written.contains(&(key, symbol)));
+            interner
+                .value(response)
+                .is_some_and(|value| is_put(&value) || other_spellings(&value).iter().any(is_put))
+        };
+
+        let unexplained = self
+            .reported_responses()
+            .filter(|(write, response, text)| !is_written(write.key, *response) && !self.is_start(text));
+        // For the error message, prefer a response that is not an acknowledgement.
+        let (write, _, text) = unexplained.min_by_key(|(.., text)| is_acknowledgement(text))?;
+        Some((write, text))
+    }
+
+    /// Returns whether a response may stand for what a key holds before its first write.
+    fn is_start(&self, text: &str) -> bool {
+        is_nothing(text)
+            || self.legend.is_absent(text) == Some(true)
+            || self.initial_or_absent().is_some_and(|initial| initial.characters() == text)
+    }
+
+    fn initial_or_absent(&self) -> Option<&Value> {
+        self.history.initial.as_ref().or(self.absent.as_ref())
+    }
+
+    fn forget_write_responses(&mut self) {
+        for operation in &mut self.history.operations {
+            if is_answered_write(operation) {
+                operation.class.answer = Answer::Value(Symbol::NONE);
+            }
+        }
+    }
+
+    fn convert_writes_to_get_and_set(&mut self) {
+        let missing = match &self.absent {
+            Some(absent) => Arc::make_mut(&mut self.history.interner).symbol(absent),
+            None => Symbol::NONE,
+        };
+        for operation in &mut self.history.operations {
+            if !is_answered_write(operation) {
+                continue;
+            }
+            operation.class.function = Function::GetAndSet;
+            if operation.class.answer == Answer::Value(Symbol::NONE) {
+                operation.class.answer = Answer::Value(missing);
+            }
+        }
+    }
+}
+
+fn is_answered_write(operation: &Packed) -> bool {
+    matches!(operation.class.function, Function::Write | Function::Put) && !operation.is_open()
+}
+
+/// Returns whether a write was answered with the value that it wrote.
+fn is_echo(write: &Packed, response: Symbol) -> bool {
+    write.class.arguments[0] == response
 }

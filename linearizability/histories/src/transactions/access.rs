@@ -71,6 +71,7 @@ impl Stores {
                 return Err(TransactionError::ListsAndRegisters { line, other });
             }
         }
+
         let operation = |access| match access {
             Access::Append { key, value } | Access::Write { key, value } => Operation::Append { key, value },
             Access::Read { key, found } => {

@@ -10,8 +10,7 @@
 //! Real time is the order of events. `:fail` did not take effect, `:info` may have, and its process then
 //! continues as a new client.
 //!
-//! `Columns` collects the members of each call that the reader does not use. Those that the user has
-//! *declared* as keys become a prefix of the transaction's keys.
+//! The members of a call that the user has declared as keys become a prefix of the transaction's keys.
 use super::{
     Operation, Status, Transaction, TransactionError, TransactionHistory,
     access::{Access, Found, Stores},
@@ -29,13 +28,13 @@ use crate::{
 };
 
 /// How many events are looked at to see what they are.
-const EVENTS: usize = 1_000;
+const MAX_EVENTS: usize = 1_000;
 
 /// Returns whether a text is a history of transactions, by the first event that shows what it is about.
 pub(super) fn is_recognised(text: &str) -> bool {
     let Ok(mut events) = Events::in_lines(text) else { return false };
     events.unread = Unread::lenient();
-    for _ in 0..EVENTS {
+    for _ in 0..MAX_EVENTS {
         let Ok(Some(event)) = events.next_event() else { return false };
         let is_transaction = match (event.function.as_deref(), &event.value) {
             (Some("txn"), _) => Some(true),
@@ -63,6 +62,7 @@ pub(super) fn read(
     while let Some(event) = events.next_event()? {
         recorder.record(event)?;
     }
+
     let Recorder { mut transactions, clients, stores, columns, .. } = recorder;
     for (transaction, _) in &mut transactions {
         // Named and replaced processes get their final numbers only now, above the greatest number in the
@@ -83,6 +83,7 @@ fn micro_operations(value: &Edn) -> Option<(Option<&Edn>, &[Edn])> {
         name.is_some_and(|name| ["append", "r", "w", "read", "write"].contains(&name))
     };
     let are_operations = |forms: &[Edn]| !forms.is_empty() && forms.iter().all(is_operation);
+
     let forms = value.elements()?;
     if are_operations(forms) {
         return Some((None, forms));
@@ -103,11 +104,13 @@ fn accesses(event: &Event) -> Result<Option<Vec<Access>>, TransactionError> {
         let reason = "is neither [:append key value] nor [:r key list], nor [:w key value]";
         bad(line, format!("{} {reason}", brief(form)))
     };
+
     if let Some((group, forms)) = micro_operations(&event.value) {
         let access =
             |form: &Edn| Ok(access(form, event.kind).ok_or_else(|| no_access(form))?.in_group(group));
         return forms.iter().map(access).collect::<Result<_, _>>().map(Some);
     }
+
     match (&event.value, event.function.as_deref()) {
         (Edn::Nil, _) => Ok(None),
         (Edn::Vector(forms), _) => match forms.first() {
@@ -122,7 +125,7 @@ fn accesses(event: &Event) -> Result<Option<Vec<Access>>, TransactionError> {
                     Some(value) if is_write => Access::Write { key, value },
                     None if is_write => return None,
                     Some(value) => Access::Read { key, found: Found::Value(value) },
-                    None => Access::Read { key, found: nothing(event.kind) },
+                    None => Access::Read { key, found: found_nil(event.kind) },
                 })
             };
             let accesses = entries.iter().map(access).collect::<Option<_>>();
@@ -133,7 +136,7 @@ fn accesses(event: &Event) -> Result<Option<Vec<Access>>, TransactionError> {
 }
 
 /// Interprets a read of nil: it is empty if the transaction committed, and unknown otherwise.
-fn nothing(kind: Kind) -> Found {
+fn found_nil(kind: Kind) -> Found {
     if kind == Kind::Ok { Found::Nothing } else { Found::Unknown }
 }
 
@@ -145,7 +148,7 @@ fn access(form: &Edn, kind: Kind) -> Option<Access> {
     match (function, &parts[2..]) {
         ("append", [value]) => Some(Access::Append { key, value: scalar(value)? }),
         ("w" | "write", [value]) => Some(Access::Write { key, value: value.value()? }),
-        ("r" | "read", [] | [Edn::Nil]) => Some(Access::Read { key, found: nothing(kind) }),
+        ("r" | "read", [] | [Edn::Nil]) => Some(Access::Read { key, found: found_nil(kind) }),
         ("r" | "read", [Edn::Vector(forms)]) => {
             Some(Access::Read { key, found: Found::List(forms.iter().map(scalar).collect::<Option<_>>()?) })
         }
@@ -196,6 +199,7 @@ impl Recorder {
             // The event ends no transaction: a process may report something else, such as a crash.
             return Ok(());
         }
+
         if let Some(other) = event.function.as_deref().filter(|f| !["txn", "read", "write"].contains(f))
             && kind != Kind::Info
         {
@@ -208,12 +212,14 @@ impl Recorder {
             );
             return Err(bad(line, reason));
         }
+
         if kind == Kind::Invoke {
             self.columns.begin_row();
             event.pass_unread(&mut self.columns);
             self.columns.add_operation();
             self.groups.insert(client, self.columns.key(None).map(Edn::Scalar));
         }
+
         let group = self.groups.get(&client).and_then(Option::as_ref);
         let operations = match accesses(&event)? {
             None => None,
@@ -222,26 +228,52 @@ impl Recorder {
                 Some(self.stores.operations(line, accesses.collect())?)
             }
         };
+
         if kind == Kind::Invoke {
-            if let Some(&index) = self.open.get(&client) {
-                let other = self.transactions[index].1;
-                let error = |client| TransactionError::CalledTwice { line, client, other };
-                return Err(TransactionError::of_client(brief(&event.process), error));
-            }
-            // A read of all registers need not name them.
-            let is_read = event.function.as_deref() == Some("read");
-            let operations = match operations {
-                None if !is_read => return Err(bad(line, "the call has no :value")),
-                operations => operations.unwrap_or_default(),
-            };
-            self.open.insert(client, self.transactions.len());
-            self.transactions.push((Transaction::called(client, now, operations), line));
-            return Ok(());
+            self.begin(&event, client, now, operations)
+        } else {
+            self.end(&event, client, now, operations)
         }
+    }
+
+    /// Opens a transaction for a call.
+    fn begin(
+        &mut self,
+        event: &Event,
+        client: u64,
+        now: u64,
+        operations: Option<Vec<Operation>>,
+    ) -> Result<(), TransactionError> {
+        let line = event.line;
+        if let Some(&index) = self.open.get(&client) {
+            let (_, other) = self.transactions[index];
+            let error = |client| TransactionError::CalledTwice { line, client, other };
+            return Err(TransactionError::of_client(brief(&event.process), error));
+        }
+        // A read of all registers need not name them.
+        if operations.is_none() && event.function.as_deref() != Some("read") {
+            return Err(bad(line, "the call has no :value"));
+        }
+
+        self.open.insert(client, self.transactions.len());
+        self.transactions.push((Transaction::called(client, now, operations.unwrap_or_default()), line));
+        Ok(())
+    }
+
+    /// Completes the open transaction of a client.
+    fn end(
+        &mut self,
+        event: &Event,
+        client: u64,
+        now: u64,
+        operations: Option<Vec<Operation>>,
+    ) -> Result<(), TransactionError> {
+        let Event { line, kind, .. } = *event;
         let Some(index) = self.open.remove(&client) else {
             let error = |client| TransactionError::ReturnWithoutCall { line, client };
             return Err(TransactionError::of_client(brief(&event.process), error));
         };
+
         let (transaction, called) = &mut self.transactions[index];
         if let Some(operations) = operations {
             if !transaction.operations.is_empty() && !is_same(&transaction.operations, &operations) {
@@ -255,6 +287,7 @@ impl Recorder {
         } else if kind == Kind::Ok {
             return Err(bad(line, "the transaction committed, but has no :value that says what it read"));
         }
+
         transaction.returned = Some(now);
         transaction.status = match kind {
             Kind::Ok => Status::Committed,

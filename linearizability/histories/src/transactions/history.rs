@@ -100,12 +100,15 @@ impl TransactionHistory {
         } else {
             let history = jsonl::read(text)?;
             let mut columns = Columns::new(declared.unwrap_or_default());
-            history.transactions.iter().for_each(|_| columns.add_operation());
+            for _ in &history.transactions {
+                columns.add_operation();
+            }
             (history, columns)
         };
-        // Refuse a declared key column that no transaction has. `false` says that transactions have no
-        // ordinary `key` column.
-        columns.check_found(false)?;
+
+        // Transactions have no ordinary `key` column that could stand for a declared one.
+        let has_keys = false;
+        columns.check_found(has_keys)?;
         Ok((history, columns))
     }
 
@@ -137,7 +140,9 @@ impl TransactionHistory {
             history.transactions.push(transaction);
             history.lines.push(u32::try_from(line).map_err(|_| TransactionError::TooLong)?);
         }
-        let operations: usize = history.transactions.iter().map(|each| each.operations.len()).sum();
+
+        let operations: usize =
+            history.transactions.iter().map(|transaction| transaction.operations.len()).sum();
         if history.len().max(operations) > MAX_COUNT {
             return Err(TransactionError::TooLong);
         }
@@ -175,6 +180,7 @@ impl TransactionHistory {
         if self.store == Store::Lists || transaction.operations.is_empty() {
             return transaction.to_string();
         }
+
         let steps = transaction.operations.iter().map(|operation| match operation {
             Operation::Append { key, value } => format!("write {} {}", Name(key), brief(value)),
             Operation::Read { key, list: None } => format!("read {}", Name(key)),
@@ -187,7 +193,7 @@ impl TransactionHistory {
 
     /// Returns how many different keys there are.
     pub fn keys(&self) -> usize {
-        let operations = self.transactions.iter().flat_map(|each| &each.operations);
+        let operations = self.transactions.iter().flat_map(|transaction| &transaction.operations);
         operations.map(|operation| (operation.key(), ())).collect::<FastMap<_, _>>().len()
     }
 
@@ -200,6 +206,7 @@ impl TransactionHistory {
             if other.client != client {
                 continue;
             }
+
             let client = || name_of(client, names);
             match (other.status, other.returned) {
                 (Status::Unknown, _) | (_, None) => {
@@ -229,7 +236,8 @@ impl TransactionHistory {
         let moment = |&number: &u32| {
             let Transaction { client, call, returned, status, .. } = &self.transactions[number as usize];
             let is_open = *status == Status::Unknown;
-            (*client, *call, if is_open { u64::MAX } else { returned.unwrap_or(u64::MAX) }, is_open, number)
+            let end = if is_open { u64::MAX } else { returned.unwrap_or(u64::MAX) };
+            (*client, *call, end, is_open, number)
         };
         numbers.sort_unstable_by_key(moment);
         numbers
@@ -267,7 +275,9 @@ fn check_alone(
         None if status != Status::Unknown => return Err(TransactionError::OutcomeWithoutReturn { line }),
         _ => {}
     }
-    let without_list = operations.iter().find(|each| matches!(each, Operation::Read { list: None, .. }));
+
+    let without_list =
+        operations.iter().find(|operation| matches!(operation, Operation::Read { list: None, .. }));
     match (status, without_list) {
         (Status::Committed, Some(read)) => {
             Err(TransactionError::ReadWithoutList { line, key: read.key().clone() })

@@ -38,7 +38,10 @@ impl TransactionHistory {
     /// Fails if writing to the sink fails.
     pub fn write_jsonl(&self, mut sink: impl Write) -> io::Result<()> {
         let is_list = !self.has_registers();
-        self.transactions().iter().try_for_each(|transaction| write_line(&mut sink, transaction, is_list))
+        for transaction in self.transactions() {
+            write_line(&mut sink, transaction, is_list)?;
+        }
+        Ok(())
     }
 
     /// Returns the JSON lines format as a string.
@@ -51,8 +54,8 @@ impl TransactionHistory {
 
 pub(super) fn is_recognised(text: &str) -> bool {
     let first = first_object(text);
-    // `"txn"` may also be a value, so it counts only before a colon. An object with `process` is an event of
-    // Jepsen.
+    // The word `"txn"` may also be a value, so it counts only before a colon. Only Jepsen's events have a
+    // `process`.
     let has_member = first.split("\"txn\"").skip(1).any(|rest| rest.trim_start().starts_with(':'));
     crate::format::events::is_json(first) && has_member && !first.contains("\"process\"")
 }
@@ -64,6 +67,7 @@ pub(super) fn read(text: &str) -> Result<TransactionHistory, TransactionError> {
     for (line, record) in records(text) {
         transactions.push((parse(line, record, &mut clients, &mut stores)?, line));
     }
+
     for (transaction, _) in &mut transactions {
         // Named clients get their final numbers only now, above the greatest number in the file.
         transaction.client = clients.number(transaction.client);
@@ -83,19 +87,21 @@ fn parse(
         reason: complaint(&error),
     })?;
     let Line { client, call, returned, txn, ok } = parsed;
+
     let status = match ok {
         Some(true) => Status::Committed,
         Some(false) => Status::Aborted,
         None => Status::Unknown,
     };
-    let accesses = txn.into_iter().map(|Micro(access)| match access {
+    // A read of null found nothing if its transaction committed.
+    let accesses = txn.into_iter().map(|MicroOperation(access)| match access {
         Access::Read { key, found: Found::Unknown } if ok == Some(true) => {
             Access::Read { key, found: Found::Nothing }
         }
         access => access,
     });
-    // `stores` notes whether the keys hold lists or registers, and refuses a mix.
     let operations = stores.operations(line, accesses.collect())?;
+
     Ok(Transaction {
         client: clients.who(client),
         call: call.0,
@@ -114,15 +120,15 @@ struct Line<'a> {
     call: Natural,
     #[serde(rename = "return", deserialize_with = "Option::deserialize")]
     returned: Option<Natural>,
-    txn: Vec<Micro>,
+    txn: Vec<MicroOperation>,
     #[serde(deserialize_with = "Option::deserialize")]
     ok: Option<bool>,
 }
 
 /// `["append", key, value]`, `["w", key, value]` or `["r", key, found]`.
-struct Micro(Access);
+struct MicroOperation(Access);
 
-impl<'de> Deserialize<'de> for Micro {
+impl<'de> Deserialize<'de> for MicroOperation {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         deserializer.deserialize_seq(MicroVisitor)
     }
@@ -131,13 +137,13 @@ impl<'de> Deserialize<'de> for Micro {
 struct MicroVisitor;
 
 impl<'de> Visitor<'de> for MicroVisitor {
-    type Value = Micro;
+    type Value = MicroOperation;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("[\"append\", key, value] or [\"r\", key, list], or for a register [\"w\", key, value]")
     }
 
-    fn visit_seq<A: SeqAccess<'de>>(self, mut parts: A) -> Result<Micro, A::Error> {
+    fn visit_seq<A: SeqAccess<'de>>(self, mut parts: A) -> Result<MicroOperation, A::Error> {
         let missing = |length| A::Error::invalid_length(length, &self);
         let function: Cow<'_, str> = parts.next_element()?.ok_or_else(|| missing(0))?;
         if !["append", "w", "r"].contains(&&*function) {
@@ -147,6 +153,7 @@ impl<'de> Visitor<'de> for MicroVisitor {
             );
             return Err(A::Error::custom(reason));
         }
+
         let Scalar(key) = parts.next_element()?.ok_or_else(|| missing(1))?;
         let access = if function == "r" {
             let found = match parts.next_element()?.ok_or_else(|| missing(2))? {
@@ -164,8 +171,9 @@ impl<'de> Visitor<'de> for MicroVisitor {
             let Scalar(value) = parts.next_element()?.ok_or_else(|| missing(2))?;
             if function == "w" { Access::Write { key, value } } else { Access::Append { key, value } }
         };
+
         match parts.next_element::<IgnoredAny>()? {
-            None => Ok(Micro(access)),
+            None => Ok(MicroOperation(access)),
             Some(_) => Err(missing(4)),
         }
     }
@@ -193,6 +201,7 @@ fn write_line(sink: &mut impl Write, transaction: &Transaction, is_list: bool) -
         Some(at) => write!(sink, "{at}")?,
         None => sink.write_all(b"null")?,
     }
+
     sink.write_all(b",\"txn\":[")?;
     for (index, operation) in operations.iter().enumerate() {
         let comma = if index == 0 { "" } else { "," };
@@ -211,6 +220,7 @@ fn write_line(sink: &mut impl Write, transaction: &Transaction, is_list: bool) -
             }
         }
     }
+
     let ok = match status {
         Status::Committed => "true",
         Status::Aborted => "false",

@@ -6,11 +6,7 @@
 //!
 //! The labs of MIT 6.5840 number their operations, and give each put a `Version`. An `Err` of `ErrMaybe` says
 //! that the put was tried, and took effect if the version was right.
-//!
-//! The input and the output are JSON objects in a history of Porcupine, a linearizability checker in Go.
-//! `any` looks up a member under several names. `Evidence` is the word that decided an outcome. A *silent*
-//! function, such as a put, normally returns nothing.
-use super::{Call, any};
+use super::{Call, first_member};
 use crate::{
     HistoryBuilder, HistoryError, Op, Output, Value,
     format::{
@@ -55,11 +51,14 @@ impl Conventions {
     }
 
     pub(super) fn learn(&mut self, Call { input, output, .. }: &Call) {
-        self.has_versions |= any(input, VERSION).is_some();
-        self.has_errors |= any(output, ERROR).is_some();
-        self.has_clean_output |= any(output, ERROR).is_none_or(|error| !is_error(&error.text()));
-        let Some(function) = any(input, NAME).and_then(Edn::word).and_then(Function::named) else { return };
-        let is_set = |names: &&[&str]| any(output, names) == Some(&Edn::Bool(true));
+        self.has_versions |= first_member(input, VERSION).is_some();
+        self.has_errors |= first_member(output, ERROR).is_some();
+        self.has_clean_output |= first_member(output, ERROR).is_none_or(|error| !is_error(&error.text()));
+
+        let Some(function) = first_member(input, NAME).and_then(Edn::word).and_then(Function::named) else {
+            return;
+        };
+        let is_set = |names: &&[&str]| first_member(output, names) == Some(&Edn::Bool(true));
         self.flags.extend([OK, FOUND].into_iter().filter(is_set).map(|names| (function, names[0])));
     }
 
@@ -76,18 +75,23 @@ impl Conventions {
         input.refuse_others(builder)?;
         if let Some(columns) = builder.columns() {
             // The caller later tests whether one of the unused members is really a key.
-            input.others().for_each(|(name, member)| columns.cell(&name.text(), &member.text()));
+            for (name, member) in input.others() {
+                columns.cell(&name.text(), &member.text());
+            }
         }
+
         if call.returned.is_none() {
             builder.count(call.line, Ending::Unknown, Evidence::Response);
             return Ok((key, op, Outcome::Unknown));
         }
+
+        // Find the word that says how the operation ended.
         let mut output = Members { form: &call.output, read: Vec::new(), ..input };
         let error = output.take(ERROR).or_else(|| output.take(STATUS));
         let is_status = |value: &&Edn| {
             op.function().is_silent() && builder.glossary.scoped(op.function(), &value.text()).is_some()
         };
-        let error = error.or_else(|| output.mark(any(&call.output, VALUE).filter(is_status)));
+        let error = error.or_else(|| output.mark(first_member(&call.output, VALUE).filter(is_status)));
         let word = error.map(Edn::text).unwrap_or_default();
         let is_defined = builder.glossary.of(op.function(), &word).is_some();
         let is_lab_error = is_mit_lab && !is_defined && LAB_ERRORS.contains(&&*word);
@@ -95,33 +99,42 @@ impl Conventions {
             let reason = format!("the error is `{word}`, but no input has a `Version`; {}", question(&word));
             return Err(HistoryError::NoOperation { line: call.line, reason });
         }
+
         // An `Ok` of false may say that the key is missing, or that the call failed.
-        let is_denied = any(&call.output, OK) == Some(&Edn::Bool(false))
+        let is_denied = first_member(&call.output, OK) == Some(&Edn::Bool(false))
             && self.flags.contains(&(op.function(), OK[0]))
             && op.function().admits(&Output::Bool(false)).is_err();
         // A status may be `error` or `false` for a missing key, with the details in a member that is not
         // read.
-        let is_bare_status = any(&call.output, ERROR).is_none() && is_bare_failure(&word) && word != "0";
+        let is_bare_status =
+            first_member(&call.output, ERROR).is_none() && is_bare_failure(&word) && word != "0";
         // Go writes most errors as `{}`.
         let has_error = matches!(error, Some(Edn::Map(_)))
             || is_error(&word)
             || is_bare_status
             || is_lack(&word) && output.function.is_silent();
-        let (outcome, mut evidence) = match (has_error || is_defined) && !is_lab_error {
-            true if is_bare_status => builder.glossary.unfamiliar(&word, op.function()),
-            true => of_error(&word, op.function(), &builder.glossary),
-            false if is_denied => match builder.glossary.of(op.function(), "false") {
+        let (outcome, mut evidence) = if (has_error || is_defined) && !is_lab_error {
+            if is_bare_status {
+                builder.glossary.unfamiliar(&word, op.function())
+            } else {
+                of_error(&word, op.function(), &builder.glossary)
+            }
+        } else if is_denied {
+            match builder.glossary.of(op.function(), "false") {
                 Some(meaning) => (meaning.outcome(op.function()), Evidence::Word("false")),
                 None => (Outcome::Unknown, Evidence::Unclear(op.function(), "false")),
-            },
-            false => (Outcome::Answered, Evidence::Word(&word)),
+            }
+        } else {
+            (Outcome::Answered, Evidence::Word(&word))
         };
         if matches!(evidence, Evidence::Unfamiliar(_))
-            && any(&call.output, ERROR).is_some()
+            && first_member(&call.output, ERROR).is_some()
             && self.has_clean_output
         {
             evidence = Evidence::Error(&word);
         }
+
+        // Only an operation that was answered has a response to read.
         let (op, outcome) = match outcome {
             Outcome::Answered if is_mit_lab => {
                 let (op, answer) = output.lab_response(op, if is_lab_error { &word } else { "OK" })?;
@@ -137,6 +150,7 @@ impl Conventions {
             }
             other => (op, other),
         };
+
         if outcome.ending() == Ending::Succeeded {
             output.refuse_others(builder)?;
         }
@@ -172,7 +186,7 @@ impl<'a> Members<'a> {
     }
 
     fn take(&mut self, names: &[&str]) -> Option<&'a Edn> {
-        self.mark(any(self.form, names))
+        self.mark(first_member(self.form, names))
     }
 
     fn name(&self, member: &Edn) -> &'a str {
@@ -202,14 +216,18 @@ impl<'a> Members<'a> {
                     column == Column::Client || member.word().is_some_and(is_acknowledgement)
                 })
         };
-        let other = self.others().find(|entry| !is_harmless(entry));
-        other.map_or(Ok(()), |(_, member)| Err(self.unsupported_field(member)))
+
+        match self.others().find(|entry| !is_harmless(entry)) {
+            Some((_, member)) => Err(self.unsupported_field(member)),
+            None => Ok(()),
+        }
     }
 
     fn op(&mut self, is_mit_lab: bool) -> Result<(Option<Value>, Op), HistoryError> {
         let line = self.line;
         let input = self.form;
         let bad = |reason| HistoryError::Log { line, reason };
+
         let word = match self.take(NAME) {
             Some(Edn::Scalar(Value::Number(0))) | None if is_mit_lab => Some("get"),
             Some(Edn::Scalar(Value::Number(1))) if is_mit_lab => Some("put"),
@@ -229,6 +247,7 @@ impl<'a> Members<'a> {
             Function::Put | Function::Write if is_mit_lab => Function::PutIfVersion,
             function => function,
         };
+
         let mut arguments: Arguments = [None, None, None];
         for (index, (field, kind)) in function.arguments().iter().enumerate() {
             let mut given = self.mark(member(input, field));
@@ -236,11 +255,11 @@ impl<'a> Members<'a> {
                 let value = self.mark(member(input, "value"));
                 given = value.filter(|value| value.text().parse::<i64>().is_ok_and(|amount| amount != 0));
             }
-            let absent = || match *field {
+            let default = || match *field {
                 "version" => Some(0.into()),
                 _ => Some(if function.counts() { 1.into() } else { "".into() }),
             };
-            let value = given.map_or_else(absent, Edn::value).filter(|value| kind.admits(value));
+            let value = given.map_or_else(default, Edn::value).filter(|value| kind.admits(value));
             arguments[index] = Some(value.ok_or_else(|| {
                 let capital = field[..1].to_uppercase() + &field[1..];
                 bad(format!(
@@ -251,6 +270,7 @@ impl<'a> Members<'a> {
                 ))
             })?);
         }
+
         if function.arguments().is_empty() && function != Function::Delete {
             // Generators make up a value for every operation.
             self.mark(member(input, "value"));
@@ -275,6 +295,7 @@ impl<'a> Members<'a> {
         if let Some(other) = [ok, found].into_iter().flatten().find(|flag| !matches!(flag, Edn::Bool(_))) {
             return Err(self.unsupported_field(other));
         }
+
         let word = value.filter(|value| !is_blank(&value.text()));
         // Go writes `false` for an unused flag, so `false` counts only if the flag is true for another call
         // of this function.
@@ -282,18 +303,19 @@ impl<'a> Members<'a> {
             **flag == Edn::Bool(false) && conventions.flags.contains(&(function, names[0]))
         };
         let denied = ok.filter(|flag| is_denied(flag, OK)).or(found.filter(|flag| is_denied(flag, FOUND)));
+
         if function.admits(&Output::Bool(true)).is_ok() {
             // Where null is a response, a flag that is never true may belong to other operations.
             let is_meant = |flag: &&Edn| {
                 **flag == Edn::Bool(true) || denied.is_some() || function.admits(&Output::Null).is_err()
             };
-            let flag =
-                if function == Function::Contains { found.or(ok) } else { ok.or(found) }.filter(is_meant);
-            let is_done = flag.map(|flag| *flag == Edn::Bool(true));
+            let flag = if function == Function::Contains { found.or(ok) } else { ok.or(found) };
+            let flag = flag.filter(is_meant);
+            let has_succeeded = flag.map(|flag| *flag == Edn::Bool(true));
             let has_number = matches!(function, Function::Acquire | Function::Add);
-            return Ok(match (value, word, is_done) {
-                (Some(Edn::Bool(done)), ..) if found.is_none() => {
-                    Output::Bool(*done && is_done != Some(false))
+            return Ok(match (value, word, has_succeeded) {
+                (Some(Edn::Bool(succeeded)), ..) if found.is_none() => {
+                    Output::Bool(*succeeded && has_succeeded != Some(false))
                 }
                 (_, Some(Edn::Scalar(number @ Value::Number(_))), None | Some(true)) if has_number => {
                     Output::Value(number.clone())
@@ -301,10 +323,13 @@ impl<'a> Members<'a> {
                 (_, Some(other), _) if !is_acknowledgement(&other.text()) => {
                     return Err(self.unsupported_field(other));
                 }
-                (.., is_done) => is_done.map_or(Output::Null, Output::Bool),
+                (.., has_succeeded) => has_succeeded.map_or(Output::Null, Output::Bool),
             });
         }
-        if let Some(flag) = denied.filter(|_| !function.finds_values() || word.is_some()) {
+
+        if let Some(flag) = denied
+            && (!function.finds_values() || word.is_some())
+        {
             return Err(self.unsupported_field(flag));
         }
         if let Some(flag) = ok.filter(|flag| function.is_silent() && **flag == Edn::Bool(false)) {
@@ -314,6 +339,7 @@ impl<'a> Members<'a> {
                 "`{flag}` is true for no `{function}`, so false does not count as a failure"
             ));
         }
+
         let is_status =
             |value: &&Edn| function.is_silent() && builder.glossary.scoped(function, &value.text()).is_some();
         let value = value.filter(|value| !is_absent && denied.is_none() && !is_status(value));
@@ -322,6 +348,7 @@ impl<'a> Members<'a> {
             let found = [value, version].into_iter().map(|member| member?.value()).collect::<Option<_>>();
             return Ok(found.map_or(Output::Null, Output::Array));
         }
+
         if let Some(value) = value {
             builder.answers_in(self.name(value));
         }
@@ -345,7 +372,7 @@ impl<'a> Members<'a> {
     /// Returns a get or put of the labs with its response, which is `None` if unknown. `word` is `OK` or one
     /// of `LAB_ERRORS`.
     fn lab_response(&mut self, op: Op, word: &str) -> Result<(Op, Option<Output>), HistoryError> {
-        let version = any(self.form, VERSION);
+        let version = first_member(self.form, VERSION);
         let output = match op {
             Op::PutIfVersion { version: asked, .. } => match word {
                 "ErrVersion" => Output::Bool(false),
@@ -353,9 +380,8 @@ impl<'a> Members<'a> {
                 "ErrNoKey" => Output::Value(0.into()),
                 "ErrMaybe" => Output::Null,
                 _ => {
-                    self.mark(
-                        version.filter(|reported| reported.value() == asked.checked_add(1).map(Value::from)),
-                    );
+                    let next_version = asked.checked_add(1).map(Value::from);
+                    self.mark(version.filter(|reported| reported.value() == next_version));
                     Output::Bool(true)
                 }
             },
@@ -380,6 +406,7 @@ impl<'a> Members<'a> {
                 return Err(HistoryError::NoOperation { line: self.line, reason });
             }
         };
+
         Ok((op, Some(output)))
     }
 }
