@@ -166,50 +166,47 @@ pub fn check_consistency(history: &History, model: Consistency, options: &Option
 pub fn weaker_models(history: &History, options: &Options) -> Vec<(Consistency, Judgement)> {
     let options = &options.started();
     let facts = facts::of(history, Time::Ignored);
+
     let mut judgements: Vec<(Consistency, Judgement)> = Vec::new();
     for model in &Consistency::ALL[1..] {
         let implied = judgements.iter().find(|(stronger, found)| stronger.implies(*model) && found.holds());
-        let judgement = match implied {
-            Some((_, found)) => found.clone(),
-            None => {
-                let bounds = Bounds::new(options);
-                match model {
-                    Consistency::Sequential => {
-                        sequential::judge_not_linearizable(history, facts.as_ref(), &bounds)
-                    }
-                    _ => judge_reads(history, facts.as_ref(), *model, &bounds),
-                }
-            }
+        let judgement = if let Some((_, found)) = implied {
+            found.clone()
+        } else if *model == Consistency::Sequential {
+            sequential::judge_not_linearizable(history, facts.as_ref(), &Bounds::new(options))
+        } else {
+            judge_reads(history, facts.as_ref(), *model, &Bounds::new(options))
         };
         judgements.push((*model, judgement));
     }
+
+    // An undecided model is violated if one that it implies is.
     for index in 0..judgements.len() {
         let (model, Judgement::Unknown(_)) = judgements[index] else { continue };
         let refutes = |(weaker, found): &&(Consistency, Judgement)| {
             model.implies(*weaker) && matches!(found, Judgement::Violated(_))
         };
         if let Some((_, found)) = judgements.iter().find(refutes) {
-            judgements[index].1 = found.clone();
+            judgements[index] = (model, found.clone());
         }
     }
     judgements
 }
 
 /// Steps that the attempt to find a linearization may take.
-const LINEARIZATION: u64 = 100_000;
+const LINEARIZATION_STEPS: u64 = 100_000;
 
 /// A linearization is a sequential order, and is often found sooner, so it is looked for first.
 fn judge_sequential(history: &History, options: &Options) -> Judgement {
     let options = options.started();
-    let quick = options.clone().steps(options.steps.unwrap_or(u64::MAX).min(LINEARIZATION)).explain(false);
+    let quick =
+        options.clone().steps(options.steps.unwrap_or(u64::MAX).min(LINEARIZATION_STEPS)).explain(false);
     if let Verdict::Linearizable { order } = check(history, &quick) {
         return Judgement::Holds { order };
     }
-    sequential::judge_not_linearizable(
-        history,
-        facts::of(history, Time::Ignored).as_ref(),
-        &Bounds::new(&options),
-    )
+
+    let facts = facts::of(history, Time::Ignored);
+    sequential::judge_not_linearizable(history, facts.as_ref(), &Bounds::new(&options))
 }
 
 /// Checks causal consistency and the session guarantees, which depend on the write that each read saw.

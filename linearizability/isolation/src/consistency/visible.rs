@@ -13,7 +13,7 @@ use std::{collections::BTreeMap, rc::Rc};
 
 use super::{Consistency, Judgement};
 use crate::{
-    History,
+    History, Why,
     hash::FastMap,
     sessions::{
         bounds::Bounds,
@@ -28,30 +28,10 @@ use crate::{
 const LOOKUP: usize = 32;
 
 pub(super) fn judge(history: &History, facts: &Facts, model: Consistency, bounds: &Bounds) -> Judgement {
-    let clients = facts.clients();
-    // The cost of comparing each read with the latest write of each client that writes its key.
-    let lookups = || {
-        let reads = facts.events.iter().filter(|event| event.source.is_some());
-        reads.map(|read| facts.writers[read.key as usize].len()).sum::<usize>().saturating_mul(LOOKUP)
-    };
-    // Charge the estimated cost in advance. `spend` returns the limit that is then reached, if any.
-    let met = match model {
-        Consistency::Causal => {
-            bounds.spend(lookups()).or_else(|| bounds.spend_table(facts.events.len(), clients))
-        }
-        // Each key takes one pass, in which a read joins rows with a column for each writer of that key.
-        Consistency::WritesFollowReads => {
-            let columns = facts.writers.iter().map(|writers| writers.len() / 4).sum();
-            let joins =
-                facts.events.iter().filter(|event| matches!(event.source, Some(Source::Event(_)))).count();
-            let passes = facts.events.len().saturating_mul(facts.writers.len());
-            bounds.spend(passes.max(joins.saturating_mul(columns)).saturating_add(lookups()))
-        }
-        _ => bounds.spend(facts.events.len()),
-    };
-    if let Some(why) = met {
+    if let Some(why) = charge_estimate(facts, model, bounds) {
         return Judgement::Unknown(why);
     }
+
     match refute(facts, model, bounds) {
         Err(proof) => {
             // Shrink the cycle to a few operations, and explain it.
@@ -67,18 +47,47 @@ pub(super) fn judge(history: &History, facts: &Facts, model: Consistency, bounds
     }
 }
 
+/// Charges the estimated cost of a check in advance. Returns the bound that is then reached, if any.
+fn charge_estimate(facts: &Facts, model: Consistency, bounds: &Bounds) -> Option<Why> {
+    // The cost of comparing each read with the latest write of each client that writes its key.
+    let lookups = || {
+        let reads = facts.events.iter().filter(|event| event.source.is_some());
+        reads.map(|read| facts.writers[read.key as usize].len()).sum::<usize>().saturating_mul(LOOKUP)
+    };
+
+    match model {
+        Consistency::Causal => {
+            bounds.spend(lookups()).or_else(|| bounds.spend_table(facts.events.len(), facts.clients()))
+        }
+        // Each key takes one pass, in which a read joins rows with a column for each writer of that key.
+        Consistency::WritesFollowReads => {
+            let columns = facts.writers.iter().map(|writers| writers.len() / 4).sum();
+            let joins =
+                facts.events.iter().filter(|event| matches!(event.source, Some(Source::Event(_)))).count();
+            let passes = facts.events.len().saturating_mul(facts.writers.len());
+            bounds.spend(passes.max(joins.saturating_mul(columns)).saturating_add(lookups()))
+        }
+        _ => bounds.spend(facts.events.len()),
+    }
+}
+
 /// Returns the order `co`, or why there is none.
 fn refute(facts: &Facts, model: Consistency, bounds: &Bounds) -> Result<Vec<u32>, Proof> {
     let mut relation = Relation::new(facts, bounds);
     let order = causal_order(&relation)?;
+
     match model {
         Consistency::ReadYourWrites => own_writes(&mut relation),
         Consistency::MonotonicReads => earlier_reads(&mut relation),
         Consistency::MonotonicWrites => earlier_writes(&mut relation),
-        Consistency::WritesFollowReads => (0..facts.writers.len() as u32)
-            .for_each(|key| Followed::new(&relation, key).derive(&mut relation, &order)),
+        Consistency::WritesFollowReads => {
+            for key in 0..facts.writers.len() as u32 {
+                Followed::new(&relation, key).derive(&mut relation, &order);
+            }
+        }
         _ => causal_past(&mut relation, &order),
     }
+
     relation.cycle_or_order().map_err(|cycle| {
         Proof::with_visible(&relation, &cycle, &|from, reader| via(&relation, model, from, reader))
     })
@@ -105,6 +114,7 @@ fn causal_past(relation: &mut Relation<'_>, order: &[u32]) {
         if exceeds_bounds(relation, size_of_val(clocks.rows())) {
             return;
         }
+
         let past = clocks.of(reader);
         for writer in &facts.writers[facts.get(reader).key as usize] {
             let Some(place) = writer.before(past[writer.client as usize]) else { continue };
@@ -160,6 +170,7 @@ fn earlier_writes(relation: &mut Relation<'_>) {
                 let place = seen.entry(write.client).or_default();
                 *place = (*place).max(write.place);
             }
+
             if facts.get(event).source.is_some() && !exceeds_bounds(relation, 0) {
                 relation.bounds.spend(LOOKUP * seen.len());
                 require_earlier(relation, &seen, event);
@@ -223,8 +234,11 @@ impl Followed {
             if count % 256 == 0 && exceeds_bounds(relation, self.of_write.len() * self.slots.len() * 4) {
                 return;
             }
+
             let now = facts.get(event);
             let client = now.client as usize;
+
+            // A read shows its client the write, and all that this write follows.
             if let Some(Source::Event(source)) = now.source {
                 if let Some(follows) = self.of_write.get(&source) {
                     join(&mut self.visible[client], follows);
@@ -236,11 +250,14 @@ impl Followed {
                     raise(&mut self.read[client], self.slots.len(), slot, write.place + 1);
                 }
             }
+
+            // A write follows all that its client has read.
             if now.writes
                 && let Some(follows) = &self.read[client]
             {
                 self.of_write.insert(event, follows.clone());
             }
+
             if now.key == self.key
                 && now.source.is_some()
                 && let Some(visible) = &self.visible[client]
@@ -303,12 +320,15 @@ fn followed_by(relation: &Relation<'_>, from: u32, reads: Vec<(u32, u32)>) -> Ve
     let readers = facts.readers();
     // For each write that was found, the read that it follows, and what was read there.
     let mut reached_by = FastMap::<u32, (u32, u32)>::default();
+
     let mut found = vec![from];
-    let mut done = 0;
-    while let Some(&write) = found.get(done) {
-        done += 1;
+    let mut next = 0;
+    while let Some(&write) = found.get(next) {
+        next += 1;
         let last = reads.iter().find(|(_, source)| *source == write);
-        if let Some((last, _)) = last.filter(|_| write != from) {
+        if write != from
+            && let Some((last, _)) = last
+        {
             let mut via = vec![*last, write];
             let mut current = write;
             while let Some(&(read, source)) = reached_by.get(&current) {
@@ -320,6 +340,7 @@ fn followed_by(relation: &Relation<'_>, from: u32, reads: Vec<(u32, u32)>) -> Ve
             via.reverse();
             return via;
         }
+
         for &read in &readers[write as usize] {
             let later = read..facts.of_client(facts.get(read).client).end;
             for follows in later.filter(|event| facts.get(*event).writes) {

@@ -88,6 +88,7 @@ impl Tarjan<'_> {
         if self.index[root as usize] != UNSEEN {
             return;
         }
+
         let mut path = vec![self.enter(root)];
         while let Some(frame) = path.last_mut() {
             let state = frame.state;
@@ -100,6 +101,7 @@ impl Tarjan<'_> {
                 }
                 continue;
             };
+
             frame.next += 1;
             let after_rw = self.stride == 2 && state % 2 == 1;
             let is_rw = arc.kind == Kinds::RW;
@@ -108,9 +110,10 @@ impl Tarjan<'_> {
             if !is_allowed {
                 continue;
             }
+
             // An edge out of a junction continues the edge into it, so it keeps `after_rw`.
-            let flag = if arc.kind == Kinds::FREE { after_rw } else { is_rw };
-            let to = arc.to * self.stride + u32::from(flag) % self.stride;
+            let enters_by_rw = if arc.kind == Kinds::FREE { after_rw } else { is_rw };
+            let to = arc.to * self.stride + u32::from(enters_by_rw) % self.stride;
             if self.index[to as usize] == UNSEEN {
                 let next = self.enter(to);
                 path.push(next);
@@ -139,18 +142,20 @@ impl Tarjan<'_> {
         if self.low[state as usize] != self.index[state as usize] {
             return;
         }
+
         let start = self.stack.iter().rposition(|&other| other == state).expect("it was entered");
         let states = self.stack.split_off(start);
-        for &each in &states {
-            self.low[each as usize] = UNSEEN;
+        for &member in &states {
+            self.low[member as usize] = UNSEEN;
         }
+
         let transactions =
-            || states.iter().map(|each| each / self.stride).filter(|&node| !self.graph.is_junction(node));
+            || states.iter().map(|member| member / self.stride).filter(|&node| !self.graph.is_junction(node));
         let Some(first) = transactions().next() else { return };
         if transactions().any(|other| other != first) {
             self.number += 1;
-            for &each in &states {
-                self.found.of[each as usize] = self.number;
+            for &member in &states {
+                self.found.of[member as usize] = self.number;
             }
             self.found.members.extend(transactions());
         }

@@ -4,14 +4,11 @@
 //! Only then are cycles searched for, to be shown: from each transaction on a cycle, never deeper than the
 //! best so far.
 //!
-//! `kind_of` defines the classes, G0 to G2. An `Order` adds session or real-time edges. A cycle is *sparse*
-//! if it has no two `rw` in a row; snapshot isolation forbids exactly those. A `Walk` lists each transaction
-//! with the kind of its outgoing edge. `joins` takes (node, reached by an `rw`) pairs, and says whether they
-//! share a strongly connected component.
+//! A cycle is *sparse* if it has no two `rw` in a row. Snapshot isolation forbids exactly those.
 use std::mem::discriminant;
 
 use super::{
-    Anomaly, AnomalyKind, Order,
+    Anomaly, AnomalyKind, Edge, Order,
     components::{Components, View, components},
     graph::{Graph, Kinds},
     search::{Class, Search, Walk},
@@ -21,7 +18,7 @@ use crate::{hash::FastMap, sort};
 
 /// The number of edges that the search for one class may visit after it has found a cycle. Among tens of
 /// thousands of long cycles, finding the shortest would take quadratic time.
-const WORK: u64 = 5_000_000;
+const MAX_WORK: u64 = 5_000_000;
 
 const CLASSES: [Class; 5] = [Class::G0, Class::G1c, Class::GSingle, Class::GNonadjacent, Class::G2];
 
@@ -43,16 +40,21 @@ pub(super) fn cycles(versions: &Versions<'_>, graph: &Graph) -> Vec<Anomaly> {
             find(graph, order, &mut search, &mut best);
         }
     }
+
     sort::by_key(&mut best.cycles, |(kind, ..)| *kind);
-    let anomaly = |(kind, mut walk, is_shortest): (AnomalyKind, Walk, bool)| {
-        // Rotate the cycle so that it starts at its lowest transaction.
-        let first = (0..walk.len()).min_by_key(|&index| walk[index].0).unwrap_or(0);
-        walk.rotate_left(first);
-        let next = |index: usize| walk[(index + 1) % walk.len()].0;
-        let edge = |(index, &(from, kind)): (usize, &(u32, Kinds))| versions.edge(from, next(index), kind);
-        Anomaly::cycle(kind, walk.iter().enumerate().map(edge).collect(), is_shortest)
-    };
-    best.cycles.into_iter().map(anomaly).collect()
+    best.cycles
+        .into_iter()
+        .map(|(kind, walk, is_shortest)| Anomaly::cycle(kind, edges(versions, walk), is_shortest))
+        .collect()
+}
+
+/// Returns the edges of a cycle with their reasons, from its lowest transaction on.
+fn edges(versions: &Versions<'_>, mut walk: Walk) -> Vec<Edge> {
+    let first = (0..walk.len()).min_by_key(|&index| walk[index].0).unwrap_or(0);
+    walk.rotate_left(first);
+
+    let successors = walk.iter().cycle().skip(1);
+    walk.iter().zip(successors).map(|(&(from, kind), &(to, _))| versions.edge(from, to, kind)).collect()
 }
 
 const fn kinds_of(order: Order) -> Kinds {
@@ -73,6 +75,7 @@ fn find(graph: &Graph, order: Order, search: &mut Search<'_>, best: &mut Best) {
     if all.is_empty() {
         return;
     }
+
     let with = |kinds: Kinds| View { kinds: kinds.and(kinds_of(order)), is_sparse: false };
     let ww = components(graph, with(Kinds::WW));
     let ww_wr = components(graph, with(Kinds::WW.and(Kinds::WR)));
@@ -80,10 +83,12 @@ fn find(graph: &Graph, order: Order, search: &mut Search<'_>, best: &mut Best) {
     if !sparse.is_empty() {
         best.sparse_from = best.sparse_from.or(Some(order));
     }
+
     // Every member of a component lies on a cycle. So one unrestricted search finds an anomaly, even if those
     // below run out of work.
     let area = SearchArea { graph, kinds: full(order).kinds, within: &all, starts: &all };
-    area.class(Class::Any, 1, search, best);
+    area.search_class(Class::Any, 1, search, best);
+
     for class in CLASSES {
         if best.cycles.iter().any(|&(kind, ..)| is_of(class, kind) && kind.order() < Some(order)) {
             continue;
@@ -94,7 +99,7 @@ fn find(graph: &Graph, order: Order, search: &mut Search<'_>, best: &mut Best) {
             Class::GSingle | Class::GNonadjacent => (&all, &sparse),
             Class::G2 | Class::Any => (&all, &all),
         };
-        SearchArea { within, starts, ..area }.class(class, usize::MAX, search, best);
+        SearchArea { within, starts, ..area }.search_class(class, usize::MAX, search, best);
     }
 }
 
@@ -112,16 +117,17 @@ struct SearchArea<'a> {
 impl SearchArea<'_> {
     /// Searches for a shortest cycle of the class from at most `tries` transactions, and records it in
     /// `best`.
-    fn class(self, class: Class, tries: usize, search: &mut Search<'_>, best: &mut Best) {
-        let begun = search.work;
+    fn search_class(self, class: Class, tries: usize, search: &mut Search<'_>, best: &mut Best) {
+        let work_before = search.work;
         let mut bound = u32::MAX;
-        let mut is_whole = true;
+        let mut is_exhaustive = true;
         for &start in self.starts.members.iter().filter(|&&start| self.can_start(class, start)).take(tries) {
             // The first one is always searched: from there, a component promises a cycle.
-            if search.work - begun > WORK {
-                is_whole = false;
+            if search.work - work_before > MAX_WORK {
+                is_exhaustive = false;
                 break;
             }
+
             let within = |node: u32| self.within.joins((start, false), (node, false));
             let Some(walk) = search.closed_walk(class, start, self.kinds, within, bound) else { continue };
             let walk = simple(walk);
@@ -134,11 +140,13 @@ impl SearchArea<'_> {
                 break;
             }
         }
-        if !is_whole {
-            best.cycles
-                .iter_mut()
-                .filter(|(kind, ..)| is_of(class, *kind))
-                .for_each(|(.., whole)| *whole = false);
+
+        if !is_exhaustive {
+            for (kind, _, is_shortest) in &mut best.cycles {
+                if is_of(class, *kind) {
+                    *is_shortest = false;
+                }
+            }
         }
     }
 
@@ -163,6 +171,7 @@ impl Best {
         if may_occur_under_weaker_order || self.cycles.iter().any(is_same_under_weaker_order) {
             return;
         }
+
         match self.cycles.iter_mut().find(|(other, ..)| *other == kind) {
             Some((_, shortest, _)) if shortest.len() <= walk.len() => {}
             Some((_, shortest, _)) => *shortest = walk,
@@ -192,6 +201,7 @@ pub(super) fn kind_of(walk: &Walk) -> AnomalyKind {
     } else {
         Order::Data
     };
+
     match walk.iter().filter(|(_, kind)| *kind == Kinds::RW).count() {
         0 if has(Kinds::WR) => AnomalyKind::G1c(order),
         0 => AnomalyKind::G0(order),
@@ -211,11 +221,11 @@ fn is_sparse(walk: &[(u32, Kinds)]) -> bool {
 /// unless one does so in all of it. There is one: cut where a transaction occurs twice, the two parts are
 /// closed walks; if the ends of one are both `rw`, then neither end of the other is.
 fn simple(mut walk: Walk) -> Walk {
-    let twice = |walk: &Walk| {
+    let find_repeat = |walk: &Walk| {
         let mut indices = FastMap::default();
         (0..walk.len()).find_map(|index| Some((indices.insert(walk[index].0, index)?, index)))
     };
-    while let Some((first, again)) = twice(&walk) {
+    while let Some((first, again)) = find_repeat(&walk) {
         let was_sparse = is_sparse(&walk);
         let part: Walk = walk.drain(first..again).collect();
         let is_good = |part: &Walk| part.len() > 1 && (!was_sparse || is_sparse(part));

@@ -1,8 +1,7 @@
 //! Builds the graph of Adya's dependencies, sessions, and real time.
 //!
-//! For each `List`, `order` is the longest read, `writers` has the transaction behind each of its elements,
-//! and `unread` has the transactions with appends that no read saw. A *broken* list has contradictory reads,
-//! and gives no edges. A *live* transaction is known to have taken effect.
+//! Only transactions that are known to have taken effect get edges, and a list with contradictory reads gives
+//! none.
 use std::fmt;
 
 use super::{
@@ -110,11 +109,14 @@ impl Versions<'_> {
         for reader in self.live() {
             for (number, operation) in self.operations(reader) {
                 let list = &self.lists[number as usize];
-                if let (Operation::Read { list: Some(read), .. }, false) = (operation, list.is_broken) {
+                if !list.is_broken
+                    && let Operation::Read { list: Some(read), .. } = operation
+                {
                     self.place_read(list, reader, read.len(), ends[number as usize], &mut graph);
                 }
             }
         }
+
         self.order_sessions(&mut graph);
         self.order_times(&mut graph);
         graph.finish()
@@ -127,6 +129,7 @@ impl Versions<'_> {
         if list.is_broken {
             return None;
         }
+
         let mut last = None;
         for &writer in list.writers.iter().filter(|&&writer| self.is_live[writer as usize]) {
             if let Some(last) = last.filter(|&last| last != writer) {
@@ -134,18 +137,21 @@ impl Versions<'_> {
             }
             last = Some(writer);
         }
+
         if let Some(last) = last {
             for &later in list.unread.iter().filter(|&&later| later != last) {
                 graph.arc(last, later, Kinds::WW);
             }
         }
-        (!list.unread.is_empty()).then(|| {
-            let end = graph.junction();
-            for &later in &list.unread {
-                graph.arc(end, later, Kinds::FREE);
-            }
-            end
-        })
+        if list.unread.is_empty() {
+            return None;
+        }
+
+        let end = graph.junction();
+        for &later in &list.unread {
+            graph.arc(end, later, Kinds::FREE);
+        }
+        Some(end)
     }
 
     /// Puts a reader after the append that it saw last, and before the next one. A reader that saw its own
@@ -166,6 +172,7 @@ impl Versions<'_> {
                 graph.arc(writer, reader, Kinds::WR);
             }
         }
+
         let later = list.writers[length..].iter().find(|&&writer| self.is_live[writer as usize]);
         match (later, end) {
             (Some(&next), _) if next != reader => graph.arc(reader, next, Kinds::RW),
@@ -179,6 +186,7 @@ impl Versions<'_> {
         let client = |number: u32| self.history.transactions()[number as usize].client;
         let mut in_turn = self.history.by_client();
         in_turn.retain(|&number| self.is_live[number as usize]);
+
         let mut junction = None;
         for pair in in_turn.windows(2) {
             if client(pair[0]) != client(pair[1]) {
@@ -226,6 +234,7 @@ impl Versions<'_> {
             Kinds::SESSION => Some(Dependency::Session { client: later.client }),
             _ => None,
         };
+
         let real_time =
             Dependency::RealTime { returned: earlier.returned.unwrap_or(u64::MAX), called: later.call };
         Edge { from: from as usize, to: to as usize, dependency: dependency.unwrap_or(real_time) }
@@ -258,7 +267,8 @@ impl Versions<'_> {
     fn append_after(&self, list: &List<'_>, to: u32, read: &[Value]) -> Option<Dependency> {
         let is_live = |index: &usize| self.is_live[list.writers[*index] as usize];
         let value = match (read.len()..list.writers.len()).find(is_live) {
-            Some(index) => (list.writers[index] == to).then(|| &list.order[index])?,
+            Some(index) if list.writers[index] == to => &list.order[index],
+            Some(_) => return None,
             None => self.appends(to).find_map(|(other, value)| {
                 let is_unread = list.append_of(value)?.position.is_none();
                 (std::ptr::eq(other, list) && is_unread).then_some(value)
@@ -283,9 +293,12 @@ pub(super) fn real_time(
     let mut events = Vec::new();
     for number in live {
         let transaction = &history.transactions()[number as usize];
-        let committed = transaction.returned.filter(|_| transaction.status == Status::Committed);
         events.push((transaction.call, Event::Call, number));
-        events.extend(committed.map(|time| (time, Event::Return, number)));
+        if transaction.status == Status::Committed
+            && let Some(time) = transaction.returned
+        {
+            events.push((time, Event::Return, number));
+        }
     }
     events.sort_unstable();
     events

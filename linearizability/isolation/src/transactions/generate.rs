@@ -59,8 +59,22 @@ struct Running {
     client: u64,
     call: u64,
     operations: Vec<Operation>,
-    /// Each list that it appends to: where, how long it was, and what is new.
-    writes: Vec<(usize, usize, Vec<i64>)>,
+    writes: Vec<PendingAppends>,
+}
+
+/// What a transaction in progress has appended to one list.
+struct PendingAppends {
+    list: usize,
+    /// The length of the list in the transaction's snapshot.
+    snapshot_length: usize,
+    values: Vec<i64>,
+}
+
+#[derive(Clone, Default)]
+struct StoredList {
+    committed: Vec<i64>,
+    /// How many values were handed out for this list, committed or not.
+    issued: u64,
 }
 
 /// Times are units of a clock; a transaction takes some hundreds.
@@ -70,28 +84,29 @@ impl TransactionLoad {
     /// Generates the history that the clients of such a store see.
     pub fn history(&self, store: Store) -> TransactionHistory {
         let mut random = Random::new(self.seed);
-        // Each list has its committed elements, and the number of values that were handed out for it.
-        let mut lists: Vec<(Vec<i64>, u64)> = vec![(Vec::new(), 0); self.keys.max(1) as usize];
+        let mut lists = vec![StoredList::default(); self.keys.max(1) as usize];
         let mut in_use: Vec<usize> = (0..lists.len()).collect();
-        let mut running: Vec<Option<Running>> = Vec::new();
-        let mut done: Vec<Transaction> = Vec::new();
+        let mut finished: Vec<Transaction> = Vec::new();
         let mut left = self.transactions;
-        let mut next_client = self.clients;
-        // Each of the `events` below is a time and the place of a client, which then takes its snapshot, or
-        // commits if it has one.
+
         let mut clients: Vec<u64> = (0..self.clients).collect();
-        // The time of each client's next call.
-        let mut free: Vec<u64> = clients.iter().map(|_| random.below(PAUSE)).collect();
-        running.resize_with(clients.len(), || None);
-        let mut events: BinaryHeap<Reverse<(u64, usize)>> =
-            free.iter().enumerate().map(|(index, &at)| Reverse((at + random.below(PAUSE), index))).collect();
+        let mut next_client = self.clients;
+        let mut next_call: Vec<u64> = clients.iter().map(|_| random.below(PAUSE)).collect();
+        let mut running: Vec<Option<Running>> = clients.iter().map(|_| None).collect();
+        // At each event, the client with that index takes its snapshot, or commits if it has one.
+        let mut events: BinaryHeap<Reverse<(u64, usize)>> = next_call
+            .iter()
+            .enumerate()
+            .map(|(index, &at)| Reverse((at + random.below(PAUSE), index)))
+            .collect();
+
         while let Some(Reverse((now, index))) = events.pop() {
             if running[index].is_none() {
                 if left == 0 {
                     continue;
                 }
                 left -= 1;
-                let call = free[index];
+                let call = next_call[index];
                 let client = clients[index];
                 running[index] = Some(self.begin(client, call, &mut lists, &mut in_use, &mut random));
                 if store != Store::Serial {
@@ -99,19 +114,23 @@ impl TransactionLoad {
                     continue;
                 }
             }
+
             let Some(Running { client, call, mut operations, writes }) = running[index].take() else {
                 continue;
             };
             let is_unknown = self.unknown > 0 && random.below(self.unknown) == 0;
-            let is_current = |(list, length, _): &(usize, usize, Vec<i64>)| lists[*list].0.len() == *length;
+            let is_current =
+                |write: &PendingAppends| lists[write.list].committed.len() == write.snapshot_length;
             // A transaction of unknown outcome that could commit does so half of the time.
             let commits = (store == Store::Careless || writes.iter().all(is_current))
                 && !(is_unknown && random.below(2) == 0);
             if commits {
-                for (list, _, new) in writes {
-                    lists[list].0.extend(new);
+                for write in writes {
+                    lists[write.list].committed.extend(write.values);
                 }
             }
+
+            // Only a client that learns of its commit gets the results of its reads.
             if is_unknown || !commits {
                 for operation in &mut operations {
                     if let Operation::Read { list, .. } = operation {
@@ -119,9 +138,10 @@ impl TransactionLoad {
                     }
                 }
             }
+
             let returned = now + random.below(PAUSE);
             let transaction = Transaction::called(client, call, operations);
-            done.push(if is_unknown {
+            finished.push(if is_unknown {
                 clients[index] = next_client;
                 next_client += 1;
                 transaction
@@ -130,12 +150,18 @@ impl TransactionLoad {
             } else {
                 transaction.aborted(returned)
             });
-            free[index] = returned + 1 + random.below(PAUSE / 5);
-            events.push(Reverse((free[index] + random.below(PAUSE), index)));
+
+            next_call[index] = returned + 1 + random.below(PAUSE / 5);
+            events.push(Reverse((next_call[index] + random.below(PAUSE), index)));
         }
-        sort::by_key(&mut done, |transaction| (transaction.call, transaction.client));
-        debug_assert!(done.iter().all(|each| each.status != Status::Unknown || each.returned.is_none()));
-        TransactionHistory::new(done).expect("clients take turns, and values are new")
+
+        sort::by_key(&mut finished, |transaction| (transaction.call, transaction.client));
+        debug_assert!(
+            finished
+                .iter()
+                .all(|transaction| transaction.status != Status::Unknown || transaction.returned.is_none())
+        );
+        TransactionHistory::new(finished).expect("clients take turns, and values are new")
     }
 
     /// Draws a transaction's operations, and reads from the committed lists plus its own appends. `in_use`
@@ -144,7 +170,7 @@ impl TransactionLoad {
         &self,
         client: u64,
         call: u64,
-        lists: &mut Vec<(Vec<i64>, u64)>,
+        lists: &mut Vec<StoredList>,
         in_use: &mut [usize],
         random: &mut Random,
     ) -> Running {
@@ -153,25 +179,31 @@ impl TransactionLoad {
             let slot = random.below(in_use.len() as u64) as usize;
             let index = in_use[slot];
             let key = Value::Number(index as i64);
-            let own = running.writes.iter().position(|(list, ..)| *list == index);
+            let own = running.writes.iter().position(|write| write.list == index);
+
             if random.below(2) == 0 {
-                let found = lists[index].0.iter();
-                let appended = own.map_or(&[][..], |own| &running.writes[own].2);
+                let found = lists[index].committed.iter();
+                let appended = own.map_or(&[][..], |own| &running.writes[own].values);
                 let list = found.chain(appended).map(|&value| Value::Number(value)).collect();
                 running.operations.push(Operation::Read { key, list: Some(list) });
                 continue;
             }
-            let (list, numbers) = &mut lists[index];
-            *numbers += 1;
-            let value = *numbers as i64;
+
+            let list = &mut lists[index];
+            list.issued += 1;
+            let value = list.issued as i64;
             running.operations.push(Operation::append(key, value));
             match own {
-                Some(own) => running.writes[own].2.push(value),
-                None => running.writes.push((index, list.len(), vec![value])),
+                Some(own) => running.writes[own].values.push(value),
+                None => {
+                    let snapshot_length = list.committed.len();
+                    running.writes.push(PendingAppends { list: index, snapshot_length, values: vec![value] });
+                }
             }
-            if *numbers == self.appends {
+
+            if list.issued == self.appends {
                 in_use[slot] = lists.len();
-                lists.push((Vec::new(), 0));
+                lists.push(StoredList::default());
             }
         }
         running

@@ -78,6 +78,7 @@ impl GraphBuilder {
     }
 
     pub(super) fn finish(self) -> Graph {
+        // A counting sort groups the edges by the node that they leave.
         let mut starts = vec![0_u32; self.nodes as usize + 1];
         for (from, _) in &self.arcs {
             starts[*from as usize + 1] += 1;
@@ -85,6 +86,7 @@ impl GraphBuilder {
         for node in 0..self.nodes as usize {
             starts[node + 1] += starts[node];
         }
+
         let mut next = starts.clone();
         let mut arcs = vec![Arc { to: 0, kind: Kinds::FREE }; self.arcs.len()];
         for (from, arc) in self.arcs {

@@ -51,7 +51,7 @@ impl Level {
 }
 
 /// Returns the weakest level that proscribes an anomaly.
-pub(super) fn least_level(kind: AnomalyKind) -> Level {
+pub(super) fn weakest_level(kind: AnomalyKind) -> Level {
     use AnomalyKind::*;
     match kind {
         GarbageRead | DuplicateElements | G0(_) => Level::ReadUncommitted,
@@ -100,7 +100,7 @@ impl Model {
 
     /// Returns whether this model forbids the anomaly.
     pub fn proscribes(self, kind: AnomalyKind) -> bool {
-        least_level(kind) <= self.level && kind.order() <= Some(self.order)
+        weakest_level(kind) <= self.level && kind.order() <= Some(self.order)
     }
 
     /// Returns whether every history that satisfies this model also satisfies the other.
@@ -197,6 +197,7 @@ pub fn check_within(history: &TransactionHistory, options: &Options) -> Report {
     if history.has_registers() {
         return registers::check(history, &options.started());
     }
+
     let mut versions = Versions::of(history);
     let mut anomalies = versions.anomalies_of_reads();
     anomalies.extend(versions.lost_update());
@@ -204,7 +205,8 @@ pub fn check_within(history: &TransactionHistory, options: &Options) -> Report {
     anomalies.extend(cycles(&versions, &graph));
     sort::by_key(&mut anomalies, |anomaly| anomaly.kind);
     let committed_cycles = committed_cycles(history, &anomalies);
-    // `unread` has the transactions whose appends no read saw. If there are several, their order is unknown.
+
+    // The order of unread appends is unknown if several transactions made them.
     let unordered = |list: &&List<'_>| list.unread.len() > 1;
     Report {
         anomalies,
@@ -222,6 +224,7 @@ fn committed_cycles(history: &TransactionHistory, anomalies: &[Anomaly]) -> Vec<
     if found.clone().all(|anomaly| anomaly.transactions.iter().all(is_committed)) {
         return found.map(|anomaly| anomaly.kind).collect();
     }
+
     // Each anomaly shows one cycle of its kind. There may be others, of committed transactions alone.
     let mut versions = Versions::of(history);
     // Only the side effect is needed: it marks the lists whose reads contradict each other.
@@ -254,6 +257,7 @@ impl Report {
             let known = verdicts.iter().find(|(known, _)| *known == model);
             return known.map_or(Verdict::NoAnomalyFound, |(_, verdict)| verdict.clone());
         }
+
         // Under read uncommitted, a G0 cycle counts only if all its transactions committed, so it is taken
         // from `committed_cycles`.
         let counts_as_reported =
@@ -265,6 +269,7 @@ impl Report {
         if !against.is_empty() {
             return Verdict::Violated(against);
         }
+
         // If a history is serializable, any order of the unread appends that obeys the dependencies will do.
         let is_explained = self.unordered_keys == 0
             || model.level != Level::Serializable
@@ -278,9 +283,9 @@ impl Report {
 
     /// Returns the models that are not violated, without those that another one of them implies.
     pub fn strongest(&self) -> Vec<Model> {
-        let holds: Vec<Model> = Model::all().filter(|&model| !self.verdict(model).is_violated()).collect();
+        let possible: Vec<Model> = Model::all().filter(|&model| !self.verdict(model).is_violated()).collect();
         let is_strongest =
-            |&model: &Model| !holds.iter().any(|&other| other != model && other.implies(model));
-        holds.iter().copied().filter(is_strongest).collect()
+            |&model: &Model| !possible.iter().any(|&other| other != model && other.implies(model));
+        possible.iter().copied().filter(is_strongest).collect()
     }
 }

@@ -5,16 +5,12 @@
 //! order follows ([`order`]), and the rest is searched for. Where values repeat, only a search for an order
 //! of the transactions themselves is left ([`search`]), so that models weaker than serializability may stay
 //! undecided.
-//!
-//! A *model* is an isolation level, with or without session or real-time order. `Found::Order` means that a
-//! valid order exists, and `Verdict::NoAnomalyFound` that the model is undecided. `is_ambiguous` is set if a
-//! value was written twice.
 mod order;
 mod reads;
 mod search;
 
 use super::{
-    Anomaly, AnomalyKind, Level, Model, Order, Report, TransactionHistory, Verdict, model::least_level,
+    Anomaly, AnomalyKind, Level, Model, Order, Report, TransactionHistory, Verdict, model::weakest_level,
 };
 use crate::{Options, sort};
 use order::Found;
@@ -23,6 +19,7 @@ use reads::Registers;
 pub(super) fn check(history: &TransactionHistory, options: &Options) -> Report {
     let registers = Registers::of(history);
     let mut result = RegisterAnalysis { anomalies: registers.anomalies.clone(), verdicts: Vec::new() };
+
     // A strictly serial order satisfies all models at once. Its counterexample is used, and so shrunk, only
     // if values repeat.
     let strict = search::in_real_time(history, registers.is_ambiguous, options);
@@ -33,6 +30,7 @@ pub(super) fn check(history: &TransactionHistory, options: &Options) -> Report {
     } else {
         result.by_order(&registers, options);
     }
+
     let RegisterAnalysis { mut anomalies, verdicts } = result;
     sort::by_key(&mut anomalies, |anomaly| anomaly.kind);
     anomalies.dedup_by_key(|anomaly| anomaly.kind);
@@ -85,10 +83,11 @@ impl RegisterAnalysis {
                 self.anomalies.push(Anomaly::read(AnomalyKind::NoOrder(order), transactions, text));
             }
         }
+
         for model in Model::all() {
-            let holds = |found: &search::Found| *found == search::Found::Order;
+            let has_order = |found: &search::Found| *found == search::Found::Order;
             let verdict = self.against(model).unwrap_or_else(|| {
-                if holds(&strict) || holds(&any_order) && model.order == Order::Data {
+                if has_order(&strict) || has_order(&any_order) && model.order == Order::Data {
                     Verdict::Holds
                 } else {
                     Verdict::NoAnomalyFound
@@ -101,5 +100,5 @@ impl RegisterAnalysis {
 
 /// Returns whether the level says anything about which versions a transaction reads together.
 fn has_snapshots(level: Level) -> bool {
-    level >= least_level(AnomalyKind::GSingle(Order::Data))
+    level >= weakest_level(AnomalyKind::GSingle(Order::Data))
 }

@@ -97,8 +97,8 @@ const NOWHERE: u32 = u32::MAX;
 
 impl<'g> Search<'g> {
     pub(super) fn new(graph: &'g Graph) -> Self {
-        let none = Step { stamp: 0, length: 0, before: NOWHERE, kind: Kinds::FREE };
-        let steps = vec![none; (graph.nodes() * PHASES) as usize];
+        let unvisited = Step { stamp: 0, length: 0, before: NOWHERE, kind: Kinds::FREE };
+        let steps = vec![unvisited; (graph.nodes() * PHASES) as usize];
         Search { graph, steps, stamp: 0, queue: VecDeque::new(), work: 0 }
     }
 
@@ -115,6 +115,7 @@ impl<'g> Search<'g> {
         self.stamp += 1;
         self.queue.clear();
         let graph = self.graph;
+
         // A junction that `start` enters may lead straight back to it, which is not a cycle. It counts only
         // if others enter it.
         let mut own_junctions = FastSet::default();
@@ -131,6 +132,7 @@ impl<'g> Search<'g> {
                 self.reach(arc.to * PHASES + phase, 1, NOWHERE, arc.kind);
             }
         }
+
         let mut found = None;
         while let Some(state) = self.queue.pop_front() {
             let node = state / PHASES;
@@ -139,6 +141,7 @@ impl<'g> Search<'g> {
             if node == start || length >= bound {
                 continue;
             }
+
             let is_junction = graph.is_junction(node);
             for &arc in graph.arcs(node) {
                 self.work += 1;
@@ -154,6 +157,7 @@ impl<'g> Search<'g> {
                     }
                     continue;
                 }
+
                 if !kinds.has(arc.kind) {
                     continue;
                 }
@@ -190,6 +194,7 @@ impl<'g> Search<'g> {
             return;
         }
         *step = Step { stamp: self.stamp, length, before, kind };
+
         // Edges out of a junction are free, so their targets go to the front of the queue.
         if before != NOWHERE && self.graph.is_junction(before / PHASES) {
             self.queue.push_front(state);
@@ -211,6 +216,7 @@ impl<'g> Search<'g> {
             leaving = kind;
             state = before;
         }
+
         walk.push((start, leaving));
         walk.reverse();
         walk

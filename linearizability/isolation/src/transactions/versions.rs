@@ -3,8 +3,8 @@
 //! Of all reads of a list, the longest has the order of its elements, and every other one must be a prefix of
 //! it. So only the longest is looked up element by element; the others are compared with it.
 //!
-//! Transactions append unique values to lists, and read whole lists, as in Elle. *Garbage* is an element that
-//! no transaction appended. `Name` and `Shown` format a key and a list.
+//! Transactions append unique values to lists, and read whole lists, as in Elle. An element that no
+//! transaction appended is called garbage.
 mod reads;
 
 use super::{Anomaly, AnomalyKind, List as Shown, Name, Operation, Status, TransactionHistory};
@@ -107,48 +107,57 @@ impl<'h> Versions<'h> {
     /// Marks the committed transactions, and those of unknown outcome whose appends a marked transaction
     /// read.
     fn mark_live(&mut self) {
-        let statuses = self.history.transactions().iter().map(|each| each.status);
+        let statuses = self.history.transactions().iter().map(|transaction| transaction.status);
         self.is_live = statuses.map(|status| status == Status::Committed).collect();
-        let mut new: Vec<u32> = self.live().collect();
-        while !new.is_empty() {
-            let mut seen = Vec::new();
-            let reads = new.iter().flat_map(|&number| {
-                let read = move |(list, operation): (u32, &'h Operation)| match operation {
-                    Operation::Read { list: Some(found), .. } => Some((number, list, &found[..])),
-                    _ => None,
-                };
-                self.operations(number).filter_map(read)
-            });
-            let reads: Vec<(u32, u32, &[Value])> = reads.collect();
-            // Keep the longest read of each list as its order. Only that read, and those that are not its
-            // prefixes, need their writers looked up.
-            let mut longer = FastSet::default();
-            for &(number, index, found) in &reads {
-                let list = &mut self.lists[index as usize];
-                if found.len() > list.order.len() {
-                    list.order = found;
-                    list.reader = number;
-                    longer.insert(index);
+
+        let mut newly_live: Vec<u32> = self.live().collect();
+        while !newly_live.is_empty() {
+            let writers = self.writers_seen_by(&newly_live);
+            newly_live.clear();
+            for writer in writers {
+                let status = self.history.transactions()[writer as usize].status;
+                if status == Status::Unknown && !self.is_live[writer as usize] {
+                    self.is_live[writer as usize] = true;
+                    newly_live.push(writer);
                 }
             }
-            for &index in &longer {
-                let list = &self.lists[index as usize];
-                list.writers_of(list.order, &mut seen);
-            }
-            for &(_, list, found) in &reads {
-                let list = &self.lists[list as usize];
-                if !list.order.starts_with(found) {
-                    list.writers_of(found, &mut seen);
-                }
-            }
-            seen.retain(|&number| {
-                let is_new = self.history.transactions()[number as usize].status == Status::Unknown
-                    && !self.is_live[number as usize];
-                self.is_live[number as usize] |= is_new;
-                is_new
-            });
-            new = seen;
         }
+    }
+
+    /// Returns the transactions whose appends these readers saw, and keeps the longest read of each list as
+    /// its order. Only that read, and those that are not its prefixes, need their writers looked up.
+    fn writers_seen_by(&mut self, readers: &[u32]) -> Vec<u32> {
+        let mut reads: Vec<(u32, u32, &[Value])> = Vec::new();
+        for &reader in readers {
+            for (list, operation) in self.operations(reader) {
+                if let Operation::Read { list: Some(found), .. } = operation {
+                    reads.push((reader, list, found));
+                }
+            }
+        }
+
+        let mut longer = FastSet::default();
+        for &(reader, index, found) in &reads {
+            let list = &mut self.lists[index as usize];
+            if found.len() > list.order.len() {
+                list.order = found;
+                list.reader = reader;
+                longer.insert(index);
+            }
+        }
+
+        let mut writers = Vec::new();
+        for &index in &longer {
+            let list = &self.lists[index as usize];
+            list.writers_of(list.order, &mut writers);
+        }
+        for &(_, index, found) in &reads {
+            let list = &self.lists[index as usize];
+            if !list.order.starts_with(found) {
+                list.writers_of(found, &mut writers);
+            }
+        }
+        writers
     }
 
     fn find_unread(&mut self) {
@@ -250,6 +259,7 @@ impl Versions<'_> {
                     std::ptr::eq(list, &self.lists[other as usize]) && read.len() == list.order.len()
                 })
             };
+
             let mut losers = list.unread.iter().copied().filter(saw_the_end);
             if let (Some(one), Some(other)) = (losers.next(), losers.next()) {
                 let key = Name(list.key);

@@ -8,8 +8,7 @@
 //! Snapshot isolation allows a cycle in which two `rw` follow each other (Cerone & Gotsman 2016). For it,
 //! each transaction has a second node, where an `rw` ends and from which none goes on.
 //!
-//! `rw` leads from a reader to the transaction that overwrote what it read. `registers.moments` has three
-//! estimates of when each transaction took effect, which break ties in topological orders.
+//! Estimates of when each transaction took effect break the ties in topological orders.
 use std::{cmp::Reverse, collections::BinaryHeap};
 
 use super::{has_snapshots, reads::Registers};
@@ -20,7 +19,7 @@ use crate::{
         cycles::kind_of,
         dependencies::{Event, real_time},
         graph::Kinds,
-        model::least_level,
+        model::weakest_level,
     },
 };
 
@@ -51,13 +50,13 @@ struct Pair {
 }
 
 /// The maximum size of the reachability table, in bits: 128 MiB.
-const BITS: u64 = 1 << 30;
+const MAX_REACH_BITS: u64 = 1 << 30;
 /// The maximum number of pairs that are examined one by one.
-const PAIRS: usize = 3_000_000;
+const MAX_PAIRS: usize = 3_000_000;
 /// How many pairs that nothing decides are tried in both orders, …
-const TRIES: usize = 200;
+const MAX_TRIES: usize = 200;
 /// … and how many pairs are looked at for that, so that it ends within seconds.
-const WORK: usize = 12_000_000;
+const MAX_WORK: usize = 12_000_000;
 
 /// The bounds of a search, and how much of them is left.
 struct Budget<'a> {
@@ -69,6 +68,7 @@ pub(super) fn find(registers: &Registers<'_>, model: Model, options: &Options) -
     if !options.has_time() {
         return Found::Unknown;
     }
+
     let graph = Precedence::new(registers, model);
     if graph.sorted_nodes(&registers.moments[0]).is_none() {
         return Found::Cycle(graph.cycle());
@@ -78,17 +78,20 @@ pub(super) fn find(registers: &Registers<'_>, model: Model, options: &Options) -
         // do.
         return Found::Order;
     }
-    let count = |versions: usize| versions * versions.saturating_sub(1) / 2;
-    let count = registers.keys.iter().map(|key| count(key.versions.len())).sum::<usize>();
-    if count > PAIRS || options.exceeded(count * size_of::<Pair>()).is_some() {
+
+    let pairs_of = |versions: usize| versions * versions.saturating_sub(1) / 2;
+    let count = registers.keys.iter().map(|key| pairs_of(key.versions.len())).sum::<usize>();
+    if count > MAX_PAIRS || options.exceeded(count * size_of::<Pair>()).is_some() {
         return Found::Unknown;
     }
+
     let pairs = (0..).zip(&registers.keys).flat_map(|(key, register)| {
         let versions = register.versions.len() as u32;
         (0..versions)
             .flat_map(move |one| (one + 1..versions).map(move |other| Pair { key, versions: [one, other] }))
     });
-    match graph.decide(pairs.collect(), &mut Budget { tries: TRIES.min(WORK / count.max(1)), options }) {
+    let mut budget = Budget { tries: MAX_TRIES.min(MAX_WORK / count.max(1)), options };
+    match graph.decide(pairs.collect(), &mut budget) {
         Found::Cycle(anomaly) => Found::Cycle(named_for(anomaly, model)),
         found => found,
     }
@@ -122,6 +125,7 @@ impl<'a> Precedence<'a> {
         let transactions = registers.history.len() as u32;
         let nodes = if model.level == Level::SnapshotIsolation { 2 * transactions } else { transactions };
         let mut graph = Precedence { registers, model, transactions, arcs: vec![Vec::new(); nodes as usize] };
+
         if model.level > Level::ReadUncommitted {
             for (key, register) in (0..).zip(&registers.keys) {
                 for version in &register.versions {
@@ -132,7 +136,9 @@ impl<'a> Precedence<'a> {
             }
         }
         if has_snapshots(model.level) {
-            (0..registers.keys.len() as u32).for_each(|key| graph.add_first_reads(key));
+            for key in 0..registers.keys.len() as u32 {
+                graph.add_first_reads(key);
+            }
         }
         if model.order >= Order::Session {
             graph.add_sessions();
@@ -177,15 +183,18 @@ impl<'a> Precedence<'a> {
         let readers = &register.first_readers;
         let versions = &register.versions;
         let writes = |reader: u32| versions.binary_search_by_key(&reader, |version| version.writer).is_ok();
+
         let junction = self.junction();
         for version in versions {
             self.arc(junction, self.second(version.writer), Kinds::FREE, key);
         }
+
         for &reader in readers {
             // Through the junction, a reader that also writes would precede itself, so it gets direct edges.
             if writes(reader) {
-                let others = versions.iter().filter(|version| version.writer != reader);
-                others.for_each(|version| self.add(reader, version.writer, Kinds::RW, key));
+                for version in versions.iter().filter(|version| version.writer != reader) {
+                    self.add(reader, version.writer, Kinds::RW, key);
+                }
             } else {
                 self.arc(reader, junction, Kinds::RW, key);
             }
@@ -194,9 +203,9 @@ impl<'a> Precedence<'a> {
 
     fn add_sessions(&mut self) {
         let client = |number: u32| self.registers.history.transactions()[number as usize].client;
-        let mut sorted_nodes = self.registers.history.by_client();
-        sorted_nodes.retain(|&number| self.registers.is_live[number as usize]);
-        for pair in sorted_nodes.windows(2).filter(|pair| client(pair[0]) == client(pair[1])) {
+        let mut by_client = self.registers.history.by_client();
+        by_client.retain(|&number| self.registers.is_live[number as usize]);
+        for pair in by_client.windows(2).filter(|pair| client(pair[0]) == client(pair[1])) {
             self.add(pair[0], pair[1], Kinds::SESSION, 0);
         }
     }
@@ -221,12 +230,16 @@ impl<'a> Precedence<'a> {
     /// took effect, or `None` if there is a cycle.
     fn sorted_nodes(&self, moments: &[u64]) -> Option<Vec<u32>> {
         let mut in_degree = vec![0_u32; self.arcs.len()];
-        self.arcs.iter().flatten().for_each(|arc| in_degree[arc.to as usize] += 1);
+        for arc in self.arcs.iter().flatten() {
+            in_degree[arc.to as usize] += 1;
+        }
+
         // Second nodes and junctions are not transactions, and come as early as possible.
         let moment = |node: u32| moments.get(node as usize).copied().unwrap_or(0);
         let mut free: BinaryHeap<Reverse<(u64, u32)>> = BinaryHeap::new();
         let is_free = |&node: &u32| in_degree[node as usize] == 0;
         free.extend((0..self.arcs.len() as u32).filter(is_free).map(|node| Reverse((moment(node), node))));
+
         let mut sorted_nodes = Vec::with_capacity(self.arcs.len());
         while let Some(Reverse((_, node))) = free.pop() {
             sorted_nodes.push(node);
@@ -257,6 +270,7 @@ impl<'a> Precedence<'a> {
     /// branching on one pair.
     fn decide(mut self, mut open: Vec<Pair>, budget: &mut Budget<'_>) -> Found {
         let mut has_reach_table = true;
+        // Each forced pair adds edges, which may force further pairs.
         loop {
             if !budget.options.has_time() {
                 return Found::Unknown;
@@ -268,30 +282,36 @@ impl<'a> Precedence<'a> {
                 has_reach_table = false;
                 break;
             };
+
             let before = open.len();
             let mut contradiction = None;
-            let mut certain = Vec::new();
+            let mut forced = Vec::new();
             open.retain(|&pair| {
-                let [first, second] = [true, false].map(|is_first| self.closes_cycle(&reach, pair, is_first));
-                if first && second {
+                let [first_closes, second_closes] =
+                    [true, false].map(|is_first| self.closes_cycle(&reach, pair, is_first));
+                if first_closes && second_closes {
                     contradiction = contradiction.or(Some(pair));
                 }
-                if first || second {
+                if first_closes || second_closes {
                     // If the reverse order closes a cycle, the pair's first version must come first, and
                     // otherwise last.
-                    certain.push((pair, second));
+                    forced.push((pair, second_closes));
                 }
-                !first && !second
+                !first_closes && !second_closes
             });
+
             if let Some(pair) = contradiction {
                 let [one, other] = [true, false].map(|is_first| {
-                    let mut one = self.clone();
-                    one.order_pair(pair, is_first);
-                    one.cycle()
+                    let mut ordered = self.clone();
+                    ordered.order_pair(pair, is_first);
+                    ordered.cycle()
                 });
                 return Found::Cycle(milder(one, other));
             }
-            certain.into_iter().for_each(|(pair, is_first)| self.order_pair(pair, is_first));
+
+            for (pair, is_first) in forced {
+                self.order_pair(pair, is_first);
+            }
             if open.len() == before {
                 break;
             }
@@ -299,27 +319,37 @@ impl<'a> Precedence<'a> {
         if open.is_empty() {
             return Found::Order;
         }
+
+        // An estimate of when the transactions took effect often orders all remaining pairs without a cycle.
         let mut guesses = Vec::new();
         for moments in &self.registers.moments {
             guesses = self.guessed(&open, moments);
             let mut guessed = self.clone();
-            guesses.iter().for_each(|&(pair, is_first)| guessed.order_pair(pair, is_first));
+            for &(pair, is_first) in &guesses {
+                guessed.order_pair(pair, is_first);
+            }
             if guessed.sorted_nodes(moments).is_some() {
                 return Found::Order;
             }
         }
-        let Some(left) = budget.tries.checked_sub(1).filter(|_| has_reach_table) else {
+
+        if budget.tries == 0 || !has_reach_table {
             return Found::Unknown;
-        };
-        budget.tries = left;
+        }
+        budget.tries -= 1;
         let (pair, is_first) = guesses[0];
-        let rest = open.split_off(1);
-        let mut one = self.clone();
-        one.order_pair(pair, is_first);
-        let found = match one.decide(rest.clone(), budget) {
+        self.branch(pair, is_first, open.split_off(1), budget)
+    }
+
+    /// Tries both orders of one pair, beginning with the guessed one, and decides the `rest` for each.
+    fn branch(mut self, pair: Pair, is_first: bool, rest: Vec<Pair>, budget: &mut Budget<'_>) -> Found {
+        let mut guessed = self.clone();
+        guessed.order_pair(pair, is_first);
+        let found = match guessed.decide(rest.clone(), budget) {
             Found::Cycle(found) => found,
             found => return found,
         };
+
         self.order_pair(pair, !is_first);
         match self.decide(rest, budget) {
             Found::Cycle(other) => Found::Cycle(milder(found, other)),
@@ -331,7 +361,10 @@ impl<'a> Precedence<'a> {
     fn guessed(&self, open: &[Pair], moments: &[u64]) -> Vec<(Pair, bool)> {
         let mut ranks = vec![0_u32; self.arcs.len()];
         let sorted_nodes = self.sorted_nodes(moments).unwrap_or_default();
-        (0..).zip(sorted_nodes).for_each(|(rank, node)| ranks[node as usize] = rank);
+        for (rank, node) in (0..).zip(sorted_nodes) {
+            ranks[node as usize] = rank;
+        }
+
         let is_first = |pair: &Pair| {
             let versions = &self.registers.keys[pair.key as usize].versions;
             let [one, other] = pair.versions.map(|version| ranks[versions[version as usize].writer as usize]);
@@ -347,21 +380,21 @@ impl<'a> Precedence<'a> {
         let versions = &self.registers.keys[key as usize].versions;
         let earlier = &versions[earlier as usize];
         let later = versions[later as usize].writer;
-        let readers = earlier.readers.iter().filter(|&&reader| reader != later);
+        let mut readers = earlier.readers.iter().filter(|&&reader| reader != later);
         reach.leads(later, earlier.writer)
             || reach.leads(later, self.second(earlier.writer))
-            || readers.into_iter().any(|&reader| reach.leads(self.second(later), reader))
+            || readers.any(|&reader| reach.leads(self.second(later), reader))
     }
 
     /// Returns a shortest cycle, where there is one; in a large tangle, one of the shortest through some of
     /// its nodes.
     fn cycle(&self) -> Anomaly {
         /// The maximum number of start nodes.
-        const STARTS: usize = 2_000;
+        const MAX_STARTS: usize = 2_000;
         let mut shortest: Option<Vec<(u32, Arc)>> = None;
         let mut starts = 0;
         for start in 0..self.transactions {
-            if starts == STARTS && shortest.is_some() {
+            if starts == MAX_STARTS && shortest.is_some() {
                 break;
             }
             if self.arcs[start as usize].is_empty() {
@@ -372,42 +405,48 @@ impl<'a> Precedence<'a> {
                 shortest = Some(walk);
             }
         }
-        self.to_anomaly(&shortest.expect("some nodes could not be put in turn"), starts < STARTS)
+
+        self.to_anomaly(&shortest.expect("some nodes could not be put in turn"), starts < MAX_STARTS)
     }
 
     /// Returns the shortest path from a transaction back to it, if it is shorter than another; without the
     /// junctions.
     fn walk(&self, start: u32, bound: usize) -> Option<Vec<(u32, Arc)>> {
-        let mut from: Vec<Option<(u32, Arc)>> = vec![None; self.arcs.len()];
+        let mut reached_by: Vec<Option<(u32, Arc)>> = vec![None; self.arcs.len()];
         let mut queue = std::collections::VecDeque::from([start]);
         while let Some(node) = queue.pop_front() {
             for &arc in &self.arcs[node as usize] {
-                if from[arc.to as usize].is_some() {
+                if reached_by[arc.to as usize].is_some() {
                     continue;
                 }
-                from[arc.to as usize] = Some((node, arc));
-                if arc.to != start {
-                    queue.push_back(arc.to);
-                    continue;
+                reached_by[arc.to as usize] = Some((node, arc));
+                if arc.to == start {
+                    let walk = self.trace_back(start, &reached_by);
+                    return (walk.len() < bound).then_some(walk);
                 }
-                let mut walk = Vec::new();
-                let mut node = start;
-                while let Some((before, arc)) = from[node as usize] {
-                    // A path keeps the kind of the edge that led into a junction.
-                    if arc.kind != Kinds::FREE {
-                        let is_second = before >= self.transactions;
-                        walk.push((if is_second { before - self.transactions } else { before }, arc));
-                    }
-                    node = before;
-                    if node == start {
-                        break;
-                    }
-                }
-                walk.reverse();
-                return (walk.len() < bound).then_some(walk);
+                queue.push_back(arc.to);
             }
         }
         None
+    }
+
+    /// Returns the cycle that a search from `start` has found, given the edge by which it reached each node.
+    fn trace_back(&self, start: u32, reached_by: &[Option<(u32, Arc)>]) -> Vec<(u32, Arc)> {
+        let mut walk = Vec::new();
+        let mut node = start;
+        while let Some((before, arc)) = reached_by[node as usize] {
+            // A path keeps the kind of the edge that led into a junction.
+            if arc.kind != Kinds::FREE {
+                let is_second = before >= self.transactions;
+                walk.push((if is_second { before - self.transactions } else { before }, arc));
+            }
+            node = before;
+            if node == start {
+                break;
+            }
+        }
+        walk.reverse();
+        walk
     }
 
     fn to_anomaly(&self, walk: &[(u32, Arc)], is_shortest: bool) -> Anomaly {
@@ -432,6 +471,7 @@ impl<'a> Precedence<'a> {
             seen.map(|version| version.value.clone())
         };
         let transactions = self.registers.history.transactions();
+
         let (dependency, text) = match (arc.kind, version(from), version(to)) {
             (Kinds::WW, Some(before), Some(after)) => {
                 let text = format!(
@@ -469,7 +509,7 @@ impl<'a> Precedence<'a> {
 
 /// Returns the cycle that fewer models proscribe.
 fn milder(one: Anomaly, other: Anomaly) -> Anomaly {
-    let weight = |anomaly: &Anomaly| (least_level(anomaly.kind), anomaly.kind.order());
+    let weight = |anomaly: &Anomaly| (weakest_level(anomaly.kind), anomaly.kind.order());
     if weight(&one) < weight(&other) { other } else { one }
 }
 
@@ -484,16 +524,19 @@ impl Reach {
     fn new(graph: &Precedence<'_>, sorted_nodes: &[u32]) -> Option<Reach> {
         let columns = graph.second(graph.transactions.saturating_sub(1)) as usize + 1;
         let words = columns.div_ceil(64);
-        if (words * 64 * graph.arcs.len()) as u64 > BITS {
+        if (words * 64 * graph.arcs.len()) as u64 > MAX_REACH_BITS {
             return None;
         }
+
         let mut reach = Reach { words, rows: vec![0; words * graph.arcs.len()] };
         for &node in sorted_nodes.iter().rev() {
             let mut row = vec![0; words];
             for arc in &graph.arcs[node as usize] {
                 let to = arc.to as usize;
                 let theirs = &reach.rows[to * words..(to + 1) * words];
-                row.iter_mut().zip(theirs).for_each(|(word, theirs)| *word |= theirs);
+                for (word, theirs) in row.iter_mut().zip(theirs) {
+                    *word |= theirs;
+                }
                 if to < columns {
                     row[to / 64] |= 1 << (to % 64);
                 }

@@ -1,8 +1,6 @@
 //! Finds the writer of each value that was read, and the anomalies of single reads.
 //!
-//! Histories store a register as a list: `Append` is a write, and a read finds at most one value. A *live*
-//! transaction is known to have taken effect. G1a is a read of an aborted write, and G1b one of an
-//! intermediate write. `Held` and `Name` format a value and a key.
+//! Histories store a register as a list, so a write is an append, and a read finds at most one value.
 use crate::{
     Value,
     hash::FastMap,
@@ -68,16 +66,22 @@ impl<'h> Registers<'h> {
 
     fn find_moments(&mut self) {
         let transactions = self.history.transactions();
-        let took = |each: &Transaction| Some(each.returned?.saturating_sub(each.call));
+        let took = |transaction: &Transaction| Some(transaction.returned?.saturating_sub(transaction.call));
         let mut latencies: Vec<u64> = transactions.iter().filter_map(took).collect();
         latencies.sort_unstable();
         let median = latencies.get(latencies.len() / 2).copied().unwrap_or_default();
+
         let moments = |of: &dyn Fn(&Transaction) -> u64| -> Vec<u64> {
-            transactions.iter().map(|each| each.returned.unwrap_or_else(|| of(each))).collect()
+            transactions
+                .iter()
+                .map(|transaction| transaction.returned.unwrap_or_else(|| of(transaction)))
+                .collect()
         };
-        let after = moments(&|each| each.call.saturating_add(median));
+        let after = moments(&|transaction| transaction.call.saturating_add(median));
         let mut called = moments(&|_| u64::MAX);
         let mut returned = moments(&|_| u64::MAX);
+
+        // A write of unknown outcome took effect before its first reader returned.
         for version in self.keys.iter().flat_map(|key| &key.versions) {
             let writer = version.writer as usize;
             if transactions[writer].returned.is_none() {
@@ -111,6 +115,7 @@ impl<'h> Registers<'h> {
                     self.keys.push(Key { name, writes, versions: Vec::new(), first_readers: Vec::new() });
                     self.keys.len() as u32 - 1
                 });
+
                 let Operation::Append { value, .. } = operation else { continue };
                 let writes = &mut self.keys[index as usize].writes;
                 if let Some((_, before)) =
@@ -127,10 +132,11 @@ impl<'h> Registers<'h> {
 
     /// Marks the committed transactions, and those of unknown outcome whose writes a marked transaction read.
     fn mark_live(&mut self, numbers: &FastMap<&'h Value, u32>) {
-        let statuses = self.history.transactions().iter().map(|each| each.status);
+        let statuses = self.history.transactions().iter().map(|transaction| transaction.status);
         self.is_live = statuses.map(|status| status == Status::Committed).collect();
-        let mut new: Vec<u32> = self.live().collect();
-        while let Some(reader) = new.pop() {
+
+        let mut pending: Vec<u32> = self.live().collect();
+        while let Some(reader) = pending.pop() {
             for operation in self.operations(reader) {
                 let Operation::Read { key, list: Some(found) } = operation else { continue };
                 let writes = &self.keys[numbers[key] as usize].writes;
@@ -138,7 +144,7 @@ impl<'h> Registers<'h> {
                     && self.history.transactions()[write.transaction as usize].status == Status::Unknown
                     && !std::mem::replace(&mut self.is_live[write.transaction as usize], true)
                 {
-                    new.push(write.transaction);
+                    pending.push(write.transaction);
                 }
             }
         }
@@ -177,17 +183,22 @@ impl<'h> Registers<'h> {
                         found.last().filter(|&value| self.history.initial() != Some(value))
                     }
                 };
+
                 let known = own.insert(index, found);
                 if self.is_ambiguous {
                     continue;
                 }
                 match (known, found) {
                     (Some(known), _) if known == found => {}
-                    (Some(known), _) => self.add(AnomalyKind::Internal, [reader], |key| {
-                        let known = Held(known);
-                        let found = Held(found);
-                        format!("T{reader} read {found} from {key}, but its own earlier operations give {known}")
-                    }, index),
+                    (Some(known), _) => {
+                        let (known, found) = (Held(known), Held(found));
+                        let describe = |key| {
+                            format!(
+                                "T{reader} read {found} from {key}, but its own earlier operations give {known}"
+                            )
+                        };
+                        self.add(AnomalyKind::Internal, [reader], describe, index);
+                    }
                     (None, None) => self.keys[index as usize].first_readers.push(reader),
                     (None, Some(value)) => self.read_version(reader, index, value),
                 }
@@ -203,6 +214,7 @@ impl<'h> Registers<'h> {
             let describe = |key| format!("T{reader} read {shown} from {key}, which no transaction wrote");
             return self.add(AnomalyKind::GarbageRead, [reader], describe, index);
         };
+
         if writer == reader {
             let describe = |key| format!("T{reader} read {shown} from {key} before it wrote it");
             return self.add(AnomalyKind::FutureRead, [reader], describe, index);
@@ -221,6 +233,7 @@ impl<'h> Registers<'h> {
             };
             return self.add(AnomalyKind::G1b, [reader, writer], describe, index);
         }
+
         let versions = &mut self.keys[index as usize].versions;
         let version = versions.binary_search_by_key(&writer, |version| version.writer);
         versions[version.expect("each live writer left a version")].readers.push(reader);
@@ -235,8 +248,8 @@ impl<'h> Registers<'h> {
         index: u32,
     ) {
         if self.anomalies.iter().all(|other| other.kind != kind) {
-            let describe = describe(Name(self.keys[index as usize].name));
-            self.anomalies.push(Anomaly::read(kind, transactions, describe));
+            let explanation = describe(Name(self.keys[index as usize].name));
+            self.anomalies.push(Anomaly::read(kind, transactions, explanation));
         }
     }
 }

@@ -25,8 +25,8 @@ pub(super) enum Found {
 }
 
 /// Bounds of one search: about a second.
-const STEPS: u64 = 2_000_000;
-const MEMORY: usize = 1 << 30;
+const MAX_STEPS: u64 = 2_000_000;
+const MAX_MEMORY: usize = 1 << 30;
 
 /// Returns an order that explains all reads and respects real time.
 pub(super) fn in_real_time(history: &TransactionHistory, explain: bool, options: &Options) -> Found {
@@ -50,12 +50,14 @@ fn find(
     if let Some(initial) = history.initial() {
         values.insert(initial, 0);
     }
+
     let mut numbers = Vec::new();
     let mut calls = Vec::new();
     for (number, transaction) in (0..).zip(history.transactions()) {
         if transaction.status == Status::Aborted {
             continue;
         }
+
         let mut steps = Vec::with_capacity(transaction.operations.len());
         for operation in &transaction.operations {
             let next = keys.len() as u32;
@@ -70,16 +72,18 @@ fn find(
                 Operation::Read { list: None, .. } => {}
             }
         }
+
         let is_committed = transaction.status == Status::Committed;
-        let (call, returned) = time(transaction.call, transaction.returned.filter(|_| is_committed));
+        let (call, returned) = time(transaction.call, if is_committed { transaction.returned } else { None });
         numbers.push(number);
         // Each transaction gets its own client, because sessions do not matter here.
         let returned = returned.map(|at| (at, ()));
         calls.push(Call { client: u64::from(number), call, op: Steps(steps.into()), returned });
     }
+
     let store = Store { keys: keys.len() };
-    let memory = options.memory.unwrap_or(MEMORY).min(MEMORY);
-    let options = options.steps(STEPS).memory(memory);
+    let memory = options.memory.unwrap_or(MAX_MEMORY).min(MAX_MEMORY);
+    let options = options.steps(MAX_STEPS).memory(memory);
     match check_model(&store, &calls, &options) {
         Ok(crate::Verdict::Linearizable { .. }) => Found::Order,
         Ok(crate::Verdict::NotLinearizable(violation)) => {

@@ -1,9 +1,7 @@
 //! The anomalies that one read shows, or two: each is sought before any cycle, since cycles rest on the
 //! order.
 //!
-//! A list's `order` is its longest read, and `writers` has the transaction behind each element. An append's
-//! `serial` grows with its position in its own transaction. G1a is a read of an aborted append, and G1b a
-//! read of an intermediate state (Adya 1999). `Name` and `Shown` format a key and a list.
+//! G1a is a read of an aborted append, and G1b a read of an intermediate state (Adya 1999).
 use super::{List, Versions};
 use crate::{
     Value,
@@ -27,6 +25,18 @@ struct Own<'h> {
     others: Vec<&'h [Value]>,
 }
 
+impl<'h> Own<'h> {
+    fn record_read(&mut self, list: &List<'h>, read: &'h [Value]) {
+        if !list.order.starts_with(read) {
+            self.others.push(read);
+        } else if read.len() > self.longest.len() {
+            self.longest = read;
+        }
+        self.read = Some(read);
+        self.appended.clear();
+    }
+}
+
 /// The first position of each defect in a list's order, or the order's length if there is none. A longer read
 /// shows the defect.
 #[derive(Clone, Copy)]
@@ -38,12 +48,14 @@ struct Marks {
 }
 
 /// Anomalies found so far: the first of each kind.
-struct Found(Vec<Anomaly>);
+struct Found {
+    anomalies: Vec<Anomaly>,
+}
 
 impl Found {
     fn add(&mut self, kind: AnomalyKind, transactions: &[u32], describe: impl FnOnce() -> String) {
-        if self.0.iter().all(|other| other.kind != kind) {
-            self.0.push(Anomaly::read(kind, transactions.iter().copied(), describe()));
+        if self.anomalies.iter().all(|other| other.kind != kind) {
+            self.anomalies.push(Anomaly::read(kind, transactions.iter().copied(), describe()));
         }
     }
 }
@@ -55,9 +67,10 @@ impl<'h> Versions<'h> {
         for (list, marks) in self.lists.iter_mut().zip(&marks) {
             list.is_broken |= marks.reversed < list.order.len();
         }
+
         let mut own = vec![Own::default(); self.lists.len()];
         let mut broken = Vec::new();
-        let mut found = Found(Vec::new());
+        let mut found = Found { anomalies: Vec::new() };
         for reader in self.live() {
             for (number, operation) in self.operations(reader) {
                 let list = &self.lists[number as usize];
@@ -65,6 +78,7 @@ impl<'h> Versions<'h> {
                 if own.transaction != Some(reader) {
                     *own = Own { transaction: Some(reader), ..Own::default() };
                 }
+
                 match operation {
                     Operation::Append { value, .. } => {
                         own.appended.push(value);
@@ -78,13 +92,7 @@ impl<'h> Versions<'h> {
                             self.check_elements(list, reader, read, &mut found);
                         }
                         check_internal(list, reader, read, own, &mut found);
-                        if !list.order.starts_with(read) {
-                            own.others.push(read);
-                        } else if read.len() > own.longest.len() {
-                            own.longest = read;
-                        }
-                        own.read = Some(read);
-                        own.appended.clear();
+                        own.record_read(list, read);
                     }
                     Operation::Read { list: None, .. } => {
                         own.read = None;
@@ -93,15 +101,17 @@ impl<'h> Versions<'h> {
                 }
             }
         }
+
         for number in broken {
             self.lists[number as usize].is_broken = true;
         }
-        found.0
+        found.anomalies
     }
 
     fn marks(&self, list: &List<'h>) -> Marks {
         let end = list.order.len();
         let aborted = list.writers.iter().position(|&writer| self.is_aborted(writer)).unwrap_or(end);
+
         // Each writer's appends, in its own order, must have growing positions.
         let mut reversed = end;
         let mut furthest = FastMap::<u32, u32>::default();
@@ -139,6 +149,7 @@ impl<'h> Versions<'h> {
         let key = Name(list.key);
         let mut seen = FastSet::default();
         let mut is_explained = false;
+
         for value in read {
             let Some(append) = list.append_of(value) else {
                 is_explained = true;
@@ -158,23 +169,11 @@ impl<'h> Versions<'h> {
                 self.report_aborted_read(list, reader, value, found);
             }
         }
+
         self.check_intermediate(list, reader, read, found);
         if !is_explained {
-            let other = list.reader;
-            found.add(AnomalyKind::IncompatibleOrder, &[reader, other], || {
-                let shown = Shown(read);
-                let longest = Shown(list.order);
-                let mut text = format!(
-                    "T{reader} read {key} as {shown}, and T{other} as {longest}: neither is a prefix of the other"
-                );
-                // Long lists are not shown whole, and they may differ in the middle.
-                let same = read.iter().zip(list.order).take_while(|(one, other)| one == other).count();
-                if let (Some(one), Some(other), true) =
-                    (read.get(same), list.order.get(same), text.contains('…'))
-                {
-                    text += &format!("; after {same} equal elements they have {one} and {other}");
-                }
-                text
+            found.add(AnomalyKind::IncompatibleOrder, &[reader, list.reader], || {
+                describe_divergence(list, reader, read)
             });
         }
     }
@@ -194,6 +193,7 @@ impl<'h> Versions<'h> {
         if append.is_last || writer == reader || self.is_aborted(writer) {
             return;
         }
+
         found.add(AnomalyKind::G1b, &[reader, writer], || {
             let key = Name(list.key);
             let shown = Shown(read);
@@ -218,6 +218,26 @@ impl<'h> Versions<'h> {
     }
 }
 
+/// Describes a read of which the longest read of its list is neither a prefix nor a continuation.
+fn describe_divergence(list: &List<'_>, reader: u32, read: &[Value]) -> String {
+    let key = Name(list.key);
+    let other = list.reader;
+    let shown = Shown(read);
+    let longest = Shown(list.order);
+    let mut text = format!(
+        "T{reader} read {key} as {shown}, and T{other} as {longest}: neither is a prefix of the other"
+    );
+
+    // Long lists are not shown whole, and they may differ in the middle.
+    let same = read.iter().zip(list.order).take_while(|(one, other)| one == other).count();
+    if text.contains('…')
+        && let (Some(one), Some(other)) = (read.get(same), list.order.get(same))
+    {
+        text += &format!("; after {same} equal elements they have {one} and {other}");
+    }
+    text
+}
+
 /// Checks Cerone's axiom INT: a list is what its own transaction read last, and what it appended since.
 fn check_internal(list: &List<'_>, reader: u32, read: &[Value], own: &Own<'_>, found: &mut Found) {
     let Own { read: before, appended, .. } = own;
@@ -227,6 +247,7 @@ fn check_internal(list: &List<'_>, reader: u32, read: &[Value], own: &Own<'_>, f
     if ends_right && begins_right {
         return;
     }
+
     found.add(AnomalyKind::Internal, &[reader], || {
         let appended: Vec<Value> = appended.iter().copied().cloned().collect();
         let key = Name(list.key);
