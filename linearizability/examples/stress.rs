@@ -18,6 +18,7 @@ fn main() {
         seed: argument(1),
         ..Workload::default()
     };
+
     for data_type in DataType::ALL {
         let few = load.linearizable(data_type, operations(data_type, 5));
         let unique = load.linearizable(data_type, unique_operations(data_type));

@@ -18,6 +18,7 @@ fn main() {
         unknown: 1000,
         ..TransactionLoad::default()
     };
+
     for store in [Store::Serial, Store::Snapshot, Store::Careless] {
         let history = load.history(store);
         let start = Instant::now();

@@ -18,16 +18,18 @@ fn main() {
         unanswered: argument(0),
         ..Workload::default()
     };
+
     for data_type in DataType::ALL {
         let few = load.linearizable(data_type, operations(data_type, 5));
         let unique = load.linearizable(data_type, unique_operations(data_type));
         for (values, history) in [("few values", few), ("unique values", unique)] {
             let start = Instant::now();
             let (alarms, undecided, held) = watch(data_type, &history);
-            let each = start.elapsed() / history.len() as u32;
+            let per_operation = start.elapsed() / history.len() as u32;
             let data_type = data_type.name();
             println!(
-                "{data_type:<15} {values:<14} {each:>10.1?} an operation, at most {held} held, {undecided} undecided, {alarms} alarms"
+                "{data_type:<15} {values:<14} {per_operation:>10.1?} an operation, at most {held} held, \
+                 {undecided} undecided, {alarms} alarms"
             );
         }
     }
@@ -43,10 +45,12 @@ fn watch(data_type: DataType, history: &History) -> (u64, u64, usize) {
         events.extend(operation.returned.as_ref().map(|end| (end.at, true, number)));
     }
     events.sort_unstable();
+
     // A generated bank has five accounts.
     let mut monitor = Monitor::new(data_type).accounts(5);
     let mut alarms = 0;
     let mut held = 0;
+
     for (_, is_return, number) in events {
         let operation = &all[number];
         let client = number as u64;

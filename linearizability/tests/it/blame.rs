@@ -1,6 +1,4 @@
 //! Tests which response a violation blames, and how it explains it.
-//!
-//! `mistake` says what is wrong with the response by itself.
 use std::time::Duration;
 
 use insta::assert_snapshot;
@@ -18,13 +16,16 @@ fn violation(text: &str) -> Violation {
 fn the_first_wrong_answer_is_named() {
     let stale = violation(&table("1,put,x,1,10,20\n1,put,x,2,30,40\n2,get,x,1,50,60\n3,get,x,1,70,80"));
     assert_eq!((stale.stuck, stale.counterexample), (2, vec![0, 1, 2]));
+
     // The last row is blamed, because its read returns first.
     let stale = violation(&table("1,put,x,1,10,20\n1,put,x,2,30,40\n2,get,x,1,50,90\n3,get,x,1,70,80"));
     assert_eq!(stale.stuck, 3);
+
     // Both keys have a stale read, and that of `y` returns first.
     let rows = "1,put,x,1,10,20\n4,put,y,1,10,20\n4,put,y,2,30,40\n3,get,y,1,45,55\n2,put,x,3,50,60\n2,get,x,1,70,80";
     let stale = violation(&table(rows));
     assert_eq!((stale.stuck, stale.key), (3, Some("y".into())));
+
     // An object without writes is wrong as soon as two reads differ.
     let reads = "{:process 0, :type :invoke, :f :read}\n{:process 0, :type :ok, :f :read, :value 1}\n\
                  {:process 0, :type :invoke, :f :read}\n{:process 0, :type :ok, :f :read, :value 2}\n\
@@ -57,9 +58,11 @@ fn a_read_is_blamed_for_what_it_lacks() {
         let end = call + 100;
         format!(r#"{{"client":{client},"call":{call},"return":{end},"op":{{"f":"read"}},"output":{found}}}"#)
     };
+
     let mut lines = vec![append(10, 1, 2)];
     lines.extend((1..=8).map(|value| append(value, 100 + value, 300 + value)));
     lines.extend([read(20, 200, "[3,1,2,8,5,4,6,7]"), read(21, 250, "[10,3,1,2,8,5,4,6,7]")]);
+
     let violation = violation(&lines.join("\n"));
     assert_eq!(violation.stuck, 9, "{violation}");
     assert_eq!(violation.mistake.as_deref(), Some("it lacks 10, which line 1 had appended"));
@@ -79,6 +82,7 @@ fn a_violation_explains_where_a_value_cannot_have_come_from() {
         assert!(violation.mistake.iter().all(|mistake| violation.reason.contains(mistake)), "{violation}");
         violation.mistake
     };
+
     let failed = ("write", "42", "fail", "42");
     assert_snapshot!(mistake(&[failed, ("read", "nil", "ok", "42")]).unwrap(), @"only line 1 wrote it, and that failed");
     // A swap that took effect must have found it.
@@ -92,6 +96,7 @@ fn a_violation_explains_where_a_value_cannot_have_come_from() {
     assert_snapshot!(mistake(&[failed, early, later[1]]).unwrap(), @"only lines 1 and 5 wrote it, and each of them failed or was called later");
     assert_snapshot!(mistake(&[failed, failed, failed, failed, failed, early]).unwrap(), @"5 operations wrote it, from line 1 on, and each of them failed");
     assert_snapshot!(mistake(&[("cas", "[1 42]", "ok", "false"), failed, early]).unwrap(), @"only lines 1 and 3 wrote it, and each of them failed");
+
     let keyword = [("write", ":a", "ok", ":a"), ("read", "nil", "ok", "\"a\"")];
     assert_snapshot!(mistake(&keyword).unwrap(), @r#"line 1 wrote the keyword :a, and this is the text "a"; if they are the same value, write both the same way"#);
 
@@ -136,6 +141,7 @@ fn a_wrong_total_of_a_bank_needs_no_search() {
     let lost = within_steps(bank([[400, 400], [400, 377]]).initial(400.into()));
     assert_eq!((lost.mistake.as_deref(), lost.counterexample), (Some("it sums to 777, not 800"), vec![31]));
     assert!(!lost.reason.contains("earlier"), "{}", lost.reason);
+
     // If the initial balances are unknown, the first read gives the total.
     let lost = within_steps(bank([[400, 400], [400, 377]]).open_start());
     assert_eq!(lost.mistake.as_deref(), Some("it sums to 777, not 800 as line 31 does"));
@@ -176,12 +182,14 @@ fn a_set_is_explained_by_the_last_changes_of_one_element() {
         let op = if round % 4 < 2 { Op::Add(element) } else { Op::Remove(element) };
         operations.push(Operation::called(0, 2 * round, op).returned(2 * round + 1, Output::Bool(true)));
     }
+
     operations.extend([
         Operation::called(0, 1_000, Op::Add(3.into())).returned(1_001, Output::Bool(true)),
         Operation::called(0, 1_002, Op::Remove(3.into())).returned(1_005, Output::Bool(true)),
         Operation::called(1, 1_003, Op::Read).returned(1_004, has(&[3])),
         Operation::called(1, 1_006, Op::Read).returned(1_007, has(&[3])),
     ]);
+
     let kept = crate::violation(&History::new(operations).unwrap()).unwrap();
     assert!(kept.stuck == 303 && kept.counterexample == [300, 301, 303], "{kept:?}");
     assert_snapshot!(kept.reason, @"line 304: client 1 [1006, 1007]: read returned [3], but no valid order of these 3 operations gives that result: it has 3, which is not in the set then");

@@ -31,6 +31,7 @@ pub(crate) fn explains(
     if (0..operations.len()).all(|number| done[number] || operations[number].returned.is_none()) {
         return true;
     }
+
     for next in 0..operations.len() {
         if done[next] || (0..operations.len()).any(|other| !done[other] && is_before(other, next)) {
             continue;
@@ -76,6 +77,7 @@ impl Objects {
             self.objects.push((operation.key.clone(), initial));
             self.objects.len() - 1
         });
+
         let contents = &mut self.objects[index].1;
         let reported = operation.returned.as_ref().map(|end| &end.output);
         match &operation.op {
@@ -92,24 +94,26 @@ impl Objects {
     }
 }
 
-/// Applies an acquire (`takes`) or a release. `contents` has the last fencing token, if the lock has tokens,
+/// Applies an acquire or a release. `contents` has the last fencing token, if the lock has tokens,
 /// and then the owner once for each hold. Any greater token is valid, so the recorded one is returned.
 fn lock(
     contents: &mut Vec<Value>,
     kind: DataType,
-    takes: bool,
+    is_acquire: bool,
     owner: &Value,
     reported: Option<&Output>,
 ) -> Output {
     let first = usize::from(kind == DataType::FencedLock);
     let is_mine = kind == DataType::Lock || contents.get(first) == Some(owner);
     let is_free = contents.len() == first;
-    if !takes {
+
+    if !is_acquire {
         if !is_free && is_mine {
             contents.pop();
         }
         return Output::Bool(!is_free && is_mine);
     }
+
     if !(is_free || kind == DataType::ReentrantLock && is_mine) {
         return Output::Bool(false);
     }
@@ -117,6 +121,7 @@ fn lock(
     if kind != DataType::FencedLock {
         return Output::Bool(true);
     }
+
     let next = number(&contents[0]) + 1;
     let fence = match reported {
         Some(Output::Value(fence)) if number(fence) >= next => number(fence),
@@ -128,6 +133,7 @@ fn lock(
 
 fn apply(contents: &mut Vec<Value>, is_log: bool, op: &Op) -> Output {
     let taken = |value: Option<Value>| value.map_or(Output::Null, Output::Value);
+
     match op {
         Op::Write(value) | Op::Put(value) => *contents = vec![value.clone()],
         Op::Delete => contents.clear(),

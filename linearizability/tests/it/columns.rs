@@ -1,6 +1,4 @@
 //! The columns of a table as load tests write them: HTTP codes for outcomes, and times of any kind.
-//!
-//! `refuted` returns the violation of a history that must have one.
 use insta::assert_snapshot;
 use synod_linearizability::{Consistency, Options, check_consistency, consistency::Judgement};
 
@@ -128,7 +126,10 @@ fn timed(rows: &str) -> String {
 
 /// Returns the calls and returns of a table's rows.
 fn times(rows: &str) -> Vec<(u64, u64)> {
-    read(&timed(rows)).operations().map(|it| (it.call, it.returned.expect("an answer").at)).collect()
+    read(&timed(rows))
+        .operations()
+        .map(|operation| (operation.call, operation.returned.expect("an answer").at))
+        .collect()
 }
 
 #[test]

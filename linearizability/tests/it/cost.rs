@@ -34,7 +34,10 @@ impl Model for Sum {
 
     fn step(&self, sum: &u64, amount: &u64, reported: Option<&u64>, next: &mut Vec<u64>) {
         self.steps.fetch_add(1, Ordering::Relaxed);
-        next.extend(Some(sum + amount).filter(|sum| reported.is_none_or(|reported| reported == sum)));
+        let sum = sum + amount;
+        if reported.is_none_or(|reported| *reported == sum) {
+            next.push(sum);
+        }
     }
 
     fn is_read_only(&self, amount: &u64, _: Option<&u64>) -> bool {
@@ -80,13 +83,19 @@ fn steps_to_reject(length: u64, width: u64, unanswered: Unanswered, percent: u64
     let mut calls = alternating(length, width);
     match unanswered {
         Unanswered::None => {}
-        Unanswered::Responses => calls.iter_mut().skip(1).step_by(50).for_each(|call| call.returned = None),
+        Unanswered::Responses => {
+            for call in calls.iter_mut().skip(1).step_by(50) {
+                call.returned = None;
+            }
+        }
         Unanswered::Requests => {
             calls.extend([length, length + 1].map(|client| Call { client, call: 0, op: 1, returned: None }));
         }
     }
+
     let (violation, to_accept) = checked(&calls);
     assert_eq!(violation, None);
+
     let stale = (length * percent / 100) as usize;
     calls[stale].returned.as_mut().unwrap().1 -= 5;
     let (violation, to_reject) = checked(&calls);
@@ -121,6 +130,7 @@ fn a_read_that_the_violation_needs_is_found_in_linear_time() {
         calls.push(Call { client: 0, call: now, op: 1, returned: None });
         calls.push(answered(1, [now + 1, now + 2], 0, sum + 1));
         calls.push(answered(2, [now + 3, now + 4], 0, sum));
+
         let (violation, steps) = checked(&calls);
         let mut reads = violation.unwrap().counterexample;
         reads.retain(|&number| calls[number].op == 0);
@@ -161,9 +171,10 @@ impl Model for Log {
     }
 
     fn step(&self, log: &Vec<u8>, entry: &u8, output: Option<&Vec<u8>>, next: &mut Vec<Vec<u8>>) {
-        next.extend(
-            Some([&log[..], &[*entry]].concat()).filter(|log| output.is_none_or(|output| output == log)),
-        );
+        let log = [&log[..], &[*entry]].concat();
+        if output.is_none_or(|output| *output == log) {
+            next.push(log);
+        }
     }
 
     fn describe(&self, log: &Vec<u8>) -> String {

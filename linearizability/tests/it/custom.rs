@@ -1,8 +1,6 @@
 //! Compares custom models with the built-in ones, and checks their objects, branches and malformed calls.
 //!
-//! `Model::step` pushes every state that can follow an operation with the given output. `Recipe` generates
-//! short random histories, some of them not linearizable; `unanswered: 5` leaves some calls without a
-//! response. The bounds on `linearizable` ensure that both verdicts occur.
+//! The bounds on the counts ensure that both verdicts occur.
 use synod_linearizability::{
     Call, DataType, History, HistoryError, Model, Op, Operation, Options, OrderError, Output, Value, Verdict,
     check, check_model,
@@ -173,6 +171,7 @@ fn what_is_malformed_is_refused() {
     assert!(matches!(twice, HistoryError::Overlap { line: 1, other: 2, until: 5, .. }), "{twice}");
     let went_on = refused(&[call(1, 0, None), call(1, 5, Some(6))]);
     assert!(matches!(went_on, HistoryError::CallAfterGivingUp { line: 2, other: 1, .. }), "{went_on}");
+
     let calls = [call(1, 0, Some(1)), call(2, 2, Some(3))];
     assert_eq!(
         verify_model(&LossyCounter, &calls, &[1, 0]),
@@ -206,9 +205,13 @@ fn a_reason_names_the_method_that_breaks_its_contract() {
         fn initial(&self) -> u8 {
             0
         }
+
         fn step(&self, sum: &u8, add: &u8, seen: Option<&u8>, next: &mut Vec<u8>) {
-            next.extend(seen.filter(|seen| **seen == sum + add));
+            if seen == Some(&(sum + add)) {
+                next.push(sum + add);
+            }
         }
+
         fn is_read_only(&self, add: &u8, _: Option<&u8>) -> bool {
             *add == 1
         }
@@ -221,6 +224,7 @@ fn a_reason_names_the_method_that_breaks_its_contract() {
             op: add,
             returned: sum.map(|sum| (at + 1, sum)),
         };
+
         let calls = [call(0, Some(add)), call(2, None), call(4, Some(3 * add))];
         let verdict = check_model(&Faulty, &calls, &Options::default()).unwrap();
         assert!(format!("{verdict:?}").contains(fault), "{verdict:?}");

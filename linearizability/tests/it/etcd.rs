@@ -1,7 +1,4 @@
 //! The `operations.json` of etcd's robustness tests.
-//!
-//! The expected result is `✓` (linearizable) or `✗` (not linearizable). The last argument of `txn`, `put` and
-//! `list` is the store's revision in the response. `list(0, ..)` reads the current state.
 use insta::assert_snapshot;
 use serde_json::{Value, json};
 
@@ -29,6 +26,7 @@ fn check(exchanges: &[Exchange], expected: &str) {
     expect(&history(exchanges), expected);
 }
 
+/// Returns a transaction of one step. `revision` is that of the store in the response.
 fn txn(step: &Value, result: &Value, revision: i64) -> Exchange {
     (
         json!({"Type": "txn", "Range": null, "Txn": {"OperationsOnSuccess": [step]}}),
@@ -44,8 +42,8 @@ fn put(key: &str, value: &str, revision: i64) -> Exchange {
     )
 }
 
-/// Returns a read of all keys as of revision `past`, which finds keys, their values and the revisions of
-/// these.
+/// Returns a read of all keys as of revision `past`, or of the current state if that is 0. It finds keys,
+/// their values and the revisions of these.
 fn list(past: i64, found: &[(&str, &str, i64)], revision: i64) -> Exchange {
     let entry = |(key, value, changed): &(&str, &str, i64)| json!({"Key": key, "Value": {"Value": value}, "ModRevision": changed});
     let entries = found.iter().map(entry).collect::<Vec<_>>();
@@ -66,6 +64,7 @@ fn values_and_revisions_are_judged() {
     let (mut request, response) = list(0, &[("a", "", 2), ("b", "", 3)], 3);
     request["Range"]["KeysOnly"] = true.into();
     check(&[(request, response)], "✓");
+
     for (version, expected) in [(1, "✓"), (2, "✗")] {
         let (mut request, mut response) = list(0, &[A], 3);
         request["Range"]["Limit"] = 1.into();
@@ -80,12 +79,14 @@ fn the_past_is_read_until_it_is_compacted() {
     let delete = txn(&json!({"Type": "delete-operation", "Delete": {"Key": "a"}}), &json!({"Deleted": 1}), 4);
     check(&[delete.clone(), put("b", "5", 5), list(2, &[A], 5), list(3, &[A, B], 5), list(4, &[B], 5)], "✓");
     check(&[delete, list(3, &[B], 4)], "✗");
+
     let compact =
         (json!({"Type": "compact", "Compact": {"Revision": 3}}), json!({"Compact": {}, "Revision": -1}));
     let gone = (list(2, &[], 0).0, json!({"ClientError": "this revision has been compacted"}));
     check(&[compact.clone(), gone.clone(), list(3, &[A, B], 3)], "✓");
     check(&[compact, list(2, &[A], 3)], "✗");
     check(&[gone], "✗");
+
     for (revision, expected) in [(4, "✓"), (3, "✗")] {
         let compact = json!({"Type": "compact", "Compact": {"Revision": revision}});
         check(&[(compact, json!({"ClientError": "that is a future revision"}))], expected);
@@ -99,12 +100,14 @@ fn conditions_leases_and_failures_are_judged() {
         request["Txn"]["Conditions"] = json!([{"Key": "a", "ExpectedRevision": changed}]);
         check(&[(request, response)], expected);
     }
+
     let grant = (json!({"Type": "leaseGrant", "LeaseGrant": {"LeaseID": 7}}), json!({"Revision": 3}));
     let revoke = (json!({"Type": "leaseRevoke", "LeaseRevoke": {"LeaseID": 7}}), json!({"Revision": 5}));
     let mut leased = put("a", "5", 4);
     leased.0["Txn"]["OperationsOnSuccess"][0]["Put"]["LeaseID"] = 7.into();
     check(&[grant, leased.clone(), revoke, list(0, &[B], 5)], "✓");
     check(&[leased], "✗");
+
     let failed = (put("a", "5", 0).0, json!({"Error": "deadline exceeded"}));
     check(&[failed, list(0, &[A, B], 3), list(0, &[("a", "5", 4), B], 4)], "✓");
 }

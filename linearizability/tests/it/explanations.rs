@@ -1,6 +1,4 @@
 //! Tests the wording of violations, and the forms of users' histories.
-//!
-//! `refuted` returns the violation of a history that must have one.
 use insta::assert_snapshot;
 use synod_linearizability::{DataType, Format};
 
@@ -13,6 +11,7 @@ fn clients_have_the_names_of_the_file() {
 {"client":"c7","call":2,"return":3,"op":{"f":"read"},"output":null}"#,
     );
     assert_snapshot!(refuted(&history).reason, @"line 2: client c7 [2, 3]: read returned null, but every valid order of these 2 operations gives 3");
+
     // A process that continues after a crash is a new client with the old name.
     let history = read(
         "{:process 5 :type :invoke :f :write :value 1}\n{:process 5 :type :info :f :write :value 1}\n\
@@ -41,10 +40,12 @@ fn what_found_a_later_write_is_not_blamed() {
     let line = |client, call, returned, op: &str, output: &str| {
         format!(r#"{{"client":{client},"call":{call},"return":{returned},"op":{{{op}}},"output":{output}}}"#)
     };
+
     let mut lines = vec![line(99, 0, 1000, r#""f":"read""#, "7")];
     let write = |at: u64, value: u64| line(1, at, at + 1, &format!(r#""f":"write","value":{value}"#), "null");
     lines.extend((0..12).map(|number| write(2 * number + 1, number % 2)));
     lines.extend([line(1, 25, 26, r#""f":"read""#, "0"), write(27, 7)]);
+
     let violation = refuted(&read(&lines.join("\n")));
     assert_eq!(violation.stuck, 13, "{violation}");
     assert!(!violation.counterexample.contains(&0), "{violation:?}");
@@ -74,12 +75,14 @@ fn a_drain_takes_what_it_says() {
         );
         read(&(enqueue(1) + &enqueue(2) + &enqueue(3) + &drain))
     };
+
     let history = drained("[1 2 3]");
     assert_eq!((history.data_type(), history.len()), (DataType::Queue, 7));
     assert!(crate::is_linearizable(&history));
     assert!(!crate::is_linearizable(&drained("[2 1 3]")), "a queue gives back what came first");
     assert!(!crate::is_linearizable(&drained("[1 1]")));
     assert!(!crate::is_linearizable(&drained("[1 2]")), "a drain leaves the queue empty");
+
     let crashed = "{:process 1 :type :invoke :f :drain}\n{:process 1 :type :info :f :drain}";
     assert_snapshot!(refused(crashed), @"line 1: this `drain` did not end, and may have taken any number of values; record each `dequeue`, or if its status means success, define that with `synod lin --outcome`; correct it, or name the format that it is in");
 }
@@ -93,6 +96,7 @@ fn a_table_is_read_by_its_header() {
     assert_eq!(history.describe(0), "client c1: put(1) of \"x\" → null [0.5, 0.75]");
     assert_eq!(history.describe(2), "client c,3: get of \"x\" → ? [0.6, ∞)");
     assert_eq!(refuted(&history).stuck, 1);
+
     let swaps = "process;f;from;to;call;return;result\r\n1;cas;1;2;0;5;false\r\n1;write;;;6;7;ok\r\n";
     assert_snapshot!(refused(swaps), @"line 3: this `write` has no `value`; if another column has it, pass --column NAME=value; if it is another operation, pass --operation write=OPERATION");
     let without = refused("who,what,begin,end\n1,read,0,1\n");
@@ -113,6 +117,7 @@ fn the_rows_of_a_table_may_be_objects() {
     );
     assert_eq!(history.describe(0), "client c1: put(1) of \"x\" → ? [0.5, ∞)");
     assert_eq!(refuted(&history).stuck, 2);
+
     // It is unknown whether the second write took effect, and a pair is what a swap found and left.
     let history = read(
         r#"[{"client":0,"op":"write","value":1,"start":1,"end":2,"ok":true},
@@ -122,6 +127,7 @@ fn the_rows_of_a_table_may_be_objects() {
     );
     assert_eq!(history.describe(3), "client 0: cas(1, 4) → true [5, 6]");
     assert!(crate::is_linearizable(&history));
+
     let without = refused(r#"[{"op":"read","start":0,"end":1}]"#);
     assert_snapshot!(without, @"
     line 1: say which column has
@@ -136,6 +142,7 @@ fn porcupine_need_not_say_who_did_what_nor_when_it_ended() {
     };
     let put = r#"{"Op":"put","Key":"x","Value":"1"}"#;
     let get = r#"{"Op":"get","Key":"x"}"#;
+
     let history = read(
         &[
             operation(put, 0, "null", i64::MAX),
@@ -167,12 +174,12 @@ fn a_broadcast_of_maelstrom_is_a_set() {
     let event = |kind: &str, f: &str, value: &str| {
         format!("#jepsen.history.Op{{:type :{kind}, :process 0, :f :{f}, :value {value}}}")
     };
-    let reason_for = |found: &str| {
+    let history_with = |found: &str| {
         let write = [event("invoke", "broadcast", "3"), event("ok", "broadcast", "3")];
         let read = [event("invoke", "read", "nil"), event("ok", "read", found)];
         self::read(&[write, read].concat().join("\n"))
     };
-    assert_eq!(reason_for("[3]").data_type(), DataType::Set);
-    assert!(crate::is_linearizable(&reason_for("[3]")));
-    assert!(!crate::is_linearizable(&reason_for("[]")));
+    assert_eq!(history_with("[3]").data_type(), DataType::Set);
+    assert!(crate::is_linearizable(&history_with("[3]")));
+    assert!(!crate::is_linearizable(&history_with("[]")));
 }

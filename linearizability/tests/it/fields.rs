@@ -1,7 +1,4 @@
 //! A field that may change the verdict is checked, or the file is refused with its name.
-//!
-//! The expected result is `✓` (linearizable) or `✗` (not linearizable). `refused`
-//! returns the message with which a file is refused. A *member* is a field of a JSON object or an EDN map.
 use insta::assert_snapshot;
 use synod_linearizability::{History, ReadOptions, transactions::TransactionHistory};
 
@@ -14,9 +11,11 @@ fn table_texts(columns: &str, rows: &str) -> [String; 2] {
         .split(';')
         .enumerate()
         .map(|(index, row)| format!("1,x,{},{},{}\n", 2 * index, 2 * index + 1, row.trim()));
+
     let text = format!("client,key,start,end,op,{columns}\n{}", rows.collect::<String>());
     // The same rows as JSON.
     let names = text.lines().next().expect("a header").split(',');
+
     let object = |row: &str| {
         let members = names.clone().zip(row.split(',')).map(|(name, cell)| match cell {
             "" => format!("\"{name}\":null"),
@@ -146,11 +145,13 @@ fn each_member_of_porcupine_is_judged_or_refused() {
     check(&[(a, "'Ok':true"), (b, "'Ok':false"), found_a], "✓");
     check(&[(get, "'Value':0,'Exists':false"), (a, ""), (get, "'Value':'a','Exists':true")], "✓");
     check(&[(a, "'Result':'ok'"), (get, "'Value':'a','Result':'ok'"), (get, "'Ok':'a'")], "✓");
+
     let swap = "'Op':'cas','Old':'a','New':'b'";
     check(&[(a, ""), (swap, "'Value':'','Ok':true"), found_b], "✓");
     check(&[(a, ""), (swap, "'Value':'','Ok':false")], "✗");
     check(&[("'Op':'inc','Value':5", ""), ("'Op':'read'", "'Value':5")], "✓");
     check(&[("'Op':'put','Value':'a','Seq':7,'TTL':0", ""), found_a], "✓");
+
     assert_snapshot!(refused(&porcupine(&[("'Op':'put','Value':'a','TTL':9", "")])), @"line 1: `TTL` of this `put` is 9, which may change the verdict; no model has keys that expire; if it makes no difference, pass --column TTL=ignore");
     assert_snapshot!(refused(&porcupine(&[(a, ""), (get, "'Value':'a','Version':4")])), @"line 2: `Version` of this `get` is 4, which may change the verdict; pass --column Version=version --operation get=get-versioned if it counts the earlier writes of its key; if it makes no difference, pass --column Version=ignore");
     assert_snapshot!(refused(&porcupine(&[(a, "'Err':'ErrVersion'")])), @"line 1: the error is `ErrVersion`, but no input has a `Version`; pass --outcome ErrVersion=MEANING, where MEANING is ok, fail, unknown, not-found or false");
@@ -180,6 +181,7 @@ fn each_member_of_an_event_is_judged_or_refused() {
     assert_snapshot!(refused(&events(&[("write", "1", ":value 1, :version 3")])), @"line 2: `version` of this `write` is 3, which may change the verdict; pass --column version=version --operation write=put-if-version if it counts the earlier writes of its key; if it makes no difference, pass --column version=ignore");
     assert_snapshot!(refused(&events(&[("write", "1", ":value 1, :success false")])), @"line 2: `success` of this `write` is false, which may change the verdict; pass --column success=output if it is the result, or --column success=status if it says how the operation ended; if it makes no difference, pass --column success=ignore");
     assert_snapshot!(refused(&events(&[("read", "[1 nil]", ":value [2 nil]")])), @"line 2: this answer has the key 2, and its call 1; write the same in both");
+
     let noted = History::read(&events(&[("write", "1", ":value 1, :node \"n1\"")]), &ReadOptions::default());
     assert_eq!(
         noted.expect("a history").remarks_on_answers(),
@@ -187,6 +189,7 @@ fn each_member_of_an_event_is_judged_or_refused() {
     );
     let keyed = TransactionHistory::read(&events(&[("txn", "[[:w :x 1]]", ":value [[:w :x 1]], :key 5")]));
     assert_snapshot!(keyed.expect_err("it has a key"), @"line 2: the `key` 5 of a transaction is not understood; write it before its operations, as in [key [[:r :x nil]]], or remove it; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}");
+
     let rows = "client,type,op,value,output\n1,invoke,write,1,\n1,ok,write,1,\n1,invoke,write,2,\n1,ok,write,2,1\n1,invoke,read,,\n";
     expect(&format!("{rows}1,ok,read,,2"), "✓");
     expect(&format!("{rows}1,ok,read,,1"), "✗");
@@ -233,6 +236,7 @@ fn a_member_beside_the_value_of_a_read_does_not_replace_it() {
         format!("{{:process 0 :type :invoke :f :read}}\n{{:process 0 :type :ok :f :read {rest}}}\n")
     };
     let write = "{:process 0 :type :invoke :f :write :value 1}\n{:process 0 :type :ok :f :write :value 1}\n";
+
     for rest in [":value nil :found false", ":value nil :result :ok"] {
         expect(&format!("{}{write}", read(rest)), "✓");
         expect(&format!("{write}{}", read(rest)), "✗");

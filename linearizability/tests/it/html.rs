@@ -1,15 +1,19 @@
 //! Tests that the HTML page is complete and self-contained.
 //!
-//! The page embeds its data as JSON. A row of `operations` is `[lane, key, call, return, label, line,
-//! linearization point, position in the
-//! order]`. `stuck` is the row of the blamed operation. `together` has `[row, rank of the call, rank of the
-//! return]` for each operation of the counterexample.
+//! The page embeds its data as JSON, with an array for each operation.
 use serde_json::Value;
 use synod_linearizability::{
     DataType, History, Op, Operation, Options, Output, Verdict, check,
     generate::{Workload, unique_operations},
     html,
 };
+
+// The positions in the array of an operation.
+const CALL: usize = 2;
+pub(crate) const RETURN: usize = 3;
+const LABEL: usize = 4;
+const LINEARIZATION_POINT: usize = 6;
+const POSITION_IN_ORDER: usize = 7;
 
 pub(crate) fn page(history: &History) -> String {
     let mut bytes = Vec::new();
@@ -32,17 +36,19 @@ fn every_operation_takes_place_within_its_interval_and_in_order() {
     assert_eq!(data["verdict"], "linearizable");
     let rows = data["operations"].as_array().expect("rows");
     assert_eq!(rows.len(), history.len());
+
     let mut placed: Vec<(u64, u64)> = Vec::new();
     for row in rows {
-        let call = row[2].as_u64().expect("a call");
-        let end = row[3].as_u64();
-        let Some(moment) = row[6].as_u64() else {
+        let call = row[CALL].as_u64().expect("a call");
+        let end = row[RETURN].as_u64();
+        let Some(moment) = row[LINEARIZATION_POINT].as_u64() else {
             assert_eq!(end, None, "what was answered took place");
             continue;
         };
         assert!(call <= moment && end.is_none_or(|end| moment <= end), "{row}");
-        placed.push((row[7].as_u64().expect("a place"), moment));
+        placed.push((row[POSITION_IN_ORDER].as_u64().expect("a place"), moment));
     }
+
     placed.sort_unstable();
     assert!(placed.is_sorted_by_key(|(_, moment)| *moment), "the order goes forward in time");
 }
@@ -57,7 +63,7 @@ fn the_stuck_operation_is_marked_and_explained() {
     let data = data(&page(&history));
     assert_eq!(data["verdict"], "not linearizable");
     let stuck = data["stuck"].as_u64().expect("one is stuck") as usize;
-    assert!(data["operations"][stuck][4].as_str().expect("a text").starts_with("read"));
+    assert!(data["operations"][stuck][LABEL].as_str().expect("a text").starts_with("read"));
     let marked = data["counterexample"].as_array().expect("a counterexample");
     assert_eq!(marked.len(), 2, "the write, and the read that missed it");
     assert!(marked.contains(&data["stuck"]));
@@ -70,7 +76,7 @@ fn values_cannot_break_out() {
     let history = History::new([Operation::called(1, 0, Op::Write(evil.into())).returned(1, Output::Null)]);
     let page = page(&history.expect("a history"));
     assert!(!page.contains("alert(1)</script>") && !page.contains("<!--"));
-    assert!(data(&page)["operations"][0][4].as_str().expect("a text").contains("</script>"));
+    assert!(data(&page)["operations"][0][LABEL].as_str().expect("a text").contains("</script>"));
 }
 
 #[test]
@@ -93,5 +99,7 @@ fn operations_that_contradict_each_other_stand_together_however_far_apart() {
             .returned((at << 20) + 1, Output::from((at < 500).then(|| 3.into())))
     };
     let history = History::new([write].into_iter().chain((1..=500).map(read))).expect("a history");
+
+    // Each operation of the counterexample has its row, and the ranks of its call and its return.
     assert_eq!(data(&page(&history))["together"], serde_json::json!([[0, 0, 1], [500, 2, 3]]));
 }

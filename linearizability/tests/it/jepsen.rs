@@ -149,6 +149,7 @@ fn explains(operations: &[Operation], done: &mut [bool], objects: &[Object]) -> 
     else {
         return true;
     };
+
     for next in 0..operations.len() {
         let operation = &operations[next];
         if done[next] || operation.call > first || operation.end == End::Fail {
@@ -177,6 +178,7 @@ fn record(kind: Kind, keys: usize, random: &mut Random) -> Vec<Operation> {
             object.contents = (0..ACCOUNTS).map(|_| random.below(20) as i64).collect();
         }
     }
+
     let mut operations: Vec<Operation> = Vec::new();
     let mut open: Vec<Option<usize>> = vec![None; 2 + random.below(2) as usize];
     let mut processes: Vec<u64> = (0..open.len() as u64).collect();
@@ -192,7 +194,7 @@ fn record(kind: Kind, keys: usize, random: &mut Random) -> Vec<Operation> {
                 operations.push(Operation {
                     process: processes[client],
                     key,
-                    action: asked(kind, operations.len() as i64, random),
+                    action: random_request(kind, operations.len() as i64, random),
                     call: now,
                     returned: 0,
                     end: End::Never,
@@ -201,6 +203,7 @@ fn record(kind: Kind, keys: usize, random: &mut Random) -> Vec<Operation> {
             }
             continue;
         };
+
         let is_last = operations.len() == count;
         let operation = &mut operations[number];
         if !operation.has_happened && random.below(4) > 0 {
@@ -213,6 +216,7 @@ fn record(kind: Kind, keys: usize, random: &mut Random) -> Vec<Operation> {
             }
             continue;
         }
+
         operation.returned = now;
         operation.end = match random.below(8) {
             0 if is_last => End::Never,
@@ -221,6 +225,7 @@ fn record(kind: Kind, keys: usize, random: &mut Random) -> Vec<Operation> {
             _ => End::Fail,
         };
         open[client] = None;
+
         // After an unknown outcome, a client may continue as a new process. A process whose call never ends
         // cannot call again.
         if matches!(operations[number].end, End::Info | End::Never) && random.below(2) == 0 {
@@ -233,6 +238,7 @@ fn record(kind: Kind, keys: usize, random: &mut Random) -> Vec<Operation> {
             }
         }
     }
+
     for _ in 0..random.below(4) {
         corrupt(kind, &mut operations, random);
     }
@@ -240,7 +246,7 @@ fn record(kind: Kind, keys: usize, random: &mut Random) -> Vec<Operation> {
 }
 
 /// Returns a random request. `number` is the operation's index, which makes a set element unique.
-fn asked(kind: Kind, number: i64, random: &mut Random) -> Action {
+fn random_request(kind: Kind, number: i64, random: &mut Random) -> Action {
     let value = 1 + random.below(3) as i64;
     match (kind, random.below(4)) {
         (Kind::Queue, 0 | 1) => Action::Enqueue(value),
@@ -265,6 +271,7 @@ fn corrupt(kind: Kind, operations: &mut [Operation], random: &mut Random) {
     if operations[index].end != End::Ok || operations[other].end != End::Ok {
         return;
     }
+
     let other = operations[other].action.clone();
     let number = random.below(4) as i64;
     match (&mut operations[index].action, other) {
@@ -284,31 +291,50 @@ fn corrupt(kind: Kind, operations: &mut [Operation], random: &mut Random) {
 /// How a history is written down.
 #[derive(Clone, Copy, Debug)]
 struct Style {
-    /// How processes are named: 0 by numbers, 1 by keywords, 2 by strings.
-    processes: u64,
+    naming: Naming,
     is_keyed: bool,
     /// The value comes with the response.
     is_late: bool,
-    /// The syntax: 0 is lines of EDN, 1 an EDN vector, 2 lines of JSON, 3 a table, and 4 lines of EDN with
-    /// their halves exchanged.
-    form: u64,
+    syntax: Syntax,
 }
+
+/// How processes are named.
+#[derive(Clone, Copy, Debug)]
+enum Naming {
+    Numbers,
+    Keywords,
+    Strings,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Syntax {
+    EdnLines,
+    EdnVector,
+    JsonLines,
+    Table,
+    /// Lines of EDN whose second half comes first.
+    SwappedHalves,
+}
+
+const NAMINGS: [Naming; 3] = [Naming::Numbers, Naming::Keywords, Naming::Strings];
+const SYNTAXES: [Syntax; 5] =
+    [Syntax::EdnLines, Syntax::EdnVector, Syntax::JsonLines, Syntax::Table, Syntax::SwappedHalves];
 
 impl Style {
     fn process(self, process: u64) -> String {
-        match self.processes {
-            0 => process.to_string(),
-            1 if self.form == 2 => format!("\"p{process}\""),
-            1 => format!(":p{process}"),
-            _ => format!("\"p{process}\""),
+        match self.naming {
+            Naming::Numbers => process.to_string(),
+            Naming::Keywords if self.syntax != Syntax::JsonLines => format!(":p{process}"),
+            Naming::Keywords | Naming::Strings => format!("\"p{process}\""),
         }
     }
 
     /// Returns the function, what it is called with, and what comes back.
     fn values(self, kind: Kind, action: &Action) -> (&'static str, String, String) {
-        let nil = if self.form == 2 { "null" } else { "nil" };
+        let is_json = self.syntax == Syntax::JsonLines;
+        let nil = if is_json { "null" } else { "nil" };
         let map = |from: &usize, to: &usize, amount: &i64| {
-            if self.form == 2 {
+            if is_json {
                 format!("{{\"from\":{from},\"to\":{to},\"amount\":{amount}}}")
             } else {
                 format!("{{:from {from}, :to {to}, :amount {amount}}}")
@@ -316,18 +342,19 @@ impl Style {
         };
         let list = |found: &[i64], open: &str, close: &str| {
             let found: Vec<String> = found.iter().map(i64::to_string).collect();
-            format!("{open}{}{close}", found.join(if self.form == 2 { "," } else { " " }))
+            format!("{open}{}{close}", found.join(if is_json { "," } else { " " }))
         };
         let nothing = || nil.to_owned();
         let same = |function, value: String| (function, value.clone(), value);
+
         match action {
             Action::Read(found) => {
                 let found = match kind {
-                    Kind::Set if self.form == 2 => list(found, "[", "]"),
+                    Kind::Set if is_json => list(found, "[", "]"),
                     Kind::Set => list(found, "#{", "}"),
                     Kind::Bank => {
                         let balances = found.iter().enumerate().map(|(account, balance)| {
-                            if self.form == 2 {
+                            if is_json {
                                 format!("\"{account}\":{balance}")
                             } else {
                                 format!("{account} {balance}")
@@ -359,37 +386,40 @@ impl Style {
             let (function, asked, found) = self.values(kind, &operation.action);
             // An unanswered operation can only have its value in the call.
             let asked = if operation.end == End::Ok || function != "write" { asked } else { found.clone() };
-            let keyed = |value: String| match (self.is_keyed, self.form) {
+            let keyed = |value: String| match (self.is_keyed, self.syntax) {
                 (false, _) => value,
-                (true, 2) => format!("[\"k{}\",{value}]", operation.key),
+                (true, Syntax::JsonLines) => format!("[\"k{}\",{value}]", operation.key),
                 (true, _) => format!("[:k{} {value}]", operation.key),
             };
             let asked = keyed(asked);
             let found = keyed(found);
+
             let process = self.process(operation.process);
             events.push((operation.call, process.clone(), "invoke", function, asked.clone()));
-            let end = match operation.end {
+            let (end, value) = match operation.end {
                 End::Ok => ("ok", found),
                 End::Fail => ("fail", asked),
                 End::Info => ("info", asked),
                 End::Never => continue,
             };
-            events.push((operation.returned, process, end.0, function, end.1));
+            events.push((operation.returned, process, end, function, value));
         }
+
         events.sort();
         let mut lines: Vec<String> = Vec::new();
         for (index, (_, process, end, function, value)) in events.iter().enumerate() {
-            lines.push(match self.form {
-                2 => format!(
+            lines.push(match self.syntax {
+                Syntax::JsonLines => format!(
                     "{{\"type\":\"{end}\",\"process\":{process},\"f\":\"{function}\",\"value\":{value},\"index\":{index}}}"
                 ),
-                3 => format!("{process}\t:{end}\t:{function}\t{value}"),
+                Syntax::Table => format!("{process}\t:{end}\t:{function}\t{value}"),
                 _ => format!("{{:type :{end}, :process {process}, :f :{function}, :value {value}, :index {index}}}"),
             });
         }
-        match self.form {
-            1 => format!("[{}]", lines.join("\n ")),
-            4 => {
+
+        match self.syntax {
+            Syntax::EdnVector => format!("[{}]", lines.join("\n ")),
+            Syntax::SwappedHalves => {
                 let half = lines.split_off(lines.len() / 2);
                 half.into_iter().chain(lines).collect::<Vec<_>>().join("\n")
             }
@@ -425,12 +455,14 @@ fn histories_in_jepsens_forms_agree_with_a_search() {
             if !operations.iter().any(is_update) {
                 continue;
             }
+
             let style = Style {
-                processes: random.below(3),
+                naming: NAMINGS[random.below(3) as usize],
                 is_keyed,
                 is_late: random.below(3) == 0,
-                form: random.below(5),
+                syntax: SYNTAXES[random.below(5) as usize],
             };
+
             let text = style.text(kind, &operations);
             let objects = vec![Object::new(kind); 2];
             let expected = explains(&operations, &mut vec![false; operations.len()], &objects);
@@ -438,6 +470,7 @@ fn histories_in_jepsens_forms_agree_with_a_search() {
             checked += 1;
             linearizable += u64::from(expected);
         }
+
         assert!((count / 8..count * 39 / 40).contains(&linearizable), "{kind:?}: {linearizable} of {count}");
         println!("{kind:?}: {count} histories, {linearizable} linearizable, no disagreement");
     }

@@ -1,6 +1,4 @@
 //! Small histories that one can check by hand.
-//!
-//! `prefix` is a valid order up to the blamed one. A *lost* call has no response.
 use synod_linearizability::{History, Op, Operation, Options, Output, Value, Verdict, Why, check};
 
 use crate::{is_linearizable, refuted};
@@ -44,6 +42,7 @@ fn an_operation_without_an_answer_may_take_place_at_any_time() {
         let op = r#"{"f":"read"}"#;
         format!(r#"{{"client":{client},"call":{call},"return":{end},"op":{op},"output":{seen}}}"#)
     };
+
     let check = |reads: &[String]| is_linearizable(&history(&format!("{lost}\n{}", reads.join("\n"))));
     assert!(check(&[read(2, 20, "null"), read(2, 30, "null")]));
     assert!(check(&[read(2, 20, "null"), read(2, 30, "1")]));
@@ -89,18 +88,20 @@ fn many_lost_calls_do_not_hide_the_few_that_took_place() {
         };
         Operation::called(client, client, op).on("x")
     };
-    let done =
+
+    let answered_call =
         |client, call, op, output| Operation::called(client, call, op).on("x").returned(call + 5, output);
     let seen = |value: &str| Output::Value(value.into());
     let history = {
         let answered = [
-            done(50, 100, Op::Append(50.into()), Output::Null),
-            done(51, 101, Op::Get, seen("650")),
-            done(50, 110, Op::Append(51.into()), Output::Null),
-            done(51, 120, Op::Get, seen("65051")),
+            answered_call(50, 100, Op::Append(50.into()), Output::Null),
+            answered_call(51, 101, Op::Get, seen("650")),
+            answered_call(50, 110, Op::Append(51.into()), Output::Null),
+            answered_call(51, 120, Op::Get, seen("65051")),
         ];
         History::new((0..28).map(lost).chain(answered)).expect("clients take turns")
     };
+
     let options = Options::default().steps(500_000);
     assert!(matches!(check(&history, &options), Verdict::Linearizable { .. }));
 }
@@ -124,6 +125,7 @@ fn a_budget_that_is_used_up_is_reported() {
     };
     let dequeue = Operation::called(99, 10, Op::Deq).returned(11, Output::Value(77.into()));
     let hard = History::new((0..18).map(enqueue).chain([dequeue])).unwrap();
+
     let verdict = check(&hard, &Options::default().steps(1000));
     assert!(matches!(verdict, Verdict::Unknown { why: Why::Steps(1000), .. }), "{verdict:?}");
     let verdict = check(&hard, &Options::default().memory(100_000));

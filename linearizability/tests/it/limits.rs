@@ -1,7 +1,4 @@
 //! Bounds on time and memory hold in every part of a check. Work is counted, and not timed.
-//!
-//! `weaker_models` returns a verdict for each model below linearizability: sequential consistency at index 0,
-//! and causal consistency at index 1.
 use std::time::Duration;
 
 use synod_linearizability::{
@@ -70,6 +67,7 @@ fn a_model_that_costs_too_much_is_violated_if_a_weaker_one_is() {
         |client: u32| Operation::called(client.into(), 0, Op::Write(client.into())).returned(1, Output::Null);
     let miss = Operation::called(0, 2, Op::Read).returned(3, Output::Null);
     let history = History::new((0..1_000).map(write).chain([miss])).unwrap();
+
     let options = Options::default().steps(100);
     assert_eq!(
         check_consistency(&history, Consistency::Causal, &options),

@@ -20,11 +20,13 @@ fn check_names(names: [&str; 2], data_type: DataType, described: [&str; 2]) {
         r#"{{"client":7,"call":0,"return":1,"op":{{"f":"{first}"{value}}},"output":{output}}}
 {{"client":7,"call":2,"return":3,"op":{{"f":"{second}"{key}}},"output":{answer}}}"#
     );
+
     let cells = if is_lock { ["", "", "ok"] } else { ["x", "1", ""] };
     let [key, value, ok] = cells;
     let table = format!(
         "client,op,key,value,start,end,ok\n7,{first},{key},{value},0,1,{ok}\n7,{second},{key},{value},2,3,{ok}"
     );
+
     for text in [lines, table] {
         let history = read(&text);
         assert_eq!(history.data_type(), data_type, "{text}");
@@ -40,10 +42,12 @@ fn operations_have_their_common_names_in_any_case() {
     }
     let put = ["client 7: put(1) of \"x\" → null [0, 1]", set[1]];
     check_names(["PUT", "get"], DataType::KeyValue, put);
+
     let lock = ["client 7: acquire(7) → true [0, 1]", "client 7: release(7) → true [2, 3]"];
     for names in [["Lock", "Unlock"], ["lock", "unlock"], ["ACQUIRE", "Release"], ["tryLock", "unlock"]] {
         check_names(names, DataType::Lock, lock);
     }
+
     let swap = |name: &str| {
         let table = format!("client,op,value,from,to,start,end,ok\na,write,1,,,0,1,ok\na,{name},,1,2,2,3,ok");
         read(&table).describe(1)
@@ -99,6 +103,7 @@ fn an_end_is_computed_from_the_latency() {
         let after = miss(header, put, after);
         assert!(!crate::is_linearizable(&read(&after)), "{after}");
     };
+
     let date = |fraction: &str| format!("2024-05-01T12:00:00.{fraction}Z");
     for (header, latency) in [
         ("start,latency_ms", "10"),
@@ -111,6 +116,7 @@ fn an_end_is_computed_from_the_latency() {
         let row = |fraction: &str| format!("{},{latency}", date(fraction));
         check(header, &row("100"), &row("109"), &row("120"));
     }
+
     check("start_ms,latency_ms", "100,10", "109,10", "120,10");
     check("start_us,latency_ms", "100000,10", "109000,10", "120000,10");
     // Without a latency, it is unknown whether the put took effect.
@@ -127,6 +133,7 @@ fn a_start_without_a_unit_must_be_a_time_since_1970() {
         miss("start,latency_ms", &format!("{put},10"), &format!("{get},10"))
             + &format!("a,put,y,1,{again},10\n")
     };
+
     for begun in [
         ["1714564800100", "1714564800115", "1714564800120"],
         ["1714564800.100", "1714564800.115", "1714564800.120"],
@@ -185,6 +192,7 @@ fn lines_of_another_kind_are_left_out() {
         log.to_owned(),
         own(r#"{"f":"read"}"#, 3, "1"),
     ];
+
     for text in [flat.join("\n"), own.join("\n")] {
         let history = read(&text);
         assert_eq!((history.len(), history.line(1)), (2, 4), "{text}");
@@ -212,7 +220,9 @@ fn lines_that_may_be_operations_are_refused() {
 /// last row.
 fn page_times(text: &str) -> (Value, Value) {
     let data = html::data(&html::page(&read(text)));
-    let last = data["operations"].as_array().and_then(|rows| rows.last()).expect("an operation")[3].clone();
+    let last = data["operations"].as_array().and_then(|rows| rows.last()).expect("an operation")
+        [html::RETURN]
+        .clone();
     (data["times"].clone(), last)
 }
 
@@ -227,12 +237,14 @@ fn a_page_counts_its_times_from_the_start() {
         let all = all.map(date);
         page_times(&rows([&all[0], &all[1], &all[2], &all[3]]))
     };
+
     assert_eq!(
         dated(["12:00:00.5", "12:00:01", "12:00:02", "12:00:03"]),
         (times("2024-05-01T12:00:00.5Z", 1_000_000, "ms"), 2_500_000_000_u64.into())
     );
     assert_eq!(dated(["12:00:00", "12:00:01", "12:20:00", "12:20:03"]).0["unit"], "s");
     assert_eq!(dated(["12:00:00", "12:00:00.0001", "12:00:00.0002", "12:00:00.0003"]).0["unit"], "µs");
+
     // These have an unknown unit, but they are far from 0, and were scaled to be whole.
     assert_eq!(
         page_times(&rows(["1714564800000.5", "1714564800001", "1714564800002", "1714564800003"])),
@@ -270,9 +282,11 @@ fn coarse_time_stamps_are_remarked_upon() {
     };
     let remark = undecided(&coarse).expect("a remark");
     assert_snapshot!(remark, @"40 of 40 operations begin at a time stamp at which others end, so their order is unknown: that is likely why nothing was decided; log microseconds or nanoseconds, not whole seconds or milliseconds");
+
     // The order of operations on different keys does not matter.
     let row = |(number, row): (usize, &str)| row.replace(",x,", &format!(",k{number},")) + "\n";
     assert_eq!(undecided(&coarse.lines().enumerate().map(row).collect::<String>()), None);
+
     // What begins at one time is concurrent, however fine the clock is.
     let row = |n: u32| format!("c{},put,x,{n},{},{}\n", n % 10, n / 10 * 2, n / 10 * 2 + 1);
     let together = (0..40).map(row).collect::<String>();

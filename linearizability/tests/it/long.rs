@@ -1,8 +1,6 @@
 //! Sets, counters, banks and locks of 20 clients, with 1 % of the calls unanswered: each is decided within a
 //! count of steps.
-//!
-//! `Objects` is the tests' sequential reference implementation, which supplies the responses. A *fence* is a
-//! fencing token, which must increase with each acquisition.
+//! The tests' sequential reference implementation supplies the responses.
 use std::collections::BTreeSet;
 
 use synod_linearizability::{
@@ -19,25 +17,27 @@ use crate::{
 /// ones never did, and the others late.
 fn operations(data_type: DataType, length: usize, op: impl Fn(&mut Random) -> Op) -> Vec<Operation> {
     let mut random = Random::new(1);
-    let mut free = (0..20).map(|client| (random.below(1_000), client)).collect::<BTreeSet<_>>();
+    let mut next_calls = (0..20).map(|client| (random.below(1_000), client)).collect::<BTreeSet<_>>();
     let mut planned = Vec::new();
     for _ in 0..length {
-        let (call, client) = free.pop_first().unwrap();
+        let (call, client) = next_calls.pop_first().unwrap();
         let operation = Operation::called(client, call, op(&mut random));
-        let moment = call + random.below(1_000);
-        let end = moment + random.below(1_000);
-        // `moment` is when the operation takes effect. Two in 200 get no response: one takes effect after all
-        // others, and one late.
-        let (moment, end_seen) = match random.below(200) {
+        let takes_effect = call + random.below(1_000);
+        let end = takes_effect + random.below(1_000);
+
+        // Two in 200 get no response: one takes effect after all others, and one late.
+        let (takes_effect, end_seen) = match random.below(200) {
             0 => (u64::MAX, None),
-            1 => (moment + random.below(20_000), None),
-            _ => (moment, Some(end)),
+            1 => (takes_effect + random.below(20_000), None),
+            _ => (takes_effect, Some(end)),
         };
-        // `free` has (time of the next call, client). A client without a response continues under a new id.
-        free.insert((end + 1 + random.below(500), if end_seen.is_some() { client } else { client + 20 }));
-        planned.push((moment, end_seen, operation));
+        // A client without a response continues under a new id.
+        let next_client = if end_seen.is_some() { client } else { client + 20 };
+        next_calls.insert((end + 1 + random.below(500), next_client));
+        planned.push((takes_effect, end_seen, operation));
     }
-    planned.sort_by_key(|(moment, ..)| *moment);
+
+    planned.sort_by_key(|(takes_effect, ..)| *takes_effect);
     // A log answers the operations of a set alike, and is read as an array even when it is short.
     let mut objects = Objects::new(if data_type == DataType::Set { DataType::AppendLog } else { data_type });
     let answered = |(_, end, operation): (u64, Option<u64>, Operation)| match (objects.apply(&operation), end)
@@ -67,6 +67,7 @@ fn check_both(
     let (history, verdict) = check_bounded(data_type, &operations);
     let Verdict::Linearizable { order } = verdict else { panic!("{verdict:?}") };
     assert_eq!(verify(&history, &order), Ok(()));
+
     let corrupted = |number: usize| Some((number, corrupt(&operations[number].returned.as_ref()?.output)?));
     let (wrong, output) = (length * 7 / 10..length).find_map(corrupted).unwrap();
     operations[wrong].returned.as_mut().unwrap().output = output;
@@ -150,15 +151,18 @@ fn an_old_fence_is_shown_by_two_acquisitions() {
 #[ignore = "slow"]
 fn a_lock_with_owners_and_without_fences_is_refuted() {
     let mut operations = operations(DataType::FencedLock, 6_000, lock_op);
-    let answers = operations.iter_mut().filter_map(|operation| operation.returned.as_mut());
-    answers
-        .filter(|end| matches!(end.output, Output::Value(_)))
-        .for_each(|end| end.output = Output::Bool(true));
+    for end in operations.iter_mut().filter_map(|operation| operation.returned.as_mut()) {
+        if matches!(end.output, Output::Value(_)) {
+            end.output = Output::Bool(true);
+        }
+    }
+
     let end = operations.iter().filter_map(|operation| Some(operation.returned.as_ref()?.at)).max().unwrap();
     let take = |at: u64, owner: &str| {
         Operation::called(at, at, Op::Acquire { owner: owner.into() }).returned(at + 1, Output::Bool(true))
     };
     operations.extend([take(end + 1, "one"), take(end + 3, "other")]);
+
     let (_, verdict) = check_bounded(DataType::FencedLock, &operations);
     let Verdict::NotLinearizable(violation) = verdict else { panic!("it is not refuted") };
     assert!(violation.stuck >= 6_000, "{violation}");

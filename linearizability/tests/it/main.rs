@@ -57,7 +57,9 @@ fn table(rows: &str) -> String {
 
 fn of_type(data_type: DataType, operations: Vec<Operation>) -> History {
     let mut builder = HistoryBuilder::default().data_type(data_type);
-    operations.into_iter().for_each(|operation| builder.push(operation).unwrap());
+    for operation in operations {
+        builder.push(operation).unwrap();
+    }
     builder.finish().unwrap()
 }
 
@@ -85,6 +87,7 @@ fn violation(history: &History) -> Option<Violation> {
             let counterexample_history = history.restricted_to(&violation.counterexample);
             let text = || format!("{violation:?}\n{}", history.to_jsonl());
             assert!(violation.counterexample.contains(&violation.stuck), "{}", text());
+
             // Brute force knows the general types, from their usual start. The others have oracles in their
             // own tests.
             let is_general = DataType::ALL.contains(&counterexample_history.data_type())
@@ -99,6 +102,7 @@ fn violation(history: &History) -> Option<Violation> {
                     text()
                 );
             }
+
             let again = check(&counterexample_history, &Options::default());
             assert!(matches!(again, Verdict::NotLinearizable(_)), "{}", text());
             Some(*violation)

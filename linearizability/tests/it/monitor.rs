@@ -1,8 +1,6 @@
 //! Histories checked while they happen: the alarm comes with the first answer whose prefix has no order.
 //!
-//! `Recipe` generates short random histories, some of them not linearizable. `monitor.held()` is the number
-//! of operations that it still stores, and `monitor.call` takes (client, key, operation). The bounds on the
-//! counts ensure that both outcomes occur.
+//! The bounds on the counts ensure that both outcomes occur.
 use synod_linearizability::{
     Alarm, DataType, History, HistoryBuilder, HistoryError, Monitor, Op, Operation, Options, Output, Verdict,
     check,
@@ -65,6 +63,7 @@ fn prefix(data_type: DataType, operations: &[Operation], events: &[(u64, Event)]
         let all = Op::Transfer { from: 0, to: ACCOUNTS as u32 - 1, amount: 0 };
         builder.push(Operation::called(99, 0, all)).unwrap();
     }
+
     for (number, operation) in operations.iter().enumerate() {
         let mut operation = Operation { client: 100 + number as u64, ..operation.clone() };
         if events.contains(&(operation.call, Event::Call(number))) {
@@ -91,6 +90,7 @@ fn check_alarm(history: &History) -> bool {
         assert!(matches!(data_type, DataType::Queue | DataType::Stack), "{data_type} is easy");
         return true;
     }
+
     let text = || format!("{alarm:?}\n{}", history.to_jsonl());
     match &alarm {
         None => assert!(is_linearizable(&prefix(data_type, &operations, &events)), "{}", text()),
@@ -122,10 +122,9 @@ fn short_histories_of_all_types_alarm_at_once() {
 /// has dropped old operations.
 fn corrupted(history: &History, random: &mut Random) -> History {
     let mut operations = history.operations().collect::<Vec<_>>();
-    let one = random.below(operations.len() as u64);
-    let other = random.below(operations.len() as u64);
-    let one = one as usize;
-    let other = other as usize;
+    let one = random.below(operations.len() as u64) as usize;
+    let other = random.below(operations.len() as u64) as usize;
+
     if operations[one].op.name() == operations[other].op.name()
         && let Some(output) = operations[other].returned.as_ref().map(|end| end.output.clone())
         && let Some(end) = &mut operations[one].returned
@@ -156,6 +155,7 @@ fn long_histories_alarm_at_once() {
                 keys: 1 + seed % 2,
                 ..Workload::default()
             };
+
             let history = match seed % 4 {
                 _ if is_hard => load.linearizable(data_type, unique_operations(data_type)),
                 0 => load.linearizable(data_type, unique_operations(data_type)),
@@ -211,6 +211,7 @@ fn what_was_given_up_may_still_take_place() {
         monitor.call(2, None, Op::Read).unwrap();
         assert_eq!(monitor.returned(2, Output::Value(value.into())).unwrap(), None);
     }
+
     assert!(monitor.held() < 60);
     for (seen, is_quiet) in [(199, true), (7, true), (199, false)] {
         monitor.call(2, None, Op::Read).unwrap();
@@ -312,8 +313,9 @@ fn the_response_of_a_write_may_show_an_abandoned_one() {
         monitor.call(1, None, abandoned).unwrap();
         monitor.gave_up(1);
         feed(&mut monitor, [(answered.clone(), Output::Null), witness.clone(), (answered, Output::Null)]);
-        monitor.call(1, None, witness.0).unwrap();
-        assert!(monitor.returned(1, witness.1).unwrap().is_some(), "a write takes effect only once");
+        let (op, output) = witness;
+        monitor.call(1, None, op).unwrap();
+        assert!(monitor.returned(1, output).unwrap().is_some(), "a write takes effect only once");
     }
 }
 

@@ -1,7 +1,4 @@
 //! Random histories against the definition, and long ones that are linearizable by construction.
-//!
-//! `violation` runs the checker and verifies its result; `stuck` is the operation that it blames. A *tie* is
-//! a call at the very time of the same client's last response.
 use synod_linearizability::{
     DataType, History, HistoryBuilder, Op, Operation, Options, Output, Value, Verdict, check,
     generate::{Random, Workload, operations, unique_operations},
@@ -26,6 +23,7 @@ impl Recipe {
         if random.below(2) == 0 {
             return self.random_answers(random);
         }
+
         let load = Workload {
             clients: 2 + random.below(4),
             operations: 2 + random.below(7),
@@ -50,6 +48,7 @@ impl Recipe {
             .filter(|other| other.op.name() == operations[victim].op.name())
             .filter_map(|other| other.returned.as_ref().map(|end| end.output.clone()));
         let outputs = outputs.collect::<Vec<_>>();
+
         let other = outputs.get(random.below(outputs.len().max(1) as u64) as usize).cloned();
         if let (Some(end), Some(output)) = (&mut operations[victim].returned, other) {
             end.output = match output {
@@ -89,6 +88,7 @@ impl Recipe {
             let op = if random.below(3) == 0 { Op::FetchAdd(amount) } else { Op::Inc(amount) };
             (op, if random.below(2) == 0 { Output::Null } else { Output::Value(value(random)) })
         };
+
         match (self.data_type, random.below(6)) {
             (DataType::Register, 0..3) => (Op::Read, taken),
             (DataType::Register, _) => (Op::Write(fresh), Output::Null),
@@ -144,12 +144,13 @@ impl Recipe {
     }
 }
 
-/// Returns whether an order explains all that was answered before this response. With ties, it is unknown
-/// which responses came before.
+/// Returns whether an order explains all that was answered before this response. If a client calls at the
+/// very time of its last response, it is unknown which responses came before.
 fn is_first(history: &History, wrong: usize) -> bool {
     let operations = history.operations().collect::<Vec<_>>();
     let moment = |number: usize| operations[number].returned.as_ref().map(|end| (end.at, number));
     let last = moment(wrong).expect("only an answer can be wrong");
+
     let is_tied = |one: &Operation| {
         let ends = |other: &Operation| other.returned.as_ref().is_some_and(|end| end.at == one.call);
         operations.iter().any(|other| other.client == one.client && ends(other))
@@ -157,9 +158,10 @@ fn is_first(history: &History, wrong: usize) -> bool {
     if operations.iter().any(is_tied) {
         return true;
     }
+
     let mut before = HistoryBuilder::default().data_type(history.data_type());
     for (number, operation) in operations.iter().enumerate().filter(|(_, one)| one.call <= last.0) {
-        let returned = operation.returned.clone().filter(|_| moment(number) < Some(last));
+        let returned = if moment(number) < Some(last) { operation.returned.clone() } else { None };
         before.push(Operation { returned, ..operation.clone() }).expect("a history has a beginning");
     }
     brute_force::is_linearizable(&before.finish().expect("a history has a beginning"))
@@ -188,6 +190,7 @@ fn all_types_agree_with_brute_force() {
                     assert!(is_first(&history, violation.stuck), "{violation}, but not first; {}", text());
                 }
             }
+
             let good = count / 8..count * 7 / 8;
             assert!(good.contains(&linearizable), "{recipe:?}: {linearizable} of {count} are linearizable");
             println!("{recipe:?}: {count} histories, {linearizable} linearizable, no disagreement");
@@ -212,6 +215,7 @@ fn what_is_linearizable_by_construction_is_found_so() {
             let unique = load.linearizable(data_type, unique_operations(data_type));
             assert!(is_linearizable(&unique), "{data_type} {seed}");
         }
+
         let load = Workload { seed, clients: 10, operations: 1000, ..Workload::default() };
         with_few_values(&load, DataType::CasRegister, 5);
         with_few_values(&Workload { unanswered: 12, ..load }, DataType::CasRegister, 5);
@@ -231,6 +235,7 @@ fn a_wrong_answer_is_found_in_spite_of_a_few_lost_calls() {
         Workload { seed: 3, clients: 5, operations: 1000, unanswered: 20, keys: 0, ..Workload::default() };
     let good = load.linearizable(DataType::Bank, unique_operations(DataType::Bank));
     let mut operations: Vec<Operation> = good.operations().collect();
+
     let balances = |operation: &Operation| match &operation.returned {
         Some(end) if matches!(end.output, Output::Array(_)) => Some(end.output.clone()),
         _ => None,
@@ -238,6 +243,7 @@ fn a_wrong_answer_is_found_in_spite_of_a_few_lost_calls() {
     let late = (900..1000).find(|&index| balances(&operations[index]).is_some()).expect("a late read");
     let stale = operations[..500].iter().rev().find_map(balances).expect("an early read");
     operations[late].returned.as_mut().expect("it was answered").output = stale;
+
     let bad = History::new(operations).unwrap();
     let options = Options::default().steps(100_000).explain(false);
     assert!(matches!(check(&bad, &options), Verdict::NotLinearizable(_)));

@@ -17,7 +17,9 @@ impl Model for Tickets {
     }
 
     fn step(&self, state: &u32, (): &(), output: Option<&u32>, next: &mut Vec<u32>) {
-        next.extend(output.is_none_or(|number| number == state).then_some(state + 1));
+        if output.is_none_or(|number| number == state) {
+            next.push(state + 1);
+        }
     }
 }
 
@@ -30,8 +32,18 @@ fn threads_share_a_history_that_a_model_checks() {
         let number = counter.lock().unwrap().next().unwrap();
         call.returned(number);
     };
-    thread::scope(|scope| (0..4).for_each(|_| drop(scope.spawn(|| (0..200).for_each(|_| take())))));
+    thread::scope(|scope| {
+        for _ in 0..4 {
+            scope.spawn(|| {
+                for _ in 0..200 {
+                    take();
+                }
+            });
+        }
+    });
+
     recorder.check_model(&Tickets, &Options::default()).unwrap();
+
     recorder.call(()).returned(799);
     let rejection = recorder.check_model(&Tickets, &Options::default()).unwrap_err();
     assert!(rejection.explanation.starts_with("not linearizable: operation 800 (() → 799) "), "{rejection}");

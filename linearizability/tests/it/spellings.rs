@@ -52,9 +52,11 @@ fn an_absent_value_has_many_words() {
     for word in ["NotFound", "undefined", "key not found", "-", "NaN", "empty"] {
         assert_needs_absent(&table(&format!("1,get,x,{word},1,2")), word);
     }
+
     // A file has one notation for no value, so a second one may be a value.
     assert_needs_absent(&table("1,get,x,,1,2\n1,get,x,null,3,4"), "null");
     assert_needs_absent(&events(&[("read", "nil", ":not-found"), ("write", "1", "1")]), ":not-found");
+
     let line = r#"{"client":1,"call":1,"return":2,"op":{"f":"get","key":"x"},"output":"(nil)"}"#;
     assert_needs_absent(line, "(nil)");
     // The same line by itself is data of this project's format, where null is nothing.
@@ -110,6 +112,7 @@ fn a_number_may_be_read_as_a_text() {
         ("add", "2", "2"),
         ("read", "nil", "#{\"1\" \"2\"}"),
     ]));
+
     // Sums and balances are numbers, however they are written.
     let counter = read(&events(&[("add", "1", "1"), ("add", "2", "2"), ("read", "nil", "\"3\"")]));
     assert_eq!(counter.data_type(), DataType::Counter);
@@ -137,6 +140,7 @@ fn a_swap_is_written_in_many_ways() {
             );
         }
     }
+
     // Beside a key.
     for swap in ["[\"k\" 1 2]", "[\"k\" [1 2]]"] {
         for (found, expected) in [("[\"k\" 2]", true), ("[\"k\" 1]", false)] {
@@ -146,10 +150,12 @@ fn a_swap_is_written_in_many_ways() {
             assert_verdict(&history, expected);
         }
     }
+
     for swap in ["\"[1,2]\"", "1 -> 2", "1=>2", "\"1, 2\"", "[1 2]"] {
         let rows = format!("1,put,x,1,1,2,\n1,cas,x,{swap},3,4,true\n1,get,x,2,5,6,");
         assert_verdict(&format!("client,op,key,value,start,end,ok\n{rows}"), true);
     }
+
     for (word, expected) in [("yes", true), ("1", true), ("0", false), ("no", false)] {
         let rows = format!("1,write,1,,,,1,2\n1,cas,,1,2,{word},3,4\n1,read,,,,2,5,6");
         assert_verdict(&format!("client,op,value,from,to,output,start,end\n{rows}"), expected);
@@ -182,6 +188,7 @@ fn an_increment_is_checked_by_its_answer() {
     for name in ["dec", "DECR", "decrement"] {
         assert_verdict(&counted(name, ["-1", "-2"]), true);
     }
+
     // Jepsen's clients are answered with the sum, or repeat what they asked for.
     assert_verdict(&events(&[("incr", "nil", "1"), ("incr", "nil", "2")]), true);
     assert_verdict(&events(&[("incr", "nil", "1"), ("incr", "nil", "1")]), false);
@@ -222,6 +229,7 @@ fn counters_and_queues_are_read_in_any_form() {
         true,
     );
     assert_verdict(&(porcupine("enq", 1, "null") + &porcupine("deq", 3, "null")), false);
+
     let event = |kind: &str, found: &str| {
         format!("{{:process 0, :type :{kind}, :f :incr, :key \"hits\", :value {found}}}\n")
     };
@@ -318,6 +326,7 @@ fn a_table_is_read_as_programs_save_it() {
         assert_eq!(history.describe(0), "client 1: put(5) of \"x\" → null [1, 2]", "{text}");
         assert!(!crate::is_linearizable(&history), "{text}");
     };
+
     check("client,op,key,value,start,end", |_, row| row.to_owned());
     check("client,op,key,value,start,end,", |_, row| format!("{row},"));
     check("client,op,key,value,start,end", |_, row| format!("{row},"));
@@ -339,8 +348,10 @@ fn events_may_name_clients() {
         let history = read(&json(client));
         assert_eq!(history.describe(0), "client 1: write(5) of \"k\" → null [1, 2]", "{client}");
     }
+
     let edn = "{:client \"a\", :type :invoke, :op :write, :value 1}\n{:client \"a\", :type :ok, :op :write, :value 1}\n";
     assert_eq!(read(edn).describe(0), "client a: write(1) → null [1, 2]");
+
     let rows = "time,client,type,op,key,value\n1,a,invoke,put,x,5\n2,a,ok,put,x,5\n3,b,invoke,get,x,\n4,b,ok,get,x,5\n";
     let history = read(rows);
     assert_eq!((history.line(1), history.describe(1).as_str()), (4, "client b: get of \"x\" → 5 [3, 4]"));
@@ -364,6 +375,7 @@ fn an_account_may_be_opened_later() {
     assert_verdict(&history("{0 7, 7 3}"), true);
     assert_verdict(&history("{0 7, 7 4}"), false);
     assert_verdict(&history("{0 7}"), false);
+
     // Each of the accounts that were there initially has 10.
     let options = ReadOptions::default().initial(10);
     let ten = History::read(&history("{0 7, 7 3}"), &options).expect("a history");

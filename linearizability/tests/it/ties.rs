@@ -1,6 +1,6 @@
 //! Coarse clocks: a client's next call may have the time of its last response, and still comes after it.
 //!
-//! Such a call is a *tie*. `times` is (call, return).
+//! Such a call is a *tie*.
 use insta::assert_snapshot;
 use synod_linearizability::{
     DataType, History, Op, Operation, Options, OrderError, Output, Verdict, check,
@@ -14,12 +14,12 @@ use crate::{
     is_linearizable, of_type,
 };
 
-fn write(client: u64, times: (u64, u64), value: i64) -> Operation {
-    Operation::called(client, times.0, Op::Write(value.into())).returned(times.1, Output::Null)
+fn write(client: u64, (call, end): (u64, u64), value: i64) -> Operation {
+    Operation::called(client, call, Op::Write(value.into())).returned(end, Output::Null)
 }
 
-fn read(client: u64, times: (u64, u64), found: impl Into<Output>) -> Operation {
-    Operation::called(client, times.0, Op::Read).returned(times.1, found.into())
+fn read(client: u64, (call, end): (u64, u64), found: impl Into<Output>) -> Operation {
+    Operation::called(client, call, Op::Read).returned(end, found.into())
 }
 
 const NOTHING: Option<synod_linearizability::Value> = None;
@@ -104,7 +104,9 @@ fn an_order_that_exchanges_a_clients_operations_is_no_linearization() {
 fn coarse(history: &History, unit: u64) -> Vec<Operation> {
     let coarsened = |mut operation: Operation| {
         operation.call /= unit;
-        operation.returned.iter_mut().for_each(|end| end.at /= unit);
+        if let Some(end) = &mut operation.returned {
+            end.at /= unit;
+        }
         operation
     };
     history.operations().map(coarsened).collect()
@@ -125,6 +127,7 @@ fn random_history(data_type: DataType, random: &mut Random) -> History {
         0 => load.linearizable(data_type, unique_operations(data_type)),
         _ => load.linearizable(data_type, operations(data_type, 3)),
     };
+
     let mut operations = coarse(&history, 4 + random.below(30));
     if random.below(3) > 0 {
         let mut pick = || random.below(operations.len() as u64) as usize;

@@ -1,9 +1,7 @@
 //! Keys with versions, and writes that answer the old value.
 //!
-//! The expected result is `✓` (linearizable), `✗` (not linearizable), or a part of the message with which the
-//! file is refused. `porcupine` takes (input, output) members of sequential operations. In the labs of MIT
-//! 6.5840, `Op` 0 is a get and 1 a put. `events` takes Jepsen's (function, argument, members of the
-//! completion), here with values of the form `[key [version value]]`.
+//! In the labs of MIT 6.5840, `Op` 0 is a get and 1 a put. Jepsen's events have values of the form
+//! `[key [version value]]` here.
 use insta::assert_snapshot;
 use proptest::prelude::*;
 use synod_linearizability::{
@@ -35,6 +33,7 @@ fn the_put_of_the_labs_has_a_version() {
         let operations = operations.iter().map(|(input, output)| (&**input, &**output));
         expect(&porcupine(&operations.collect::<Vec<_>>()), expected);
     };
+
     check(&[get("", 0, "ErrNoKey"), put("a", 3, "ErrNoKey"), put("a", 0, "OK"), get("a", 1, "OK")], "✓");
     for (next, expected) in [
         (get("", 0, "ErrNoKey"), "✗"),
@@ -47,6 +46,7 @@ fn the_put_of_the_labs_has_a_version() {
     ] {
         check(&[put("a", 0, "OK"), next], expected);
     }
+
     // A put that may have taken effect did if its version was right.
     check(&[put("a", 0, "ErrMaybe"), put("b", 0, "ErrMaybe"), get("a", 1, "OK")], "✓");
     check(&[put("a", 0, "ErrMaybe"), put("b", 0, "ErrMaybe"), get("b", 1, "OK")], "✗");
@@ -96,8 +96,8 @@ fn history(
     make: impl Fn(&RandomOp) -> (Op, Output),
 ) -> History {
     let mut builder = HistoryBuilder::default().data_type(data_type).initial(0.into());
-    for (client, it @ &(call, length, is_answered, ..)) in (0..).zip(random_ops) {
-        let (op, output) = make(it);
+    for (client, random_op @ &(call, length, is_answered, ..)) in (0..).zip(random_ops) {
+        let (op, output) = make(random_op);
         let operation = Operation::called(client, call, op);
         builder
             .push(if is_answered { operation.returned(call + length, output) } else { operation })

@@ -1,8 +1,6 @@
 //! The weaker models: against their definitions, and on the examples of the literature.
 //!
-//! `definitions` is a brute-force oracle, so it is used only for histories of up to 7 operations.
-//! `is_arbitration` checks that a total order justifies every read under the model. A history is
-//! *unambiguous* if each read's write is known.
+//! The definitions are checked by brute force, and so only on histories of up to 7 operations.
 mod definitions;
 mod laws;
 mod literature;
@@ -18,6 +16,7 @@ use synod_linearizability::{
 fn satisfies(history: &History, model: Consistency) -> Option<bool> {
     let text = |judgement: &Judgement| format!("{model}: {judgement:?}\n{}", history.to_jsonl());
     let judgement = check_consistency(history, model, &Options::default());
+
     match &judgement {
         Judgement::Holds { order } => {
             match model {
@@ -40,12 +39,14 @@ fn satisfies(history: &History, model: Consistency) -> Option<bool> {
                     text(&judgement)
                 );
             }
+
             let again = check_consistency(&counterexample, model, &Options::default());
             assert!(
                 matches!(again, Judgement::Violated(_)),
                 "{again:?} of what is shown: {}",
                 text(&judgement)
             );
+
             let is_weak = !matches!(model, Consistency::Linearizable | Consistency::Sequential);
             if is_weak && definitions::is_unambiguous(history) {
                 assert_minimal(&counterexample, model);
@@ -61,9 +62,9 @@ fn satisfies(history: &History, model: Consistency) -> Option<bool> {
 fn assert_minimal(counterexample: &History, model: Consistency) {
     for removed in 0..counterexample.len() {
         let mut gone = vec![removed];
-        let mut done = 0;
-        while let Some(&write) = gone.get(done) {
-            done += 1;
+        let mut next = 0;
+        while let Some(&write) = gone.get(next) {
+            next += 1;
             let write = counterexample.operation(write);
             for number in 0..counterexample.len() {
                 let read = counterexample.operation(number);
@@ -75,6 +76,7 @@ fn assert_minimal(counterexample: &History, model: Consistency) {
                 }
             }
         }
+
         let rest = (0..counterexample.len()).filter(|number| !gone.contains(number)).collect::<Vec<_>>();
         let judgement = check_consistency(&counterexample.restricted_to(&rest), model, &Options::default());
         let text =

@@ -1,7 +1,7 @@
 //! Compares the fast search with the plain algorithm of Wing, Gong and Lowe on seeded random histories, and
 //! that with the definition.
 //!
-//! The bounds on `linearizable` ensure that both verdicts occur.
+//! The bounds on the counts ensure that both verdicts occur.
 use synod_linearizability::{
     Call, DataType, Model, Op, Options, Output, Verdict, check_model, generate::Random, model, verify_model,
     wgl,
@@ -76,12 +76,14 @@ fn random_calls(random: &mut Random) -> Vec<Call<(u64, u64), u64>> {
     let mut counts = [0; 2];
     let mut clients = [(0, 0), (1, 0), (2, 0)];
     let mut calls = Vec::new();
+
     for _ in 0..random.below(24) {
         let (client, now) = &mut clients[random.below(3) as usize];
-        let op = (random.below(counters), random.below(2));
-        let count = &mut counts[op.0 as usize];
+        let op @ (counter, amount) = (random.below(counters), random.below(2));
+        let count = &mut counts[counter as usize];
         let output = if random.below(12) == 0 { random.below(3) } else { *count };
-        *count = (*count + op.1 * random.below(4).min(1)) % 3;
+        *count = (*count + amount * random.below(4).min(1)) % 3;
+
         let call = *now + random.below(3) / 2;
         *now = call + random.below(longest + 1);
         let returned = (random.below(8) > 0).then_some((*now, output));

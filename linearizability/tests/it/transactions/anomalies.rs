@@ -3,7 +3,7 @@
 //!
 //! Transactions append to lists and read them, and `T0` is the first one given. The names G0 to G2 are Adya's
 //! (1999). A model's prefix `strong-session-` adds each client's order, and `strong-` or `strict-` adds real
-//! time. A transaction is built as `Transaction::called(client, time, operations).committed(time)`.
+//! time.
 use insta::assert_snapshot;
 use synod_linearizability::transactions::{
     Level, Operation, Transaction, TransactionHistory, Verdict, check,
@@ -175,9 +175,11 @@ fn strict_serializable_stale_read() {
     T0 had returned at 5 before T1 was called at 6
     T1 read x as [] before T0 appended 1
     ");
+
     let mut at_once = transactions;
     at_once[1].call = 5;
     expect_of(at_once.clone(), &[], &["strict-serializable"]);
+
     at_once[1].client = 0;
     let left = ["strong-read-committed", "serializable"];
     assert_snapshot!(expect_of(at_once, &["G-single-process"], &left), @"
@@ -196,6 +198,7 @@ fn writes_and_reads_against_real_time() {
     T0 had returned at 9 before T1 was called at 10
     T1 appended 2 to x, and T0 appended 1 next
     ");
+
     let mut reads = at_once([&[append("x", 1)], &[read("x", [1])]]);
     reads[0].call = 10;
     reads[0].returned = Some(20);
@@ -226,8 +229,10 @@ fn unknown_transactions() {
     T0 appended 1 to y, and T1 read it
     T1 read x as [] before T0 appended 1
     ");
+
     let neither = Transaction::called(1, 0, [read("x", []), read("y", [])]).committed(9);
     expect_of(vec![lost.clone(), neither.clone()], &[], &["strict-serializable"]);
+
     // It has no return, so nothing comes after it in real time; but it comes after what had returned before
     // its call.
     let whole = Transaction::called(1, 0, [read("x", [1]), read("y", [1])]).committed(9);
@@ -256,6 +261,7 @@ fn what_was_not_seen_is_not_vouched_for() {
     assert_eq!(kinds(&unread), ["G2"]);
     assert_eq!(unread.verdict(Level::SnapshotIsolation.into()), Verdict::NoAnomalyFound);
     assert_eq!((unread.unordered_appends, unread.unordered_keys), (2, 1));
+
     // A reader of z shows that both wrote to it at once, which snapshot isolation forbids.
     let read: [&[_]; 3] = [skew[0], skew[1], &[read("z", [1, 2])]];
     let report = report(at_once(read));

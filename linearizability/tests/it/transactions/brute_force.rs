@@ -1,8 +1,6 @@
 //! Serializability and snapshot isolation by their definitions: try every order.
 //!
-//! `begun` and `done` are bit sets of the transactions that have started and committed so far, and `open` has
-//! each running transaction with its snapshot. A transaction of unknown outcome may be left out. `Order` says
-//! whether session order and real time must be kept.
+//! Sets of transactions are bit sets. A transaction of unknown outcome may be left out.
 use synod_linearizability::{
     Value,
     transactions::{Operation, Order, Status, Transaction},
@@ -95,10 +93,13 @@ impl BruteForce<'_> {
         self.snapshots_from(0, 0, &Lists::new(), &[])
     }
 
+    /// Tries every way to go on: to commit one of the `open` transactions, each of which has its snapshot, or
+    /// to begin another.
     fn snapshots_from(&self, begun: u32, done: u32, lists: &Lists, open: &[(usize, Lists)]) -> bool {
         if done & self.committed() == self.committed() {
             return true;
         }
+
         let commits = open.iter().enumerate().any(|(index, (number, snapshot))| {
             let mut lists = lists.clone();
             let mut snapshot = snapshot.clone();
@@ -110,11 +111,14 @@ impl BruteForce<'_> {
             if writes.clone().any(|(key, _)| list(&mut lists, key) != list(&mut snapshot, key)) {
                 return false;
             }
-            writes.for_each(|(key, value)| list(&mut lists, key).push(value.clone()));
+            for (key, value) in writes {
+                list(&mut lists, key).push(value.clone());
+            }
             let mut open = open.to_vec();
             open.remove(index);
             self.snapshots_from(begun, done | 1 << number, &lists, &open)
         });
+
         commits
             || self.next(begun, done).any(|number| {
                 // In which order snapshots are taken between two commits makes no difference.

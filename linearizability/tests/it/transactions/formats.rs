@@ -118,6 +118,7 @@ fn impossible_histories() {
             assert_snapshot!(error_of(&no_time(ok)), @"line 1: the outcome is known, but its time is not; give the time of the return, or write null for `ok` if there was no answer");
         }
     }
+
     let next = line("[]", "true").replace("\"call\":1", "\"call\":2");
     assert!(TransactionHistory::read(&[next.clone(), line("[]", "true")].join("\n")).is_ok());
     assert_snapshot!(error_of(&[
@@ -125,17 +126,21 @@ fn impossible_histories() {
             line("[]", "true").replace("\"return\":2", "\"return\":3"),
         ]
         .join("\n")), @"line 1: client 1 calls at 2 while its transaction of line 2 is open until 3; a client has one transaction at a time: give concurrent ones different client ids");
+
     let named = |line: &str| line.replace("\"client\":1", "\"client\":\"web-3\"");
     assert_snapshot!(error_of(&named(&line("[]", "true").replace("\"return\":2", "\"return\":0"))), @"line 1: client web-3 returns at 0, before its call at 1; check the clock that stamps calls and returns: it must be one monotonic clock");
     assert_snapshot!(error_of(&named(&[no_time("null"), next.clone()].join("\n"))), @"line 2: client web-3 calls at 2 although the outcome of its transaction of line 1 is unknown, so it stays open; a client that gave up must continue under a new client id");
+
     // A client that got no response continues under another id, whether it says when it gave up or not.
     for unknown in [no_time("null"), line("[]", "null")] {
         insta::allow_duplicates! {
             assert_snapshot!(error_of(&[unknown, next.clone()].join("\n")), @"line 2: client 1 calls at 2 although the outcome of its transaction of line 1 is unknown, so it stays open; a client that gave up must continue under a new client id");
         }
     }
+
     let append = line(r#"[["append","x",1]]"#, "false");
     assert_snapshot!(error_of(&[append.clone(), append.replace("\"client\":1", "\"client\":2")].join("\n")), @"line 2: 1 is appended to x again, after line 1; append a value to a key only once, or the checker cannot tell which append was read");
+
     let read = Operation::Read { key: "x".into(), list: None };
     let error =
         TransactionHistory::new([Transaction::called(1, 0, [read]).committed(1)]).expect_err("no list");
@@ -146,6 +151,7 @@ fn impossible_histories() {
 fn malformed_events() {
     let call = "{:process 0 :type :invoke :f :txn :value [[:append :x 1]]}\n";
     let with = |rest: &str| format!("{call}{rest}");
+
     assert_snapshot!(error_of(&with("[1]")), @"line 2: [1] is not an event; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}");
     assert_snapshot!(error_of(&with("{:type :ok}")), @"line 2: the event has no :process; if that has another name, pass --column NAME=client; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}");
     assert_snapshot!(error_of(&with("{:process -1 :type :ok}")), @"line 2: process -1 has a response without a pending call; add the :invoke, or remove this");
@@ -159,6 +165,7 @@ fn malformed_events() {
     assert_snapshot!(error_of(&with(call)), @"line 2: process 0 calls although its transaction of line 1 has not ended; a process has one transaction at a time: give concurrent ones different processes");
     assert_snapshot!(error_of(&with("{:process 1 :type :invoke}")), @"line 2: the call has no :value; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}");
     assert_snapshot!(error_of(&with("{:process 0 :type :ok :value [[:append :x 2]]}")), @"line 2: process 0 completes a different transaction from the one it called in line 1; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}");
+
     let operations = [
         "[:append :x]",
         "[:v :x 1]",
@@ -179,6 +186,7 @@ fn malformed_events() {
     line 2: [:r :x [nil]] is neither [:append key value] nor [:r key list], nor [:w key value]; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}
     line 2: :r is neither [:append key value] nor [:r key list], nor [:w key value]; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}
     ");
+
     assert_snapshot!(error_of(&format!("[{call}] 7")), @"line 2: 7 follows the end of the history; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}");
 }
 
@@ -200,6 +208,7 @@ fn damaged_files_are_no_panic() {
             }
         }
         let text = String::from_utf8(text).expect("only ASCII");
+
         match TransactionHistory::read(&text) {
             Ok(history) => {
                 check(&history);
@@ -211,5 +220,6 @@ fn damaged_files_are_no_panic() {
             }
         }
     }
+
     assert!(read > 100 && refused > 1000, "{read} were read, {refused} refused");
 }

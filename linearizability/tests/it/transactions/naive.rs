@@ -1,8 +1,7 @@
 //! All cycles of a small history, one by one, from pairwise definitions.
 //!
-//! This is an oracle for the cycle search over transactions on lists. `ww`, `wr` and `rw` are Adya's write,
-//! read and anti-dependencies. `process` and `realtime` are the session and real-time orders. `READER` is the
-//! client whose final transaction reads every list, which gives the version order.
+//! This is an oracle for the cycle search over transactions on lists. Its edges are Adya's dependencies, and
+//! the session and real-time orders.
 use std::collections::BTreeMap;
 
 use synod_linearizability::{
@@ -29,10 +28,12 @@ pub(crate) fn agrees(transactions: &[Transaction], report: &Report, text: impl F
     if report.anomalies.iter().any(|anomaly| is_broken(anomaly.kind)) {
         return false;
     }
+
     let mut shortest = BTreeMap::<AnomalyKind, usize>::new();
     for start in 0..transactions.len() {
         extend(start, &mut vec![], start, &edges, &mut shortest);
     }
+
     // A kind is not reported with a stronger order if it occurs with a weaker one.
     let all = shortest.clone();
     shortest.retain(|kind, _| {
@@ -41,6 +42,7 @@ pub(crate) fn agrees(transactions: &[Transaction], report: &Report, text: impl F
         };
         !all.keys().any(is_less)
     });
+
     let found: BTreeMap<AnomalyKind, usize> = report
         .anomalies
         .iter()
@@ -56,6 +58,7 @@ pub(crate) fn agrees(transactions: &[Transaction], report: &Report, text: impl F
     for (kind, length) in found.iter().filter(|(kind, _)| !is_exact(kind)) {
         assert!(shortest.get(kind).is_some_and(|shortest| shortest <= length), "{kind} {}", text());
     }
+
     for anomaly in report.anomalies.iter().filter(|anomaly| !anomaly.cycle.is_empty()) {
         let named = anomaly.cycle.iter().map(|edge| (edge.from, edge.to, edge.dependency.name()));
         assert!(named.clone().all(|edge| edges.contains(&edge)), "{anomaly:?} {}", text());
@@ -68,7 +71,9 @@ fn edges(transactions: &[Transaction]) -> Option<Vec<Edge>> {
     if transactions.iter().any(|each| each.status != Status::Committed) {
         return None;
     }
+    // The last transaction reads every list, which gives the version order.
     let last = &transactions.last().filter(|last| last.client == READER)?.operations;
+
     let mut edges = Vec::new();
     for operation in last {
         let Operation::Read { key, list: Some(order) } = operation else { return None };
@@ -89,6 +94,7 @@ fn edges(transactions: &[Transaction]) -> Option<Vec<Edge>> {
             }
         }
     }
+
     for (kind, order) in [("process", Order::Session), ("realtime", Order::RealTime)] {
         let brute_force = BruteForce { transactions, order };
         for from in 0..transactions.len() {
@@ -96,6 +102,7 @@ fn edges(transactions: &[Transaction]) -> Option<Vec<Edge>> {
             edges.extend(later.map(|to| (from, to, kind)));
         }
     }
+
     edges.retain(|(from, to, _)| from != to);
     edges.sort_unstable();
     edges.dedup();

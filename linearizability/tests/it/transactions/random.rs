@@ -1,9 +1,7 @@
 //! Random small histories: the analysis against brute force, and its cycles against all cycles.
 //!
-//! Transactions append to two lists and read them. The three `Order`s require nothing, session order, and
-//! real-time order; `Tally` counts for each, and its bounds ensure that both verdicts occur. `reads::agree`
-//! and `naive::agrees` compare the reported anomalies with their definitions. `Store::Careless` is snapshot
-//! isolation without the check for write conflicts.
+//! Transactions append to two lists and read them. The verdicts are counted for each order, and bounds on the
+//! counts ensure that both verdicts occur.
 use synod_linearizability::{
     Value,
     generate::Random,
@@ -51,6 +49,7 @@ fn history(random: &mut Random) -> Vec<Transaction> {
             _ => transaction.committed(end),
         });
     }
+
     // Form sessions: a transaction joins a random earlier client, if all of that client's transactions have
     // returned by its call.
     for number in 1..transactions.len() {
@@ -64,6 +63,7 @@ fn history(random: &mut Random) -> Vec<Transaction> {
             transactions[number].client = client;
         }
     }
+
     let reads = [Reads::Serial, Reads::Snapshots, Reads::Anywhere][random.below(3) as usize];
     let finals = fill(&mut transactions, reads, random);
     if random.below(4) == 0 {
@@ -86,12 +86,14 @@ fn fill(transactions: &mut [Transaction], reads: Reads, random: &mut Random) -> 
     if random.below(2) == 0 {
         order.sort_by_key(|&number| transactions[number].call);
     }
+
     // Choose the transactions that take effect. A few aborted ones do, which produces aborted reads.
     order.retain(|&number| match transactions[number].status {
         Status::Committed => true,
         Status::Unknown => random.below(2) == 0,
         Status::Aborted => random.below(6) == 0,
     });
+
     let index = |key: &Value| if *key == Value::Number(0) { 0 } else { 1 };
     let mut lists = [Vec::new(), Vec::new()];
     let mut states = vec![lists.clone()];
@@ -103,6 +105,7 @@ fn fill(transactions: &mut [Transaction], reads: Reads, random: &mut Random) -> 
         }
         states.push(lists.clone());
     }
+
     for (moment, &number) in order.iter().enumerate() {
         let moment = if reads == Reads::Serial { moment } else { random.below(moment as u64 + 1) as usize };
         let mut seen = states[moment].clone();
@@ -116,6 +119,7 @@ fn fill(transactions: &mut [Transaction], reads: Reads, random: &mut Random) -> 
                 Operation::Read { key, list } => *list = Some(seen[index(key)].clone()),
             }
         }
+
         if transactions[number].status != Status::Committed && random.below(2) == 0 {
             for operation in &mut transactions[number].operations {
                 if let Operation::Read { list, .. } = operation {
@@ -162,6 +166,7 @@ fn analyse(transactions: &[Transaction], tally: &mut Tally) {
         let verdict = report.verdict(Model { level: Level::Serializable, order });
         assert_eq!(verdict.holds(), is_serializable, "{order:?} {}", text());
         assert_eq!(verdict.is_violated(), !is_serializable, "{order:?} {}", text());
+
         let is_isolated = is_serializable || brute_force.is_snapshot_isolated();
         tally.snapshot_isolated[number] += u64::from(is_isolated);
         match report.verdict(Model { level: Level::SnapshotIsolation, order }) {
@@ -170,6 +175,7 @@ fn analyse(transactions: &[Transaction], tally: &mut Tally) {
             Verdict::NoAnomalyFound => tally.not_found += 1,
         }
     }
+
     reads::agree(transactions, &report, text);
     tally.cycles_compared += u64::from(naive::agrees(transactions, &report, text));
 }
@@ -180,8 +186,11 @@ fn brute_force_agrees() {
     let count = if cfg!(debug_assertions) { 2_000 } else { 100_000 };
     let mut tally = Tally::default();
     let mut random = Random::new(1);
-    (0..count).for_each(|_| analyse(&history(&mut random), &mut tally));
+    for _ in 0..count {
+        analyse(&history(&mut random), &mut tally);
+    }
     println!("{tally:?}");
+
     let is_fair = |part: u64| (count / 10..count * 9 / 10).contains(&part);
     assert!(tally.serializable.into_iter().chain(tally.snapshot_isolated).all(is_fair), "{tally:?}");
     assert!(tally.serializable.is_sorted_by(|a, b| a > b), "{tally:?}");
@@ -223,8 +232,9 @@ fn what_is_denied_is_denied_however_open_transactions_ended() {
         let is_open = |number: &usize| transactions[*number].status == Status::Unknown;
         let open: Vec<usize> = (0..transactions.len()).filter(is_open).collect();
         for &number in &open {
-            transactions[number].operations.retain(|it| matches!(it, Operation::Append { .. }));
+            transactions[number].operations.retain(|operation| matches!(operation, Operation::Append { .. }));
         }
+
         let ended = |committed: u32| {
             let mut all = transactions.clone();
             for (index, &number) in open.iter().enumerate() {
@@ -235,6 +245,7 @@ fn what_is_denied_is_denied_however_open_transactions_ended() {
             }
             analyse(&all)
         };
+
         let report = analyse(&transactions);
         let ends = (0..1 << open.len()).map(ended).collect::<Vec<_>>();
         for model in Model::all().filter(|model| !open.is_empty() && report.verdict(*model).is_violated()) {

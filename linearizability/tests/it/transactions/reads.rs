@@ -42,6 +42,7 @@ fn reads(transactions: &[Transaction]) -> Vec<Read<'_>> {
                 }
             }
         }
+
         let mut is_done = true;
         for (_, _, key, list) in &reads {
             for (writer, _, value) in appends(transactions, key) {
@@ -90,6 +91,7 @@ pub(crate) fn agree(transactions: &[Transaction], report: &Report, text: impl Fn
             }
         }
     }
+
     let found: BTreeSet<AnomalyKind> = report.anomalies.iter().map(|anomaly| anomaly.kind).collect();
     let compared = |kind: &&AnomalyKind| {
         use AnomalyKind::*;
@@ -101,9 +103,10 @@ pub(crate) fn agree(transactions: &[Transaction], report: &Report, text: impl Fn
         "{}",
         text()
     );
+
     // Two reads of a list that do not continue each other: then nothing is read committed.
-    let differ = |one: &Read<'_>, other: &Read<'_>| {
-        one.2 == other.2 && !one.3.starts_with(other.3) && !other.3.starts_with(one.3)
+    let differ = |&(.., key, list): &Read<'_>, &(.., other_key, other_list): &Read<'_>| {
+        key == other_key && !list.starts_with(other_list) && !other_list.starts_with(list)
     };
     if reads.iter().any(|one| reads.iter().any(|other| differ(one, other))) {
         let explained =

@@ -16,12 +16,20 @@ const KEYS: i64 = 2;
 /// transaction wrote, or nothing.
 fn history(random: &mut Random) -> Vec<Transaction> {
     let count = 2 + random.below(4) as i64;
-    let writes: Vec<Vec<i64>> =
-        (0..count).map(|_| (0..KEYS).filter(|_| random.below(2) == 0).collect()).collect();
+    let mut writes: Vec<Vec<i64>> = vec![Vec::new(); count as usize];
+    for written in &mut writes {
+        for key in 0..KEYS {
+            if random.below(2) == 0 {
+                written.push(key);
+            }
+        }
+    }
+
     let mut clocks = vec![0; 2 + random.below(2) as usize];
     let mut next_client = clocks.len() as u64;
     let mut ids: Vec<u64> = (0..next_client).collect();
     let mut transactions = Vec::new();
+
     for (number, written) in (0..).zip(&writes) {
         let mut operations = Vec::new();
         for key in 0..KEYS {
@@ -35,6 +43,7 @@ fn history(random: &mut Random) -> Vec<Transaction> {
             operations.push(Operation::Read { key: key.into(), list: Some(list) });
         }
         operations.extend(written.iter().map(|&key| Operation::append(key, number)));
+
         let client = random.below(clocks.len() as u64) as usize;
         let call = clocks[client] + random.below(6);
         let end = call + random.below(6);
@@ -125,6 +134,7 @@ fn every_model_agrees_with_all_orders_of_the_writes() {
         for (transaction, _) in known.iter_mut().zip(&live).filter(|(_, is_live)| !**is_live) {
             transaction.operations.retain(|operation| matches!(operation, Operation::Append { .. }));
         }
+
         let writers = |key: i64| {
             let writes = |&number: &i64| {
                 let operations = &transactions[number as usize].operations;
@@ -135,6 +145,7 @@ fn every_model_agrees_with_all_orders_of_the_writes() {
         let [one, other] = [permutations(&writers(0)), permutations(&writers(1))];
         let both = one.iter().flat_map(|one| other.iter().map(move |other| vec![one.clone(), other.clone()]));
         let reports: Vec<_> = both.map(|order| check(&on_lists(&known, &order))).collect();
+
         let history = TransactionHistory::of_registers(transactions).expect("a history");
         let report = check(&history);
         for (model, holding) in Model::all().zip(&mut tally) {
@@ -150,6 +161,7 @@ fn every_model_agrees_with_all_orders_of_the_writes() {
             }
         }
     }
+
     println!("{tally:?} of {count}");
     // Both verdicts must occur for each model but the first three, which are the variants of read
     // uncommitted.

@@ -2,7 +2,7 @@
 //!
 //! In a `wr` dependency the later transaction reads the earlier one's append. In an `rw` dependency it
 //! appends what the earlier one missed. A cycle is G1c without an `rw`, G-single with one, G-nonadjacent with
-//! several that are apart, and G2 with two in a row. `report` runs the checker.
+//! several that are apart, and G2 with two in a row.
 use synod_linearizability::transactions::{Operation, Transaction};
 
 use super::report;

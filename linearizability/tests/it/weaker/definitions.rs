@@ -79,7 +79,7 @@ fn readings(operations: &[Operation]) -> Vec<Reading> {
         let choices = if sees(&Output::Null).is_none() {
             vec![None]
         } else {
-            let beginning = sees(&Output::Null).filter(|sees| *sees).map(|_| Some(None));
+            let beginning = (sees(&Output::Null) == Some(true)).then_some(Some(None));
             let writes = (0..operations.len()).filter(|&write| {
                 let value = written(&operations[write]);
                 write != number
@@ -88,6 +88,7 @@ fn readings(operations: &[Operation]) -> Vec<Reading> {
             });
             beginning.into_iter().chain(writes.map(|write| Some(Some(write)))).collect()
         };
+
         let extended =
             |known: &Vec<_>| choices.iter().map(|choice| [&known[..], &[*choice]].concat()).collect();
         all = all.iter().flat_map(|known: &Vec<_>| -> Vec<_> { extended(known) }).collect();
@@ -149,6 +150,7 @@ impl Reading {
         let count = self.operations.len();
         let is_write = |number: usize| written(&self.operations[number]).is_some();
         let to_writes = Pairs::of(count, |one, other| so.or_same().has(one, other) && is_write(other));
+
         match model {
             Consistency::Causal => so.or(&wr).transitive(),
             Consistency::ReadYourWrites => so,
@@ -164,6 +166,7 @@ impl Reading {
         let so_wr = self.session().or(&self.reads_from());
         let count = self.operations.len();
         let pairs = || (0..count).flat_map(|one| (0..count).map(move |other| (one, other)));
+
         let keeps_both = pairs().all(|(one, other)| !so_wr.has(one, other) || index(one) < index(other));
         keeps_both
             && pairs().all(|(write, read)| {

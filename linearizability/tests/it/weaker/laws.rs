@@ -1,7 +1,6 @@
 //! Random histories against the definitions, and which model implies which.
 //!
-//! `definitions::satisfies` is the brute-force oracle. `Recipe` generates short random histories. The bounds
-//! on the counts ensure that both verdicts occur.
+//! The bounds on the counts ensure that both verdicts occur.
 use synod_linearizability::{Consistency, DataType, History, Op, Operation, Output, Value, generate::Random};
 
 use super::{definitions, satisfies};
@@ -17,6 +16,7 @@ fn registers(random: &mut Random, unique: bool) -> History {
     let mut next_client = clients;
     let mut ids = (0..clients).collect::<Vec<_>>();
     let mut clocks = vec![0; clients as usize];
+
     let operations = (0..count).map(|number| {
         let client = random.below(clients) as usize;
         let fresh = Value::Number(if unique { number } else { random.below(2) } as i64);
@@ -28,6 +28,7 @@ fn registers(random: &mut Random, unique: bool) -> History {
             5 if with_delete => (Op::Delete, Output::Null),
             _ => (Op::Put(fresh), Output::Null),
         };
+
         let call = clocks[client] + random.below(4);
         let end = call + random.below(4);
         clocks[client] = end + 1;
@@ -58,6 +59,7 @@ fn agree(seed: u64, count: u64, unique: bool) -> Vec<(Consistency, [u64; 3])> {
             assert!(found.is_some() || is_weak, "{}", text());
             (model, found, expected)
         });
+
         // By the definitions, a model that holds must bring along every model that it claims to imply.
         for (one, _, holds) in result {
             for (other, _, follows) in result {
@@ -68,6 +70,7 @@ fn agree(seed: u64, count: u64, unique: bool) -> Vec<(Consistency, [u64; 3])> {
                 );
             }
         }
+
         for ((_, counts), (_, found, _)) in tally.iter_mut().zip(result) {
             counts[found.map_or(2, |found| usize::from(!found))] += 1;
         }

@@ -173,16 +173,21 @@ fn models_that_need_reads_from_say_when_it_is_not_known() {
         Judgement::NotApplicable(reason) => reason,
         other => panic!("{other:?}"),
     };
+
     let queue = History::new([Operation::called(1, 0, Op::Enq(1.into())).returned(1, Output::Null)]).unwrap();
     assert_snapshot!(not_applicable(judge(&queue, Causal)), @"a history does not show which writes an operation on a queue saw; this model applies only to registers and stores");
     assert!(judge(&queue, Sequential).holds());
+
     let twice = history("1: x=1; 2: x=1; 3: x?1");
     assert_snapshot!(not_applicable(judge(&twice, Causal)), @r#"line 3: client 3: get of "x" → 1 [20, 25] names a value that was written more than once, and may have seen any of those writes; the other operations show no violation"#);
+
     // Whichever of the two it saw, it missed its own write.
     let twice = history("1: x=1; 2: x=1; 3: x?1; 3: y=1; 3: y?-");
     assert!(matches!(judge(&twice, ReadYourWrites), Judgement::Violated(_)));
+
     let failed = Operation::called(1, 0, Op::cas(1, 2)).returned(1, Output::Bool(false));
     assert_snapshot!(not_applicable(judge(&History::new([failed]).unwrap(), Causal)), @"line 1: client 1: cas(1, 2) → false [0, 1] saw a value that the history does not record; the other operations show no violation");
+
     let append = Operation::called(1, 0, Op::Append("a".into())).on("x").returned(1, Output::Null);
     let get = Operation::called(1, 2, Op::Get).on("x").returned(3, Output::Value("a".into()));
     assert_snapshot!(not_applicable(judge(&History::new([append, get]).unwrap(), Causal)), @r#"line 1: client 1: append("a") of "x" → null [0, 1] accesses a string that several operations wrote; the other operations show no violation"#);

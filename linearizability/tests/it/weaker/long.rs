@@ -1,7 +1,4 @@
 //! Histories that are too long for brute force, and keep or violate a model by construction.
-//!
-//! `Consistency::ALL` lists linearizable, sequential, causal, read-your-writes, monotonic reads, monotonic
-//! writes and writes-follow-reads, in this order.
 use std::collections::BTreeMap;
 
 use synod_linearizability::{
@@ -43,8 +40,9 @@ struct Replica {
 
 impl Replica {
     fn apply(&mut self, message: &Message) {
-        self.clock = self.clock.max(message.stamp.0);
-        self.seen[message.stamp.1] += 1;
+        let (time, writer) = message.stamp;
+        self.clock = self.clock.max(time);
+        self.seen[writer] += 1;
         let held = self.store.entry(message.key).or_insert(message.stamp);
         *held = (*held).max(message.stamp);
     }
@@ -58,6 +56,7 @@ fn replicated(length: i64, delivery: Delivery, seed: u64) -> History {
     for time in 0..length {
         let client = random.below(CLIENTS as u64) as usize;
         let replica = &mut replicas[client];
+
         // Before each operation, the replica tries to deliver two random waiting writes.
         for _ in 0..2 {
             if replica.waiting.is_empty() {
@@ -71,19 +70,24 @@ fn replicated(length: i64, delivery: Delivery, seed: u64) -> History {
                 replica.apply(&message);
             }
         }
+
         let key = random.below(5) as i64;
         // A write's value encodes its stamp, so all values are unique.
         let value = |(clock, writer): (i64, usize)| clock * CLIENTS as i64 + writer as i64;
         let (op, output) = if random.below(2) == 0 {
             let message = Message { stamp: (replica.clock + 1, client), key, seen: replica.seen };
             replica.apply(&message);
-            let others = replicas.iter_mut().enumerate().filter(|(other, _)| *other != client);
-            others.for_each(|(_, other)| other.waiting.push(message.clone()));
+            for (index, other) in replicas.iter_mut().enumerate() {
+                if index != client {
+                    other.waiting.push(message.clone());
+                }
+            }
             (Op::Put(value(message.stamp).into()), Output::Null)
         } else {
             let held = replica.store.get(&key).map(|stamp| value(*stamp).into());
             (Op::Get, Output::from(held))
         };
+
         let operation = Operation::called(client as u64, time as u64 * 10, op).on(key);
         builder.push(operation.returned(time as u64 * 10 + 5, output)).unwrap();
     }
@@ -95,6 +99,7 @@ fn replicas_that_deliver_causally_are_causal_and_not_sequential() {
     for seed in 0..3 {
         let history = replicated(1000, Delivery::Causal, seed);
         let found = Consistency::ALL.map(|model| satisfies(&history, model));
+        // The first two models are linearizability and sequential consistency.
         assert_eq!(found, [false, false, true, true, true, true, true].map(Some));
     }
 }
@@ -104,6 +109,7 @@ fn replicas_that_deliver_as_it_comes_keep_what_each_has() {
     for seed in 0..3 {
         let history = replicated(1000, Delivery::Any, seed);
         let found = Consistency::ALL.map(|model| satisfies(&history, model));
+        // Only read-your-writes and monotonic reads hold.
         assert_eq!(found, [false, false, false, true, true, false, false].map(Some));
     }
 }
@@ -115,7 +121,9 @@ fn with_skewed_clocks(history: &History, by: u64) -> History {
     for operation in &mut operations {
         let skew = operation.client % 5 * by;
         operation.call += skew;
-        operation.returned.iter_mut().for_each(|end| end.at += skew);
+        if let Some(end) = &mut operation.returned {
+            end.at += skew;
+        }
     }
     crate::of_type(history.data_type(), operations)
 }
@@ -131,6 +139,7 @@ fn skewed_clocks_are_no_matter_to_a_sequential_order() {
             assert_eq!(satisfies(&skewed, Linearizable), Some(false));
             assert_eq!(satisfies(&skewed, Sequential), Some(true), "{}", skewed.to_jsonl());
             assert_eq!(satisfies(&skewed, Causal), Some(true));
+
             let load = Workload { operations: 24, clients: 3, keys: 1, ..load };
             let few_values = load.linearizable(DataType::CasRegister, operations(DataType::CasRegister, 3));
             let skewed = with_skewed_clocks(&few_values, by);
