@@ -42,6 +42,7 @@ impl Quorums {
         if distinct < members.len() {
             return Err(QuorumError::MemberTwice);
         }
+
         let of_size = |size| Quorum::of_size(size, members).ok_or(QuorumError::NoSuchQuorum { size });
         let phase_1 = of_size(sizes.phase_1)?;
         let phase_2 = of_size(sizes.phase_2)?;

@@ -73,11 +73,13 @@ impl<V: Data> Tally<V> {
                 format!("{slot}in ballot {ballot}, {known} was proposed; {voter} voted for {value}");
             return Err(Violation::new(name::ONE_VALUE_PER_BALLOT, message));
         }
+
         if proposal.quorum.is_none() {
             proposal.quorum = quorum.cloned();
         }
-        let index = proposal.voters.binary_search(&voter).err();
-        Ok(index.map(|index| proposal.voters.insert(index, voter)).is_some())
+        let Err(index) = proposal.voters.binary_search(&voter) else { return Ok(false) };
+        proposal.voters.insert(index, voter);
+        Ok(true)
     }
 
     /// Removes a vote whose record a crash has lost. No other node has seen such a vote.
@@ -107,15 +109,20 @@ impl<V: Data> Tally<V> {
         counts: impl Fn(NodeId) -> bool,
         label: Label<V>,
     ) -> Checked {
-        let Some(ours) = self.0.get(&key).filter(|it| it.is_chosen(&counts)) else { return Ok(()) };
-        let is_chosen = |(_, it): &(_, &Proposal<V>)| it.is_chosen(&counts);
+        let Some(ours) = self.0.get(&key) else { return Ok(()) };
+        if !ours.is_chosen(&counts) {
+            return Ok(());
+        }
+
+        let is_chosen = |(_, proposal): &(_, &Proposal<V>)| proposal.is_chosen(&counts);
         let before = self.0.range((instance, Ballot::ZERO)..key).rfind(is_chosen);
         let after = self.0.range(key..).skip(1).take_while(|((of, _), _)| *of == instance).find(is_chosen);
         let Some(((_, other), theirs)) =
-            before.into_iter().chain(after).find(|(_, it)| it.value != ours.value)
+            before.into_iter().chain(after).find(|(_, theirs)| theirs.value != ours.value)
         else {
             return Ok(());
         };
+
         let message = format!(
             "{}two values are chosen: a quorum voted for {} in ballot {other}, and one for {} in ballot {ballot}",
             for_slot(instance),
@@ -133,9 +140,12 @@ impl<V: Data> Tally<V> {
     /// "A process never learns that a value has been chosen unless it actually has been" (§2.1).
     pub(crate) fn learned(&self, learner: NodeId, instance: Instance, value: &V, label: Label<V>) -> Checked {
         let mut ballots = self.0.range((instance, Ballot::ZERO)..).take_while(|((of, _), _)| *of == instance);
-        if ballots.any(|(_, it)| it.value == *value && (it.quorum.is_none() || it.is_chosen(&|_| true))) {
+        let may_be_chosen =
+            |proposal: &Proposal<V>| proposal.quorum.is_none() || proposal.is_chosen(&|_| true);
+        if ballots.any(|(_, proposal)| proposal.value == *value && may_be_chosen(proposal)) {
             return Ok(());
         }
+
         let slot = for_slot(instance);
         let value = label(value);
         let message = format!("{slot}{learner} learned {value}, for which no quorum has voted in one ballot");

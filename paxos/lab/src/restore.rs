@@ -60,6 +60,7 @@ fn replayed<S: StateMachine>(mut acceptor: Acceptor<S>) -> (S, String) {
     acceptor.chosen = last_usable(&acceptor);
     let id = NodeId(1);
     let position = format!("slot {}", acceptor.chosen);
+
     let mut config = Config::new([id]);
     config.snapshot_every = usize::MAX;
     let mut effects = Effects::<multi::MultiPaxos<S>>::default();
@@ -110,7 +111,8 @@ fn seed(_: &Json, _: NodeId, batches: &mut dyn Iterator<Item = Batch>, records: 
         command: Shared::new(Request::Command(put)),
     };
     for batch in batches {
-        let first = Slot(batch[0].0);
+        let (first_number, _) = batch[0];
+        let first = Slot(first_number);
         let chosen = first.plus(batch.len() - 1);
         let values = batch.into_iter().map(value).collect();
         records.write(&Record::<Store>::Voted { ballot, first, values, chosen });

@@ -30,14 +30,18 @@ impl<S: StateMachine> MultiPaxos<S> {
         if self.contradicts(accept) {
             return out.note(MultiPaxosEvent::IgnoredNonsense { from });
         }
+
         self.follow(Some(from), out);
         if self.is_bound_to_another(from, out) {
             return self.refuse(from, ballot, out);
         }
+
         let last = if values.is_empty() { Slot::ZERO } else { first.plus(values.len() - 1) };
         out.note(MultiPaxosEvent::Accepted { ballot, first: first.min(last), last });
         self.vote(accept, out);
         self.grant_lease(out);
+
+        // The reply also tells the leader the first chosen slot whose value this acceptor lacks.
         let reach = self.reach(chosen);
         let accepted = Phase2b {
             ballot,
@@ -47,6 +51,7 @@ impl<S: StateMachine> MultiPaxos<S> {
             missing: (reach < chosen).then(|| reach.next()),
         };
         out.send(from, MultiPaxosMessage::Accepted(accepted.encode()));
+
         self.learn(reach, out);
     }
 
@@ -63,11 +68,13 @@ impl<S: StateMachine> MultiPaxos<S> {
     /// Writes the new votes for slots that the log still has, or only the promise if nothing else is new.
     fn vote(&mut self, accept: &Phase2a<'_, S::Command>, out: &mut Effects<Self>) {
         let Phase2a { ballot, first, values, .. } = accept;
-        let has = |slot: Slot| {
+        // A resent message may begin with slots that are compacted, or that have this ballot's vote already.
+        let is_written = |slot: Slot| {
             slot <= self.persistent.cut
                 || self.persistent.votes.get(&slot).is_some_and(|vote| vote.ballot == *ballot)
         };
-        let known = (first.0..).map(Slot).take(values.len()).take_while(|slot| has(*slot)).count();
+        let known = (first.0..).map(Slot).take(values.len()).take_while(|slot| is_written(*slot)).count();
+
         if known < values.len() {
             let record = Record::Voted {
                 ballot: *ballot,

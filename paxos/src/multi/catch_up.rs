@@ -4,7 +4,7 @@
 //! from there on *as proposals of its own ballot*. That is safe, because a chosen value is the only one that
 //! it could propose there. So an acceptor gets all values through one message, and needs one rule to trust
 //! them. The snapshot covers the slots that the log no longer has.
-use alloc::{borrow::Cow, sync::Arc, vec::Vec};
+use alloc::{borrow::Cow, collections::VecDeque, sync::Arc, vec::Vec};
 
 use synod_protocol::{Effects, NodeId, StateMachine, Time};
 
@@ -15,6 +15,7 @@ use super::{
     large_state::{BYTES_PER_HEARTBEAT, large_size},
     node::{Role, Timer},
     phase_2::Phase2a,
+    proposer::Run,
 };
 
 /// The leader's state for one follower.
@@ -33,42 +34,46 @@ pub(crate) struct Progress {
     grace: usize,
 }
 
+impl Progress {
+    /// Gives up on a catch-up message that has gone unacknowledged for too many heartbeats, so that the
+    /// follower's next reply gets another.
+    fn count_heartbeat(&mut self) {
+        if self.grace > 0 {
+            self.grace -= 1;
+        } else if self.is_stalled {
+            self.helped_through = None;
+        }
+        self.is_stalled = self.helped_through.is_some();
+    }
+}
+
 impl<S: StateMachine> MultiPaxos<S> {
     /// Sends each follower a heartbeat, and resends the proposals that it has not voted for in time.
     ///
     /// Spec: MultiPaxos!Heartbeat
     pub(crate) fn send_heartbeats(&mut self, out: &mut Effects<Self>) {
         let ballot = self.promised();
-        let max = self.config.max_slots_per_message;
+        let max_slots = self.config.max_slots_per_message;
         let Role::Leader(leadership) = &mut self.role else { return };
         out.note(MultiPaxosEvent::SentHeartbeat { ballot });
         out.set_timer(Timer::Heartbeat, self.config.heartbeat_interval..self.config.heartbeat_interval);
         leadership.round += 1;
-        // For each follower, this has the first and last slot to resend, or `None` for a plain heartbeat.
-        let mut lost = Vec::new();
+
+        let mut resends = Vec::new();
         for (&peer, progress) in &mut leadership.followers {
-            if progress.grace > 0 {
-                progress.grace -= 1;
-            } else if progress.is_stalled {
-                progress.helped_through = None;
-            }
-            progress.is_stalled = progress.helped_through.is_some();
-            // A run `is_old` if it was already open at the previous heartbeat, so its messages may be lost.
-            let unvoted = leadership.runs.iter().filter(|run| run.is_old && !run.voters.contains(&peer));
-            let first = unvoted.clone().map(|run| run.first).next();
-            // At least the whole first run is sent. Every run fits into one message.
-            let last = first.and_then(|first| {
-                let fits = |last: &Slot| last.0 - first.0 < max as u64;
-                unvoted.map(|run| run.last).take_while(fits).last()
-            });
-            lost.push((peer, first.zip(last)));
+            progress.count_heartbeat();
+            resends.push((peer, slots_to_resend(&leadership.runs, peer, max_slots)));
         }
-        leadership.runs.iter_mut().for_each(|run| run.is_old = true);
+        for run in &mut leadership.runs {
+            run.is_old = true;
+        }
+
         // Record when this round is sent, because a lease that its replies grant counts from then.
         self.lease_asked(out);
-        for (peer, slots) in lost {
+        for (peer, slots) in resends {
             self.send_accept(peer, slots, out);
         }
+
         // Heartbeats wait for fsyncs. Followers that have not answered the last one also get a ping, which
         // does not.
         self.ping_the_late(out);
@@ -100,13 +105,19 @@ impl<S: StateMachine> MultiPaxos<S> {
         let chosen = self.chosen;
         let Role::Leader(leadership) = &mut self.role else { return };
         let Some(progress) = leadership.followers.get_mut(&to) else { return };
-        let Some(missing) = missing else { return progress.helped_through = None };
+        let Some(missing) = missing else {
+            progress.helped_through = None;
+            return;
+        };
         if progress.helped_through.is_some_and(|through| missing <= through) {
             return;
         }
+
         progress.is_stalled = false;
         progress.grace = 0;
-        if let Some(snapshot) = self.persistent.snapshot.clone().filter(|_| missing <= self.persistent.cut) {
+        if missing <= self.persistent.cut
+            && let Some(snapshot) = self.persistent.snapshot.clone()
+        {
             progress.helped_through = Some(snapshot.through);
             if let Some(size) = large_size(&self.replicated, out) {
                 // The transfer takes long, and the follower then needs the slots after it, so the next
@@ -116,6 +127,7 @@ impl<S: StateMachine> MultiPaxos<S> {
             }
             return out.send(to, MultiPaxosMessage::Install { ballot, snapshot });
         }
+
         let last = chosen.min(missing.plus(self.config.max_slots_per_message - 1));
         progress.helped_through = Some(last);
         self.send_accept(to, Some((missing, last)), out);
@@ -136,4 +148,16 @@ impl<S: StateMachine> MultiPaxos<S> {
         self.follow(Some(from), out);
         self.install(snapshot, out);
     }
+}
+
+/// Returns the first and last slot to resend to a follower, or `None` if a plain heartbeat is enough.
+///
+/// Only runs that were already open at the previous heartbeat are resent, as many as fit into one message.
+/// The first of them always fits, because it was proposed in one.
+fn slots_to_resend(runs: &VecDeque<Run>, follower: NodeId, max_slots: usize) -> Option<(Slot, Slot)> {
+    let unvoted = runs.iter().filter(|run| run.is_old && !run.voters.contains(&follower));
+    let first = unvoted.clone().next()?.first;
+    let fits = |last: &Slot| last.0 - first.0 < max_slots as u64;
+    let last = unvoted.map(|run| run.last).take_while(fits).last()?;
+    Some((first, last))
 }

@@ -30,6 +30,7 @@ impl<S: StateMachine> MultiPaxos<S> {
             // The first request under this call number counts, and it will be answered.
             return out.note(MultiPaxosEvent::SawCallAgain { client, number });
         }
+
         let leader = self.leader();
         let ballot = self.promised();
         let Role::Leader(leadership) = &mut self.role else { return out.redirect(from, leader) };
@@ -39,6 +40,7 @@ impl<S: StateMachine> MultiPaxos<S> {
             leadership.reads.ask(from, command.clone(), leadership.round);
             return self.answer_reads(out);
         }
+
         // A later call of its client, or this one, has a slot in this ballot; its answer will come.
         if self.waiting.get(&client).is_some_and(|waiting| *waiting >= (number, ballot)) {
             return;
@@ -62,9 +64,10 @@ impl<S: StateMachine> MultiPaxos<S> {
         if self.waiting.get(&client) != Some(&(number, self.promised())) {
             return leadership.reads.asks_another(from, request);
         }
+
         let is_another = |value: &Value<S::Command>| match value {
-            Value::Command { client: by, number: its, command } => {
-                (*by, *its) == (client, number) && **command != *request
+            Value::Command { client: voted_client, number: voted_number, command } => {
+                (*voted_client, *voted_number) == (client, number) && **command != *request
             }
             Value::NoOp => false,
         };

@@ -1,5 +1,5 @@
 //! Describes a server to real nodes, and to tests and clients that know only its state machine.
-use alloc::vec::Vec;
+use alloc::{vec, vec::Vec};
 
 use synod_protocol::{
     Caller, Effects, Node, Replicated, StateMachine,
@@ -81,7 +81,7 @@ pub(super) fn deployment<S: StateMachine>() -> Deployment<MultiPaxos<S>> {
 /// A new spare enters the servers' configs one after the other, so some lack it for a while.
 fn without_a_spare(config: &Config) -> Vec<Config> {
     let mut shorter = config.clone();
-    Vec::from_iter(shorter.spares.pop().map(|_| shorter))
+    if shorter.spares.pop().is_some() { vec![shorter] } else { Vec::new() }
 }
 
 impl<S: StateMachine> MultiPaxos<S> {

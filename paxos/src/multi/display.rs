@@ -121,10 +121,7 @@ impl fmt::Display for Objection {
 }
 
 impl MultiPaxosEvent {
-    /// Describes the event for diagrams, timelines, run summaries and traces. The run summary prints `major`
-    /// notes, and `detail` ones with `--verbose`. `agrees` and `refuses` set the reply that a trace shows.
-    /// `stands`, `leads` and `resigns` report that the server becomes a candidate, becomes the leader, or
-    /// steps down.
+    /// Describes the event for diagrams, timelines, run summaries and traces.
     pub fn describe(&self) -> Note {
         use MultiPaxosEvent::*;
         match self {
@@ -138,10 +135,11 @@ impl MultiPaxosEvent {
                 .major()
                 .leads("ballot", ballot),
             Proposed { first, last, no_ops, .. } => {
-                let note = Note::new(match first == last {
-                    true => format!("proposes for slot {first}"),
-                    false => format!("proposes for slots {first} to {last}"),
-                });
+                let note = if first == last {
+                    note!("proposes for slot {first}")
+                } else {
+                    note!("proposes for slots {first} to {last}")
+                };
                 if *no_ops > 0 { note.because("it fills holes with no-ops").detail() } else { note }
             }
             Accepted { last, .. } if last.0 == 0 => Note::silent().agrees(),

@@ -74,27 +74,32 @@ impl<S: StateMachine> MultiPaxos<S> {
             }
             return;
         };
+
         // A candidate must first execute all chosen slots, which determine the acceptors of the next ones. It
         // must also wait until any lease that it granted to another leader has expired.
         if self.executed < self.chosen || self.is_bound_to_another(self.id, out) {
             return out.set_timer(Timer::Election, self.election_timeout());
         }
-        let chosen = self.chosen;
+
         if self.is_leader() {
             // An acceptor refused its ballot, because it promised a later one.
             self.follow(None, out);
         }
+
+        let chosen = self.chosen;
         out.note(MultiPaxosEvent::Prepared { ballot, chosen });
         // Each further round of ballots without a leader lengthens the election timeout.
         self.backoff.promise(self.promised(), ballot);
         self.persistent.write(Record::Promised(ballot), out);
         self.highest = ballot;
-        let own = self.persistent.votes.range(chosen.next()..);
+
+        let own_votes = self.persistent.votes.range(chosen.next()..);
         self.role = Role::Candidate(Candidacy {
             promises: BTreeSet::from([self.id]),
-            latest: own.map(|(slot, vote)| (*slot, vote.clone())).collect(),
+            latest: own_votes.map(|(slot, vote)| (*slot, vote.clone())).collect(),
         });
         out.set_timer(Timer::Election, self.election_timeout());
+
         for peer in self.peers() {
             out.send(peer, MultiPaxosMessage::Prepare { ballot, chosen });
         }
@@ -112,10 +117,12 @@ impl<S: StateMachine> MultiPaxos<S> {
         if promise.ballot != self.promised() || !matches!(self.role, Role::Candidate(_)) {
             return;
         }
+
         out.note(MultiPaxosEvent::GotPromise { ballot: promise.ballot, acceptor: from });
         if let Some(snapshot) = &promise.snapshot {
             self.install(snapshot, out);
         }
+
         let Role::Candidate(candidacy) = &mut self.role else { return };
         candidacy.promises.insert(from);
         for (slot, vote) in promise.votes.iter().filter(|(slot, _)| *slot > self.chosen) {
@@ -124,6 +131,7 @@ impl<S: StateMachine> MultiPaxos<S> {
                 candidacy.latest.insert(*slot, vote.clone());
             }
         }
+
         self.count_promises(out);
     }
 
@@ -154,6 +162,7 @@ impl<S: StateMachine> MultiPaxos<S> {
         if ballot != self.promised() || matches!(self.role, Role::Follower { .. }) {
             return;
         }
+
         out.note(MultiPaxosEvent::WasRefused { ballot, promised });
         if self.is_leader() {
             if promised.proposer == from { self.prepare(out) } else { self.follow(None, out) }
@@ -178,11 +187,13 @@ impl<S: StateMachine> MultiPaxos<S> {
             return self.refuse(from, ballot, out);
         }
         self.follow(None, out);
+
         // The snapshot replaces the votes that were compacted away.
-        let snapshot = self.persistent.snapshot.clone().filter(|_| chosen < self.persistent.cut);
+        let snapshot = if chosen < self.persistent.cut { self.persistent.snapshot.clone() } else { None };
         let after = snapshot.as_ref().map_or(chosen, |snapshot| snapshot.through);
         let votes = self.persistent.votes.range(after.next()..);
         let votes: Arc<[_]> = votes.map(|(slot, vote)| (*slot, vote.clone())).collect();
+
         out.note(MultiPaxosEvent::Promised { ballot, votes: votes.len() as u64 });
         self.backoff.promise(promised, ballot);
         self.persistent.write(Record::Promised(ballot), out);
@@ -217,6 +228,7 @@ impl<S: StateMachine> MultiPaxos<S> {
         if matches!(self.role, Role::Follower { leader: known @ Some(_) } if known == leader) {
             return out.set_timer(Timer::LeaderContact, contact..contact);
         }
+
         let ballot = self.promised();
         let before = mem::replace(&mut self.role, Role::Follower { leader });
         let mut election_is_armed = true;
@@ -241,6 +253,7 @@ impl<S: StateMachine> MultiPaxos<S> {
             }
             Role::Follower { leader: None } => {}
         }
+
         if leader.is_some() {
             self.backoff = Backoff::default();
             if election_is_armed {
@@ -257,8 +270,7 @@ impl<S: StateMachine> MultiPaxos<S> {
     pub(crate) fn check_quorum(&mut self, out: &mut Effects<Self>) {
         let (me, ballot) = (self.id, self.promised());
         let Role::Leader(leadership) = &mut self.role else { return };
-        // `schedule.has` says whether the server is an acceptor of any coming slot. `Stalled` means that a
-        // quorum answers pings, but its votes have long been held up by a disk.
+        // Only an acceptor of a coming slot may stay in office.
         if self.schedule.has(me) {
             match leadership.contact.check(me, &self.schedule.current().quorums.phase_2) {
                 Support::Enough => return self.arm_check_quorum(out),
@@ -274,8 +286,8 @@ impl<S: StateMachine> MultiPaxos<S> {
     /// are acceptors.
     pub(crate) fn election_timeout(&self) -> Range<Duration> {
         let Range { start, end } = self.config.election_timeout;
-        let patience = self.backoff.factor() * if self.schedule.has(self.id) { 1 } else { OUTSIDER };
-        start.saturating_mul(patience)..end.saturating_mul(patience)
+        let factor = self.backoff.factor() * if self.schedule.has(self.id) { 1 } else { OUTSIDER };
+        start.saturating_mul(factor)..end.saturating_mul(factor)
     }
 
     pub(crate) fn arm_check_quorum(&self, out: &mut Effects<Self>) {

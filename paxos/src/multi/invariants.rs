@@ -2,8 +2,6 @@
 //!
 //! [`super::Watch`] covers what those states cannot show, because it happened earlier or on a server that is
 //! down.
-//!
-//! The properties are numbered: 1 is Agreement, 2 Validity, 3 One value per ballot, and 4 Promises kept.
 use alloc::{collections::BTreeSet, format, vec::Vec};
 use core::hash::{Hash, Hasher};
 
@@ -70,6 +68,7 @@ pub fn agreement<S: StateMachine>(a: &MultiPaxos<S>, b: &MultiPaxos<S>) -> Check
             return Err(Violation::new(name::AGREEMENT, message));
         }
     }
+
     let equal = a.replicated() == b.replicated() && a.schedule() == b.schedule();
     if a.chosen() == b.chosen() && !equal {
         let message = format!("{} and {} executed {both} slots and differ in their states", a.id(), b.id());
@@ -94,18 +93,23 @@ pub fn chosen<S: StateMachine>(
 ) -> Checked {
     let id = node.id();
     let acceptor = node.acceptor();
+
     // If the acceptor now has no vote for an uncompacted slot, or an earlier one, a crash has lost the
     // counted vote.
     let is_lost = |slot: Slot, ballot| {
         slot > acceptor.cut && acceptor.votes.get(&slot).is_none_or(|vote| vote.ballot < ballot)
     };
     tally.retract_if(id, |slot, ballot| slot.is_some_and(|slot| is_lost(slot, ballot)));
+
     for (slot, ballot, value) in effects.iter().flat_map(votes) {
         tally.cast(id, (Some(slot), ballot), value, node.phase_2_of(slot), Value::label)?;
     }
     tally.all_chosen_once(is_up, Value::label)?;
-    let mut executed = acceptor.cast_votes().take_while(|(slot, _)| **slot <= node.chosen());
-    executed.try_for_each(|(slot, vote)| tally.learned(id, Some(*slot), &vote.value, Value::label))
+
+    for (slot, vote) in acceptor.cast_votes().take_while(|(slot, _)| **slot <= node.chosen()) {
+        tally.learned(id, Some(*slot), &vote.value, Value::label)?;
+    }
+    Ok(())
 }
 
 /// Returns the votes that this effect writes.

@@ -27,8 +27,10 @@ pub(crate) fn large_size<S: StateMachine>(
     state: &Replicated<S>,
     out: &Effects<MultiPaxos<S>>,
 ) -> Option<usize> {
-    let size =
-        state.state_machine().size().filter(|size| *size > out.threshold("large_bytes", LARGE_BYTES))?;
+    let size = state.state_machine().size()?;
+    if size <= out.threshold("large_bytes", LARGE_BYTES) {
+        return None;
+    }
     Some(size.saturating_add(state.sessions().len().saturating_mul(SESSION_BYTES)))
 }
 
@@ -47,23 +49,26 @@ pub(crate) fn shortened<S: StateMachine>(record: &Record<S>) -> Option<Record<S>
 /// Returns `None` for another record, or if a vote is missing.
 pub(crate) fn expanded<S: StateMachine>(acceptor: &Acceptor<S>, record: &Record<S>) -> Option<Record<S>> {
     let Record::ShortSnapshot { through, schedule, cut } = record else { return None };
+
     // The image depends on which calls were reconfigurations, because they use up their numbers, but not on
-    // their outcomes. So `calls` only remembers them, and needs neither the window nor the address book.
-    let (after, mut replicated, mut calls) = match acceptor.snapshot.as_deref() {
-        Some(last) => (last.through, Replicated::restore(&last.image), last.schedule.clone()),
+    // their outcomes. So a scratch schedule only remembers the calls, and the record supplies the real one.
+    let (after, mut replicated, mut scratch_schedule) = match acceptor.snapshot.as_deref() {
+        Some(previous) => (previous.through, Replicated::restore(&previous.image), previous.schedule.clone()),
         None => (Slot::ZERO, Replicated::default(), schedule.without_calls()),
     };
     if *through <= after {
         return None;
     }
+
     for slot in after.then_to(*through) {
         if let Value::Command { client, number, command } = &acceptor.votes.get(&slot)?.value {
             let call = (*client, *number);
-            execute_call(&mut replicated, &mut calls, call, command, |calls, change| {
-                calls.execute(call, change, slot, 0, None)
+            execute_call(&mut replicated, &mut scratch_schedule, call, command, |schedule, change| {
+                schedule.remember_call(call, change, slot)
             });
         }
     }
+
     let snapshot =
         Snapshot { through: *through, schedule: Schedule::clone(schedule), image: replicated.image() };
     Some(Record::LargeSnapshot { snapshot: Arc::new(snapshot), cut: *cut })

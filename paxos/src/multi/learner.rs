@@ -126,6 +126,7 @@ impl<S: StateMachine> MultiPaxos<S> {
         if through == executed {
             return;
         }
+
         for (slot, vote) in self.persistent.votes.range(executed.next()..=through) {
             assert!(*slot == executed.next(), "Agreement: a slot is executed after the one before it");
             executed = *slot;
@@ -134,10 +135,10 @@ impl<S: StateMachine> MultiPaxos<S> {
                 self.report_slot(*slot, out);
                 continue;
             };
+
             let bytes = weight(&**command);
             self.weights.log += bytes;
-            let client = *client;
-            let number = *number;
+            let (client, number) = (*client, *number);
             let call = (client, number);
 
             if let (Some(host), Request::Command(command)) = (out.host(), &**command) {
@@ -148,6 +149,7 @@ impl<S: StateMachine> MultiPaxos<S> {
                 }
             }
 
+            // Only a change that an earlier release proposed can name servers that the log does not know.
             let mut stranger = None;
             for server in unknown_to_the_log(command, &self.config, &self.replicated, &self.schedule) {
                 self.early_snapshot.unchecked_change = Some(*slot);
@@ -165,15 +167,21 @@ impl<S: StateMachine> MultiPaxos<S> {
             };
             let response = execute_call(&mut self.replicated, &mut self.schedule, call, command, reconfigure);
             self.report_slot(*slot, out);
-            // `waiting` has the number of the call that this server proposed for the client. Answer that call
-            // if this is it, and drop it if the client has moved on to a later one.
-            if self.waiting.get(&client).is_some_and(|(waiting, _)| *waiting <= number) {
-                let answered = self.waiting.remove(&client).filter(|(waiting, _)| *waiting == number);
-                if let (Some(_), Some(response)) = (answered, response) {
+
+            // If this server proposed a call of the client, it answers that call now, or drops it because the
+            // client has moved on to a later one.
+            if let Some(&(proposed, _)) = self.waiting.get(&client)
+                && proposed <= number
+            {
+                self.waiting.remove(&client);
+                if proposed == number
+                    && let Some(response) = response
+                {
                     out.reply(Caller { client, number, via: self.id }, response);
                 }
             }
         }
+
         assert!(executed == through, "Agreement: what is executed is known");
         self.executed = through;
         let epoch = self.schedule.current().epoch;
@@ -209,13 +217,15 @@ impl<S: StateMachine> MultiPaxos<S> {
             return;
         }
 
-        let least_cut = self.persistent.cut.max(early.unchecked_change.unwrap_or_default());
-        let cut = through.minus(self.config.kept_behind_snapshot).max(least_cut);
+        let min_cut = self.persistent.cut.max(early.unchecked_change.unwrap_or_default());
+        let cut = through.minus(self.config.kept_behind_snapshot).max(min_cut);
         out.note(MultiPaxosEvent::TookSnapshot { through, cut });
+
         let schedule = self.schedule.clone();
         let image = self.replicated.image();
         let snapshot = Arc::new(Snapshot { through, schedule, image });
         self.weights = Weights::after(&snapshot, &self.replicated, out);
+
         // A user's state may be large without saying so. Its host then encodes the image only for a
         // checkpoint, on another thread.
         let record = match large_size(&self.replicated, out) {
@@ -233,6 +243,7 @@ impl<S: StateMachine> MultiPaxos<S> {
         if through <= self.chosen {
             return;
         }
+
         out.note(MultiPaxosEvent::Installed { through });
         self.persistent.write(Record::Snapshot { snapshot: snapshot.clone(), cut: through }, out);
         out.discard(Arc::new(mem::replace(&mut self.replicated, Replicated::restore(&snapshot.image))));

@@ -139,7 +139,8 @@ impl<S: StateMachine> MultiPaxos<S> {
     pub(crate) fn holds_lease(&self, out: &mut Effects<Self>) -> bool {
         let (Some(_), Role::Leader(leadership)) = (&self.config.lease, &self.role) else { return false };
         let now = out.now();
-        let is_bound = |member| leadership.followers.get(&member).is_some_and(|it| now < it.granted_until);
+        let is_bound =
+            |member| leadership.followers.get(&member).is_some_and(|progress| now < progress.granted_until);
         self.schedule.current().quorums.phase_2.reached(|member| member == self.id || is_bound(member))
     }
 }

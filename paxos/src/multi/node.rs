@@ -107,9 +107,11 @@ impl<S: StateMachine> Node for MultiPaxos<S> {
         config.validate().unwrap_or_else(|error| panic!("a phase-1 and a phase-2 quorum intersect: {error}"));
         let servers: Arc<[NodeId]> = config.servers().into();
         assert!(servers.contains(&id), "{id} must be a member of its own cluster, or a spare");
+
         let snapshot = durable.snapshot.as_deref();
         let through = snapshot.map_or(Slot::ZERO, |snapshot| snapshot.through);
-        let replicated = snapshot.map_or_else(Replicated::default, |it| Replicated::restore(&it.image));
+        let replicated =
+            snapshot.map_or_else(Replicated::default, |snapshot| Replicated::restore(&snapshot.image));
         let mut node = MultiPaxos {
             id,
             config: config.clone(),
@@ -121,7 +123,8 @@ impl<S: StateMachine> Node for MultiPaxos<S> {
             role: Role::Follower { leader: None },
             chosen: through,
             executed: through,
-            weights: snapshot.map_or_else(Weights::default, |it| Weights::after(it, &replicated, out)),
+            weights: snapshot
+                .map_or_else(Weights::default, |snapshot| Weights::after(snapshot, &replicated, out)),
             early_snapshot: EarlySnapshot::default(),
             backoff: Backoff::default(),
             replicated,
@@ -130,6 +133,7 @@ impl<S: StateMachine> Node for MultiPaxos<S> {
             persistent: Stable::recovered(durable),
             bound_until: None,
         };
+
         // After a crash, the server does not know until when it was bound, so it is bound for a whole lease.
         node.resume_lease(out);
         node.early_snapshot = EarlySnapshot::at_boot(&node);
@@ -154,6 +158,7 @@ impl<S: StateMachine> Node for MultiPaxos<S> {
         if from == self.id || !self.servers.contains(&from) || !message.is_from(from, self) {
             return out.note(MultiPaxosEvent::IgnoredNonsense { from });
         }
+
         self.store_lease_length(out);
         match message {
             MultiPaxosMessage::Prepare { ballot, chosen } => self.on_prepare(from, *ballot, *chosen, out),
@@ -209,20 +214,22 @@ impl<S: StateMachine> MultiPaxosMessage<S> {
             let Snapshot { through, schedule, .. } = snapshot;
             *through <= Slot::LAST && schedule.is_well_formed(*through, server.config.window)
         };
+
         // A leader that proposes for slot j has executed slot j − α.
         let is_in_window = |first: Slot, slots, chosen: Slot| {
             let window_end = chosen.plus(server.config.window);
             first.run(slots).is_some_and(|run| *run.end() <= window_end)
         };
+
         match self {
             MultiPaxosMessage::Prepare { ballot, chosen } => {
                 ballot.proposer == from && ballot.round > 0 && *chosen <= Slot::LAST
             }
             MultiPaxosMessage::Promise(promise) => {
-                let earlier =
+                let is_earlier =
                     |slot: Slot, ballot| slot > Slot::ZERO && slot <= Slot::LAST && ballot < promise.ballot;
                 promise.ballot.proposer == to
-                    && promise.votes.iter().all(|(slot, vote)| earlier(*slot, vote.ballot))
+                    && promise.votes.iter().all(|(slot, vote)| is_earlier(*slot, vote.ballot))
                     && promise.snapshot.as_deref().is_none_or(is_well_formed)
             }
             MultiPaxosMessage::Accept(Accept { ballot, first, values, chosen, .. }) => {

@@ -73,8 +73,8 @@ impl<C> Leadership<C> {
 
     /// Returns the request of this call, if it is waiting for a slot.
     pub(crate) fn queued(&self, caller: Caller) -> Option<&Request<C>> {
-        let is_it = |of: &Caller| (of.client, of.number) == (caller.client, caller.number);
-        self.queue.iter().find(|(of, _)| is_it(of)).map(|(_, request)| &**request)
+        let is_same_call = |queued: &Caller| (queued.client, queued.number) == (caller.client, caller.number);
+        self.queue.iter().find(|(queued, _)| is_same_call(queued)).map(|(_, request)| &**request)
     }
 
     pub(crate) fn enqueue(&mut self, caller: Caller, command: Shared<Request<C>>) {
@@ -118,6 +118,7 @@ impl<S: StateMachine> MultiPaxos<S> {
     ) {
         let recovered = latest.keys().next_back().copied().unwrap_or(self.chosen);
         out.note(MultiPaxosEvent::BecameLeader { ballot: self.promised(), recovered });
+
         self.role = Role::Leader(Leadership {
             next: self.chosen.next(),
             recovered,
@@ -132,6 +133,7 @@ impl<S: StateMachine> MultiPaxos<S> {
             reads: Reads::default(),
             lease: Lease::default(),
         });
+
         self.backoff = Backoff::default();
         out.cancel_timer(Timer::Election);
         self.arm_check_quorum(out);
@@ -158,17 +160,16 @@ impl<S: StateMachine> MultiPaxos<S> {
     /// (*Reconfiguring a State Machine* §3).
     fn fill_slots(&mut self, out: &mut Effects<Self>) {
         let window_end = self.chosen.plus(self.config.window).min(Slot::LAST);
-        // This is the first slot of the latest configuration.
-        let switch = self.schedule.latest().from;
+        let latest_era_start = self.schedule.latest().from;
         let window = self.config.window;
-        let (most_runs, most_slots) = (self.config.max_runs_in_flight, self.config.max_slots_per_message);
+        let (max_runs, max_slots) = (self.config.max_runs_in_flight, self.config.max_slots_per_message);
 
         while let Role::Leader(leadership) = &mut self.role
-            && leadership.runs.len() < most_runs
+            && leadership.runs.len() < max_runs
         {
             let first = leadership.next;
-            let last =
-                window_end.min(first.plus(most_slots - 1)).min(self.schedule.last_governed_with(first));
+            let last = window_end.min(first.plus(max_slots - 1)).min(self.schedule.last_governed_with(first));
+
             let (mut values, mut no_ops) = (Vec::new(), 0);
             // A reconfiguration waits until the introductions of its members are executed.
             let is_due = |(_, request): &mut (Caller, Shared<Request<S::Command>>)| {
@@ -186,7 +187,7 @@ impl<S: StateMachine> MultiPaxos<S> {
                     leadership.queue.pop_front_if(is_due)
                 {
                     Value::Command { client, number, command }
-                } else if slot < switch {
+                } else if slot < latest_era_start {
                     Value::NoOp
                 } else {
                     break;
@@ -194,6 +195,7 @@ impl<S: StateMachine> MultiPaxos<S> {
                 no_ops += u64::from(value == Value::NoOp);
                 values.push(value);
             }
+
             if values.is_empty() {
                 return;
             }
@@ -217,11 +219,13 @@ impl<S: StateMachine> MultiPaxos<S> {
         let Role::Leader(leadership) = &mut self.role else { return };
         let last = first.plus(values.len() - 1);
         out.note(MultiPaxosEvent::Proposed { ballot, first, last, no_ops });
+
         leadership.runs.push_back(Run { first, last, voters: vec![me], is_old: false });
         leadership.next = last.next();
         leadership.round += 1;
         let number = leadership.round;
         let round = self.round_to_send(number);
+
         // Record when this round is sent, because a lease that its replies grant counts from then.
         self.lease_asked(out);
         self.persistent.write(Record::Voted { ballot, first, values: values.clone(), chosen }, out);
@@ -245,6 +249,7 @@ impl<S: StateMachine> MultiPaxos<S> {
         if round.number > leadership.round || missing.is_some_and(|slot| slot > chosen) {
             return out.note(MultiPaxosEvent::IgnoredNonsense { from });
         }
+
         leadership.contact.accepted_by(from);
         progress.round = progress.round.max(round.number);
         if let Some(slots) = first.run(count as usize) {
@@ -255,6 +260,7 @@ impl<S: StateMachine> MultiPaxos<S> {
                 }
             }
         }
+
         self.count_grant(from, round);
         self.drive(out);
         self.catch_up(from, missing, out);

@@ -44,8 +44,8 @@ impl<C> Reads<C> {
     where
         C: PartialEq,
     {
-        let is_it = |read: &C| matches!(request, Request::Command(command) if command == read);
-        self.asked.iter().any(|(_, waiting, read)| *waiting == caller && !is_it(read))
+        let is_same_read = |read: &C| matches!(request, Request::Command(command) if command == read);
+        self.asked.iter().any(|(_, waiting, read)| *waiting == caller && !is_same_read(read))
     }
 
     pub(crate) fn into_callers(self) -> impl Iterator<Item = Caller> {
@@ -66,6 +66,8 @@ impl<S: StateMachine> MultiPaxos<S> {
             if leadership.reads.asked.is_empty() || self.chosen < leadership.recovered {
                 return;
             }
+
+            // Find the latest round that a phase-2 quorum has answered.
             let followers = &leadership.followers;
             let latest = leadership.round;
             let round_of = |member| match followers.get(&member) {
@@ -75,6 +77,7 @@ impl<S: StateMachine> MultiPaxos<S> {
             };
             let confirmed = self.schedule.current().quorums.phase_2.greatest_reached(round_of).unwrap_or(0);
             let holds_lease = self.holds_lease(out);
+
             let Role::Leader(leadership) = &mut self.role else { return };
             let asked = &mut leadership.reads.asked;
             let ready = asked.iter().take_while(|(round, ..)| holds_lease || *round < confirmed).count();
@@ -85,6 +88,7 @@ impl<S: StateMachine> MultiPaxos<S> {
                     out.reply_to_read(caller, self.chosen.0, || Response::Output(machine.query(&command)));
                 }
             }
+
             // Broadcasts in flight will confirm some reads, and then this function runs again.
             if asked.is_empty() || confirmed < latest {
                 return;

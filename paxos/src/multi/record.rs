@@ -113,6 +113,7 @@ impl<S: StateMachine> Durable for Acceptor<S> {
             self.set_lease_length(length);
             return None;
         }
+
         match record {
             Record::Promised(ballot) => self.promised = *ballot,
             Record::Voted { ballot, first, values, chosen } => {
@@ -141,15 +142,21 @@ impl<S: StateMachine> Durable for Acceptor<S> {
         if self.votes.len() <= RUN {
             return None;
         }
+
         let votes: Vec<_> = self.cast_votes().collect();
-        let runs =
-            votes.chunk_by(|(slot, vote), (next, its)| slot.next() == **next && vote.ballot == its.ballot);
-        let voted = runs.flat_map(|run| run.chunks(RUN)).map(|run| Record::Voted {
-            ballot: run[0].1.ballot,
-            first: *run[0].0,
-            values: run.iter().map(|(_, vote)| vote.value.clone()).collect(),
-            chosen: self.chosen,
+        let runs = votes.chunk_by(|(slot, vote), (next, next_vote)| {
+            slot.next() == **next && vote.ballot == next_vote.ballot
         });
+        let voted = runs.flat_map(|run| run.chunks(RUN)).map(|run| {
+            let (first, first_vote) = run[0];
+            Record::Voted {
+                ballot: first_vote.ballot,
+                first: *first,
+                values: run.iter().map(|(_, vote)| vote.value.clone()).collect(),
+                chosen: self.chosen,
+            }
+        });
+
         // Replaying a vote sets `promised` to that vote's ballot, so the last record restores the real
         // promise.
         Some((self.without_votes(), voted.chain([Record::Promised(self.promised)]).collect()))

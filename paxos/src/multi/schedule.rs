@@ -174,14 +174,28 @@ impl Schedule {
         outcome
     }
 
+    /// Executes a reconfiguration only so that its call counts as seen. That needs neither the window nor the
+    /// address book, and leaves the outcome and the configurations meaningless.
+    pub(crate) fn remember_call(
+        &mut self,
+        call: (ClientId, u64),
+        change: &Reconfiguration,
+        slot: Slot,
+    ) -> Outcome {
+        self.execute(call, change, slot, 0, None)
+    }
+
     /// A change takes effect α slots later: up to there, leaders may have proposed without knowing what it
     /// says.
     fn scheduled(&mut self, change: &Reconfiguration, slot: Slot, window: usize) -> Outcome {
         let quorums = Quorums::new(&change.members, change.quorums).map_err(Refusal::Quorums)?;
         let latest = self.latest().epoch;
-        if let Some(after) = change.after.filter(|after| *after != latest) {
+        if let Some(after) = change.after
+            && after != latest
+        {
             return Err(Refusal::NotTheLatest { after, latest });
         }
+
         let era = Era { epoch: latest.saturating_add(1), from: slot.plus(window), quorums };
         let scheduled = (era.epoch, era.from);
         self.later.push(era);

@@ -76,6 +76,7 @@ impl Contact {
         if !is_quorum(&mem::take(&mut self.alive)) {
             return Support::Silent;
         }
+
         if is_quorum(&self.accepted) {
             self.accepted.clear();
             self.stalled_checks = 0;
@@ -97,6 +98,7 @@ impl<S: StateMachine> MultiPaxos<S> {
         if self.schedule.current().quorums.phase_2.reached(|member| member == me) {
             return;
         }
+
         let before = mem::replace(&mut leadership.contact.heartbeat, leadership.round);
         for (&peer, _) in leadership.followers.iter().filter(|(_, progress)| progress.round < before) {
             out.send_early(peer, MultiPaxosMessage::Ping { ballot });

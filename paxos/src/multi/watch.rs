@@ -88,26 +88,9 @@ impl<S: StateMachine> Observer<MultiPaxos<S>> for Watch<S> {
             }
             StepKind::Handled { input, effects, .. } => {
                 if let Input::Request(caller, request) = &**input {
-                    self.asked.ask(*caller, request);
-                    if matches!(request, Request::Command(command) if S::is_read_only(command)) {
-                        self.reads.entry(*caller).or_insert(self.settled);
-                    }
+                    self.requested(*caller, request);
                 }
-                // `numbered` pairs each effect with the server's record count at that point, and `written` is
-                // the count after the step.
-                let numbered = self.written.numbered(id, effects);
-                let written = self.written.count(id, effects);
-                self.check_promises(step.number, id, effects)?;
-                if let Some(node) = nodes.get(id) {
-                    self.check_votes(node, numbered)?;
-                    self.check_reads(node, effects)?;
-                    self.check_executed(node, written)?;
-                    self.steps += 1;
-                    if self.steps >= self.next_moment {
-                        self.next_moment = self.steps + MOMENT_EVERY.max(node.chosen().0);
-                        invariants::check(nodes)?;
-                    }
-                }
+                self.check_step(step.number, id, effects, nodes)?;
             }
             _ => {}
         }
@@ -116,6 +99,39 @@ impl<S: StateMachine> Observer<MultiPaxos<S>> for Watch<S> {
 }
 
 impl<S: StateMachine> Watch<S> {
+    /// Remembers a client's request, and for a read, which slots it must see.
+    fn requested(&mut self, caller: Caller, request: &Request<S::Command>) {
+        self.asked.ask(caller, request);
+        if matches!(request, Request::Command(command) if S::is_read_only(command)) {
+            self.reads.entry(caller).or_insert(self.settled);
+        }
+    }
+
+    /// Checks the effects of a server's step, and all current states when that is due.
+    fn check_step(
+        &mut self,
+        step: u64,
+        id: NodeId,
+        effects: &[Effect<MultiPaxos<S>>],
+        nodes: Nodes<'_, MultiPaxos<S>>,
+    ) -> Checked {
+        let numbered_effects = self.written.numbered(id, effects);
+        let records_after_step = self.written.count(id, effects);
+        self.check_promises(step, id, effects)?;
+
+        let Some(node) = nodes.get(id) else { return Ok(()) };
+        self.check_votes(node, numbered_effects)?;
+        self.check_reads(node, effects)?;
+        self.check_executed(node, records_after_step)?;
+
+        self.steps += 1;
+        if self.steps >= self.next_moment {
+            self.next_moment = self.steps + MOMENT_EVERY.max(node.chosen().0);
+            invariants::check(nodes)?;
+        }
+        Ok(())
+    }
+
     fn crashed(&mut self, node: NodeId, records: u64) {
         self.promises.crashed(node);
         self.reads.retain(|caller, _| caller.via != node);
@@ -160,9 +176,9 @@ impl<S: StateMachine> Watch<S> {
                 if !self.votes.has(key) {
                     self.check_proposal(slot, value, node.id())?;
                 }
-                // `cast` returns whether the vote is new. `chosen_once` then checks, over all acceptors, that
-                // it chooses no second value.
-                if self.votes.cast(node.id(), key, value, node.phase_2_of(slot), Value::label)? {
+
+                let is_new = self.votes.cast(node.id(), key, value, node.phase_2_of(slot), Value::label)?;
+                if is_new {
                     self.voted_lately.wrote(node.id(), written, (slot, ballot));
                     self.votes.chosen_once(key, |_| true, Value::label)?;
                 }
@@ -187,13 +203,14 @@ impl<S: StateMachine> Watch<S> {
     /// Checks invariant 5: a read sees everything that any server had executed when it arrived. This applies
     /// to reads that the state machine answers, and not to results repeated from a session.
     fn check_reads(&mut self, node: &MultiPaxos<S>, effects: &[Effect<MultiPaxos<S>>]) -> Checked {
-        let of_reads =
+        let is_read_answer =
             |effect: &Effect<_>| matches!(effect, Effect::Event(MultiPaxosEvent::AnsweredReads { .. }));
-        let are_reads = effects.iter().any(of_reads);
+        let answers_reads = effects.iter().any(is_read_answer);
+
         for effect in effects {
             let Effect::Reply(caller, answer) = effect else { continue };
             let Some(settled) = self.reads.remove(caller) else { continue };
-            if are_reads && matches!(answer, Answer::Done(_)) && node.chosen() < settled {
+            if answers_reads && matches!(answer, Answer::Done(_)) && node.chosen() < settled {
                 let id = node.id();
                 let executed = node.chosen();
                 let message = format!(
@@ -214,6 +231,7 @@ impl<S: StateMachine> Watch<S> {
         if before >= node.chosen() {
             return Ok(());
         }
+
         // A leader that is a quorum by itself may lose what it chose in a crash, before any other node has
         // seen it. Any other leader needed a reply, which came only after the leader's own records were
         // durable.

@@ -23,10 +23,7 @@ impl<V: fmt::Display> fmt::Display for PaxosMessage<V> {
 }
 
 impl PaxosEvent {
-    /// Describes the event for diagrams, timelines, run summaries and traces. The run summary prints `major`
-    /// notes, and `detail` ones with `--verbose`. `agrees` and `refuses` set the reply that a trace shows.
-    /// `stands`, `leads` and `resigns` report that the server becomes a candidate, becomes the leader, or
-    /// steps down.
+    /// Describes the event for diagrams, timelines, run summaries and traces.
     pub fn describe(&self) -> Note {
         use PaxosEvent::*;
         match self {

@@ -2,8 +2,6 @@
 //!
 //! [`super::Watch`] covers what those states cannot show, because it happened earlier or on a server that is
 //! down.
-//!
-//! The properties are numbered: 1 is Agreement, 2 Validity, 3 One value per ballot, and 4 Promises kept.
 use alloc::{format, string::String, vec::Vec};
 
 use synod_protocol::{Data, NodeId, Nodes, Violation, readable};
@@ -78,7 +76,11 @@ pub fn chosen<V: Data>(tally: &mut Tally<V>, node: &Paxos<V>, is_up: impl Fn(Nod
         tally.cast(node.id(), (None, vote.ballot), &vote.value, Some(&node.quorums.phase_2), label)?;
     }
     tally.all_chosen_once(is_up, label)?;
-    node.chosen().map_or(Ok(()), |learned| tally.learned(node.id(), None, &learned.value, label))
+
+    match node.chosen() {
+        Some(learned) => tally.learned(node.id(), None, &learned.value, label),
+        None => Ok(()),
+    }
 }
 
 /// 2. Every proposed value was requested by a client.

@@ -23,6 +23,7 @@ impl<V: Data> Paxos<V> {
         if self.chosen.is_some() || known.is_some_and(|vote| vote.ballot >= ballot) {
             return;
         }
+
         let vote = Vote { ballot, value: value.clone() };
         self.votes.insert(from, vote.clone());
         let voted_in_it = |member| self.votes.get(&member).is_some_and(|vote| vote.ballot == ballot);

@@ -41,6 +41,7 @@ impl<V: Data> Paxos<V> {
         if let Some(chosen) = &self.chosen {
             return out.reply(from, chosen.value.clone());
         }
+
         // A retried call is queued once, with its first value.
         match self.waiting.iter().find(|(caller, _)| *caller == from) {
             None => self.waiting.push((from, value.clone())),
@@ -49,6 +50,7 @@ impl<V: Data> Paxos<V> {
             }
             Some(_) => {}
         }
+
         if matches!(self.proposer, Proposer::Idle) {
             self.prepare(out);
         }
@@ -71,15 +73,18 @@ impl<V: Data> Paxos<V> {
         self.persistent.write(Record::Tried(ballot), out);
         self.highest = ballot;
         self.proposer = Proposer::Preparing { ballot, promises: BTreeMap::new() };
+
         // The timeout doubles with each try, up to a limit, because a ballot needs two round trips of unknown
         // length.
         let patience = 1 << self.tries.min(6);
         self.tries = self.tries.saturating_add(1);
         let retry = &self.config.retry;
         out.set_timer(Timer::Retry, retry.start.saturating_mul(patience)..retry.end.saturating_mul(patience));
+
         for peer in self.peers() {
             out.send(peer, PaxosMessage::Prepare { ballot });
         }
+
         // The local acceptor counts like any other, but needs no message.
         if let Some(vote) = self.promise(ballot, out) {
             self.on_promise(self.id, ballot, vote.as_ref(), out);
@@ -100,11 +105,13 @@ impl<V: Data> Paxos<V> {
         if ballot != *current {
             return;
         }
+
         out.note(PaxosEvent::GotPromise { ballot, acceptor: from, voted: vote.map(|vote| vote.ballot) });
         promises.insert(from, vote.cloned());
         if !self.quorums.phase_1.reached(|member| promises.contains_key(&member)) {
             return;
         }
+
         let latest = promises.values().flatten().max_by_key(|vote| vote.ballot);
         let bound_by = latest.map(|vote| vote.ballot);
         let liked = self.waiting.first().map(|(_, value)| value);

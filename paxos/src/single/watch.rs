@@ -64,14 +64,13 @@ impl<V: Data> Observer<Paxos<V>> for Watch<V> {
                 {
                     self.asked.push(value.clone());
                 }
-                // `numbered` pairs each effect with the server's record count at that point, and `written` is
-                // the count after the step.
-                let numbered = self.written.numbered(id, effects);
-                let written = self.written.count(id, effects);
-                self.check_messages(step.number, id, written, effects)?;
+
+                let numbered_effects = self.written.numbered(id, effects);
+                let records_after_step = self.written.count(id, effects);
+                self.check_messages(step.number, id, records_after_step, effects)?;
                 if let Some(node) = nodes.get(id) {
-                    self.check_votes(node, numbered)?;
-                    self.check_learned(node, written)?;
+                    self.check_votes(node, numbered_effects)?;
+                    self.check_learned(node, records_after_step)?;
                 }
                 return invariants::check(nodes);
             }
@@ -141,6 +140,7 @@ impl<V: Data> Watch<V> {
             );
             return Err(Violation::new(name::ONE_VALUE_PER_BALLOT, message));
         }
+
         invariants::validity(id, value, &self.asked)?;
         let owner = Some((id, written));
         self.proposed.insert(ballot, Fact { what: value.clone(), owner });
@@ -155,18 +155,18 @@ impl<V: Data> Watch<V> {
         effects: impl Iterator<Item = (u64, &'a Effect<Paxos<V>>)>,
     ) -> Checked {
         for (written, effect) in effects {
-            if let Effect::Persist(Record::Voted(Vote { ballot, value }))
-            | Effect::Send(_, PaxosMessage::Accepted { ballot, value }) = effect
-                && self.votes.cast(
-                    node.id(),
-                    (None, *ballot),
-                    value,
-                    Some(&node.quorums.phase_2),
-                    invariants::label,
-                )?
-            {
+            let (Effect::Persist(Record::Voted(Vote { ballot, value }))
+            | Effect::Send(_, PaxosMessage::Accepted { ballot, value })) = effect
+            else {
+                continue;
+            };
+
+            let key = (None, *ballot);
+            let is_new =
+                self.votes.cast(node.id(), key, value, Some(&node.quorums.phase_2), invariants::label)?;
+            if is_new {
                 self.voted_lately.wrote(node.id(), written, *ballot);
-                self.votes.chosen_once((None, *ballot), |_| true, invariants::label)?;
+                self.votes.chosen_once(key, |_| true, invariants::label)?;
             }
         }
         Ok(())
@@ -179,8 +179,9 @@ impl<V: Data> Watch<V> {
         if self.learned.contains_key(&node.id()) {
             return Ok(());
         }
-        let known = self.learned.values().map(|fact| &fact.what).chain(&self.chosen);
-        if let Some(other) = known.into_iter().find(|other| **other != learned.value) {
+
+        let mut known = self.learned.values().map(|fact| &fact.what).chain(&self.chosen);
+        if let Some(other) = known.find(|other| **other != learned.value) {
             let message = format!(
                 "{} learned {}, where {} had been chosen",
                 node.id(),
@@ -189,6 +190,7 @@ impl<V: Data> Watch<V> {
             );
             return Err(Violation::new(name::AGREEMENT, message));
         }
+
         self.votes.learned(node.id(), None, &learned.value, invariants::label)?;
         let owner = Some((node.id(), written));
         self.learned.insert(node.id(), Fact { what: learned.value.clone(), owner });

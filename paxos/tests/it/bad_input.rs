@@ -13,7 +13,7 @@ use synod_paxos::{
 use synod_protocol::{Answer, ClientId, Effects, Node, NodeId, Shared, Time};
 
 use crate::servers::{
-    DONE, MultiMessage, SingleMessage, accept, ask, b, campaign, get, holds, n, put, settle, synod,
+    DONE, MultiMessage, SingleMessage, accept, ask, b, campaign, found, get, n, put, settle, synod,
     with_leader,
 };
 
@@ -36,6 +36,7 @@ fn a_proposal_that_changes_its_mind_is_noted() {
 fn a_call_that_changes_its_mind_is_noted() {
     let mut replicas = with_leader(3);
     let saw = |number| Some((1, MultiPaxosEvent::SawCallAgain { client: ClientId(1), number }));
+
     // Four other calls fill the leader's pipeline. So call 1 is retried while it waits for a slot, and call 2
     // when it has one.
     for client in 2..6 {
@@ -55,6 +56,7 @@ fn a_call_that_changes_its_mind_is_noted() {
         assert_eq!(replicas.node(1).chosen(), Slot(4 + number), "the call has one slot");
         assert_eq!(replicas.node(1).state_machine().get(7), Some(&synod_kv::Value::Number(number as i64)));
     }
+
     // The same holds for a read.
     let call = replicas.call(1, 1, 3, get(7));
     for other in [put(7, 9), get(8)] {
@@ -62,7 +64,8 @@ fn a_call_that_changes_its_mind_is_noted() {
         assert_eq!(replicas.events().pop(), saw(3));
     }
     replicas.deliver();
-    assert_eq!(replicas.answers_to(call), [&Answer::Done(holds(2))]);
+    assert_eq!(replicas.answers_to(call), [&Answer::Done(found(2))]);
+
     // The highest call number has no successor.
     assert_eq!(ask(&mut replicas, 1, 1, u64::MAX, put(7, 5)), [Answer::Done(DONE)]);
     let before = replicas.call(1, 1, 4, put(7, 6));
@@ -93,6 +96,7 @@ fn an_altered_command_is_seen() {
 fn strangers_are_ignored() {
     let mut replicas = with_leader(3);
     let mine = replicas.node(1).promised();
+
     let install = |ballot, replicas: &crate::servers::Replicas| {
         let schedule = replicas.node(1).schedule().clone();
         let image = replicas.node(1).replicated().image();
@@ -111,6 +115,7 @@ fn strangers_are_ignored() {
             install(theirs, replicas),
         ]
     };
+
     for from in [0, 1, 4, u32::MAX] {
         for forged in messages_from(from, &replicas) {
             let before = replicas.node(1).clone();
@@ -165,12 +170,14 @@ fn a_server_does_not_start_with_a_configuration_that_makes_no_sense() {
     a phase-1 and a phase-2 quorum intersect: a member is listed twice: each has one vote
     n1 must be a member of its own cluster
     ");
+
     let many = multi::Config::new((1..=4).map(n));
     let with_quorums =
         |phase_1, phase_2| multi::Config { quorums: quorums(phase_1, phase_2), ..many.clone() };
     many.validate().expect("majorities");
     with_quorums(4, 1).validate().expect("write to one, ask all");
     with_quorums(1, 4).validate().expect("write to all, ask one");
+
     let timeout = &many.election_timeout;
     let mut panics = Vec::new();
     for config in [

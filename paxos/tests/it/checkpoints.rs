@@ -16,8 +16,11 @@ fn the_records_of_a_split_acceptor_lead_back_to_it() {
         acceptor.apply(&Record::Voted { ballot: ballot(round), first: Slot(first), values, chosen: Slot(9) });
     }
     acceptor.apply(&Record::Promised(ballot(3)));
+
     let (mut first, records) = acceptor.split().expect("it has many votes");
     assert_eq!((first.votes.len(), records.len()), (0, 7));
-    records.iter().for_each(|record| first.apply(record));
+    for record in &records {
+        first.apply(record);
+    }
     assert_eq!(first, acceptor);
 }

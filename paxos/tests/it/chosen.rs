@@ -162,14 +162,24 @@ fn to_learn_what_no_quorum_voted_for_violates_agreement() {
 fn the_highest_vote_binds_although_more_are_for_another_value() {
     let mut synod = synod(5);
     let call = synod.call(1, 1, 1, 10);
-    [2, 3].into_iter().for_each(|acceptor| promise(&mut synod, 1, acceptor));
+    for acceptor in [2, 3] {
+        promise(&mut synod, 1, acceptor);
+    }
     synod.deliver_if(on(1, 2, &["Accept"]));
+
     synod.call(5, 2, 1, 50);
-    [3, 4].into_iter().for_each(|acceptor| promise(&mut synod, 5, acceptor));
-    synod.deliver_if(|it| it.from == n(5) && it.to > n(2) && it.message.kind() == "Accept");
+    for acceptor in [3, 4] {
+        promise(&mut synod, 5, acceptor);
+    }
+    synod.deliver_if(|envelope| {
+        envelope.from == n(5) && envelope.to > n(2) && envelope.message.kind() == "Accept"
+    });
     synod.drop_if(|_| true);
+
     synod.fire(1, Timer::Retry);
-    [2, 3].into_iter().for_each(|acceptor| promise(&mut synod, 1, acceptor));
+    for acceptor in [2, 3] {
+        promise(&mut synod, 1, acceptor);
+    }
     synod.deliver();
     assert_eq!(synod.answers_to(call), [&Answer::Done(50)]);
 }

@@ -1,8 +1,6 @@
 //! Votes, proposals and schedules with slots that no correct server can have reached. No server works through
 //! all the slots in between, and the correct ones make progress. The README says what harm a lying member can
 //! still do.
-//!
-//! `WINDOW` is α: a leader proposes at most that many slots beyond the chosen prefix of the log.
 use proptest::{collection::vec, prelude::*, sample::select};
 use serde_json::json;
 use synod_paxos::multi::{self, MultiPaxosEvent, Promise, Schedule, Slot, Snapshot, Value, Vote};
@@ -12,6 +10,7 @@ use crate::servers::{
     DONE, MultiMessage, Replicas, Watches, accept, b, campaign, elect, n, put, settle, with_leader_of,
 };
 
+/// α: a leader proposes at most this many slots beyond the chosen prefix of the log.
 const WINDOW: u64 = 4;
 
 fn config() -> multi::Config {
@@ -107,6 +106,7 @@ fn a_vote_in_the_last_slot_hinders_nobody() {
     assert_eq!((replicas.node(2).last_voted(), replicas.node(3).last_voted()), (Slot::LAST, Slot::LAST));
     assert_eq!((replicas.node(2).chosen(), replicas.node(3).chosen()), (Slot::ZERO, Slot::ZERO));
     assert!(is_quiet_within(&mut replicas, 100));
+
     replicas.isolate(1);
     campaign(&mut replicas, 2);
     assert!(is_quiet_within(&mut replicas, 100) && replicas.node(2).is_leader());
@@ -130,11 +130,13 @@ fn a_schedule_does_not_reach_beyond_the_window() {
         next["from"] = json!(from);
         schedule["later"] = json!([next]);
         let schedule: Schedule = serde_json::from_value(schedule).expect("it has the form of one");
+
         let snapshot = Snapshot { through: Slot(9), schedule, image };
         replicas.hand(1, 2, MultiMessage::Install { ballot: b(1, 1), snapshot: snapshot.into() });
         assert_eq!(replicas.node(2).chosen() == Slot(9), is_accepted, "{from}");
         let noted = replicas.events().pop() == Some((2, MultiPaxosEvent::IgnoredNonsense { from: n(1) }));
         assert_eq!(noted, !is_accepted, "{from}");
+
         replicas.isolate(1);
         campaign(&mut replicas, 2);
         assert!(is_quiet_within(&mut replicas, 200), "{from}");

@@ -1,7 +1,4 @@
 //! A disk writes a short record for the snapshot of a large state, and computes the snapshot again at boot.
-//!
-//! `Server::shortened` gives the record that is written, and `Server::expanded` rebuilds the original from
-//! the acceptor's earlier state. `cut` is the last slot whose vote is compacted away.
 use std::sync::Arc;
 
 use rand::{RngExt, SeedableRng, rngs::Xoshiro256PlusPlus};
@@ -105,8 +102,8 @@ impl Follower {
 
     /// Sends the follower the rest of `log` as chosen proposals, in n1's ballot of this round.
     fn follow(&mut self, round: u64, log: &[Value<Command>]) {
-        let done = self.server.chosen();
-        for (values, first) in log[done.0 as usize..].chunks(4).zip((done.0 + 1..).step_by(4)) {
+        let chosen = self.server.chosen();
+        for (values, first) in log[chosen.0 as usize..].chunks(4).zip((chosen.0 + 1..).step_by(4)) {
             let (first, last) = (Slot(first), Slot(first).plus(values.len() - 1));
             self.accept(round, first, values, last);
         }
@@ -127,11 +124,13 @@ impl Follower {
                 self.counts.first_is_shortened += usize::from(self.disk.snapshot.is_none());
                 self.counts.chosen_lagged += usize::from(self.disk.chosen < through);
             }
+
             let read = Server::expanded(&self.disk, written);
             assert!(read == *record, "a record reads back as another one");
             self.disk.apply(&read);
         }
         assert!(self.disk == *self.server.acceptor(), "the disk differs from the plain fold");
+
         if has_more {
             self.out.step(Time::ZERO, &mut self.server, &Input::Timer(Timer::Execute));
             self.finish_step();
@@ -158,6 +157,7 @@ fn short_records_expand_to_the_snapshots_that_were_taken() {
         let mut generator = Generator(Xoshiro256PlusPlus::seed_from_u64(seed));
         let mut log = Vec::new();
         let mut round = 1;
+
         // A checkpoint is split only beyond 256 votes. One follower takes no snapshot, so that it gets there
         // whatever is drawn.
         let keeps_votes = seed == 12;
@@ -170,6 +170,7 @@ fn short_records_expand_to_the_snapshots_that_were_taken() {
                 let is_change = matches!(&value, Value::Command { command, .. } if matches!(**command, Request::Reconfigure(_)));
                 log.push(if is_change && seed >= 8 { Value::NoOp } else { value });
             }
+
             match generator.below(30) {
                 0 | 1 if !keeps_votes => follower.restart(&generator.config()),
                 2..=5 => follower.checkpoint(),
@@ -195,6 +196,7 @@ fn short_records_expand_to_the_snapshots_that_were_taken() {
         }
         counts = follower.counts;
     }
+
     let Counts { small, shortened, first_is_shortened, chosen_lagged, installed, split } = counts;
     assert!(shortened > 100 && chosen_lagged > 100 && small > installed, "{counts:?}");
     assert!(first_is_shortened > 0 && installed > 0 && split > 0, "{counts:?}");
@@ -228,7 +230,9 @@ fn a_short_record_that_is_not_expanded_loses_nothing() {
     let mut replicas = compacting(1);
     write(&mut replicas, 1..=40);
     let mut disk = Acceptor::<Store>::default();
-    replicas.records(1).into_iter().for_each(|it| disk.apply(&Server::shortened(&it).unwrap_or(it)));
+    for record in replicas.records(1) {
+        disk.apply(&Server::shortened(&record).unwrap_or(record));
+    }
     assert!(disk.cut < replicas.disk(1).cut);
 
     let schedule = Arc::new(replicas.node(1).schedule().clone());
@@ -251,7 +255,7 @@ fn a_leader_gives_a_large_snapshot_time_to_arrive_and_keeps_the_slots_after_it()
     let mut sent_at = Vec::new();
     for heartbeat in 0..9 {
         replicas.fire(1, Timer::Heartbeat);
-        while replicas.deliver_if(|it| !matches!(it.message, MultiMessage::Install { .. })) > 0 {}
+        while replicas.deliver_if(|envelope| !matches!(envelope.message, MultiMessage::Install { .. })) > 0 {}
         sent_at.extend(replicas.kinds_on_the_way().iter().map(|_| heartbeat));
         replicas.drop_if(|_| true);
     }

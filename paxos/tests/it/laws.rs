@@ -1,8 +1,5 @@
 //! Laws over random inputs: whatever messages, timers and requests come, a server answers, ignores or
 //! refuses.
-//!
-//! `Whatever` is an arbitrary input or a restart. `survives` feeds such inputs to one server, and calls a
-//! check after each step.
 use std::sync::Arc;
 
 use proptest::prelude::*;
@@ -157,9 +154,12 @@ fn keeps_its_promises<N: Node>(
 ) -> Result<(), TestCaseError> {
     let mut before = Ballot::ZERO;
     let checked = survives::<N>(config, n(1), inputs, |_, disk| {
-        let is_kept = promised(disk) >= before;
-        before = promised(disk);
-        is_kept.then_some(()).ok_or_else(|| format!("took a promise back, down to {before}"))
+        let now = promised(disk);
+        if now < before {
+            return Err(format!("took a promise back, down to {now}"));
+        }
+        before = now;
+        Ok(())
     });
     checked.map_err(TestCaseError::fail)
 }

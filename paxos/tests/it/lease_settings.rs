@@ -1,5 +1,4 @@
-//! Leases among servers whose configurations differ, or change at a restart. `paper_replicas.rs` describes
-//! the helpers.
+//! Leases among servers whose configurations differ, or change at a restart.
 use std::time::Duration;
 
 use synod_paxos::multi::{Config, LeaseConfig, Record, Slot, Timer, Value};
@@ -34,7 +33,9 @@ fn pass_ms(replicas: &mut Replicas, ms: u64) {
 
 /// Restarts these servers with another lease, lets all leases end, and has n1 ask for new ones.
 fn change(replicas: &mut Replicas, ids: &[u32], lease: Option<&LeaseConfig>) {
-    ids.iter().for_each(|id| replicas.reboot_with(*id, |it| it.lease = lease.cloned()));
+    for id in ids {
+        replicas.reboot_with(*id, |config| config.lease = lease.cloned());
+    }
     pass_ms(replicas, 100);
     settle(replicas, 1);
 }
@@ -96,7 +97,7 @@ fn a_leader_that_asks_for_no_grant_gets_its_round_back_and_binds_the_acceptor() 
     let mut replicas = leased();
     pass_ms(&mut replicas, 50);
     replicas.hand(1, 3, accept(b(1, 1), 0, 0, 0));
-    assert!(matches!(replicas.network[0].message, MultiMessage::Accepted(it) if it.round == 1));
+    assert!(matches!(replicas.network[0].message, MultiMessage::Accepted(accepted) if accepted.round == 1));
     check_is_bound_for(&mut replicas, 100);
 }
 
@@ -104,11 +105,11 @@ fn a_leader_that_asks_for_no_grant_gets_its_round_back_and_binds_the_acceptor() 
 fn a_grant_outlasts_a_snapshot_and_restarts_with_other_settings() {
     for lease in [Some(lease(50, 5)), None] {
         let mut replicas = leased();
-        replicas.reboot_with(3, |it| it.lease.clone_from(&lease));
+        replicas.reboot_with(3, |config| config.lease.clone_from(&lease));
         ask(&mut replicas, 1, 1, 1, put(2, 2));
         settle(&mut replicas, 1);
         assert!(replicas.disk(3).snapshot.is_some());
-        replicas.reboot_with(3, |it| it.lease = lease);
+        replicas.reboot_with(3, |config| config.lease = lease);
         replicas.fire(3, Timer::Election);
         check_is_bound_for(&mut replicas, 100);
     }
@@ -118,7 +119,7 @@ fn a_grant_outlasts_a_snapshot_and_restarts_with_other_settings() {
 fn the_stored_length_shrinks_when_the_longer_lease_has_ended() {
     let mut replicas = leased();
     change(&mut replicas, &[3], Some(&lease(50, 5)));
-    replicas.reboot_with(3, |it| it.lease = None);
+    replicas.reboot_with(3, |config| config.lease = None);
     check_is_bound_for(&mut replicas, 50);
 }
 
@@ -149,6 +150,8 @@ fn a_checkpoint_keeps_the_length() {
     let values = vec![Value::NoOp; 300].into();
     disk.apply(&Record::Voted { ballot: b(1, 1), first: Slot(1), values, chosen: Slot::ZERO });
     let (mut first, records) = disk.split().expect("it has many votes");
-    records.iter().for_each(|record| first.apply(record));
+    for record in &records {
+        first.apply(record);
+    }
     assert_eq!(first, disk);
 }

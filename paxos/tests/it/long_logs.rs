@@ -23,11 +23,11 @@ fn has_keys(replicas: &Replicas, id: u32, last: u64) -> bool {
 }
 
 fn snapshot_weights(replicas: &Replicas) -> Vec<usize> {
-    let of = |record| match record {
+    let weight_of = |record| match record {
         Record::Snapshot { snapshot, .. } => Some(weight(&snapshot.image)),
         _ => None,
     };
-    replicas.records(1).into_iter().filter_map(of).collect()
+    replicas.records(1).into_iter().filter_map(weight_of).collect()
 }
 
 #[test]
@@ -58,12 +58,14 @@ fn a_server_executes_a_long_log_in_pieces_and_votes_meanwhile() {
     let mut replicas =
         with_leader_of(Config { window: 8, max_slots_per_message: 8, ..Config::new((1..=3).map(n)) });
     write(&mut replicas, 1..=30);
+
     replicas.crash(2);
     replicas.crash(3);
     replicas.restart(2);
     assert!(replicas.events().contains(&(2, MultiPaxosEvent::Deferred { executed: Slot(8) })));
     replicas.fire(2, Timer::Election);
     assert_eq!(replicas.node(2).role_name(), RoleName::Follower, "it does not know yet who decides");
+
     write(&mut replicas, [31]);
     settle(&mut replicas, 1);
     assert_eq!(executed(&replicas), [31, 8, 0]);
@@ -97,10 +99,12 @@ fn a_server_that_was_helped_can_help_another() {
         replicas.isolate(4);
         replicas.isolate(5);
         write(&mut replicas, 1..=14);
+
         replicas.heal();
         replicas.isolate(5);
         settle(&mut replicas, 1);
         assert_eq!(executed(&replicas), [14, 14, 14, 14, 0]);
+
         replicas.crash(1);
         replicas.heal();
         elect(&mut replicas, 4);

@@ -18,8 +18,8 @@ fn phase_1_is_run_once_for_all_slots() {
     for number in 1..=5 {
         assert_eq!(ask(&mut replicas, 1, 1, number, put(number, 1)), [Answer::Done(DONE)]);
     }
-    let prepared = |(_, event): &(u32, MultiPaxosEvent)| matches!(event, MultiPaxosEvent::Prepared { .. });
-    assert_eq!(replicas.events().iter().filter(|it| prepared(it)).count(), 0, "not since it leads");
+    let prepared = |(_, event): &&(u32, MultiPaxosEvent)| matches!(event, MultiPaxosEvent::Prepared { .. });
+    assert_eq!(replicas.events().iter().filter(prepared).count(), 0, "not since it leads");
     assert_eq!(replicas.node(1).chosen(), Slot(5));
 }
 
@@ -33,6 +33,7 @@ fn holes_are_filled_with_no_ops() {
     replicas.deliver_if(on(1, 3, &["Accept"]));
     replicas.drop_if(|_| true);
     replicas.crash(1);
+
     // Server 3 voted in slot 2, and no remaining server in slot 1.
     elect(&mut replicas, 3);
     settle(&mut replicas, 3);
@@ -46,6 +47,7 @@ fn a_new_leader_proposes_what_was_voted_for() {
     let mut replicas = with_leader(3);
     let call = replicas.call(1, 1, 1, put(1, 1));
     replicas.deliver_if(on(1, 2, &["Accept"]));
+
     // The value is chosen: 1 and 2 voted. Of the remaining servers only 2 has it, and 2 does not know that it
     // is chosen.
     replicas.drop_if(|_| true);
@@ -54,6 +56,7 @@ fn a_new_leader_proposes_what_was_voted_for() {
     settle(&mut replicas, 3);
     assert_eq!(vote(&replicas, 3, 1), Some(Some(1)));
     assert_eq!(executed(&replicas), [0, 1, 1]);
+
     // Every server recognises an executed call.
     replicas.call(2, 1, 1, put(1, 1));
     let again = synod_protocol::Caller { via: n(2), ..call };
@@ -68,12 +71,14 @@ fn the_vote_of_the_highest_ballot_counts() {
         number: 1,
         command: Shared::new(put(1, i64::from(client))),
     };
+
     let mut replicas = replicas(5);
     // Two clients make the calls that the forged votes below are for. Otherwise those votes would violate
     // Validity.
     for client in [2, 3] {
         replicas.call(5, client, 1, put(1, i64::from(client)));
     }
+
     campaign(&mut replicas, 1);
     replicas.drop_if(|_| true);
     elect(&mut replicas, 1);
@@ -82,6 +87,7 @@ fn the_vote_of_the_highest_ballot_counts() {
     campaign(&mut replicas, 1);
     replicas.drop_if(|_| true);
     let ballot = replicas.node(1).promised();
+
     // Each tuple is a vote for slot 1: its ballot's round and proposer, and the client whose call it is for.
     let promise = |votes: &[(u64, u32, u32)]| {
         let vote = |&(round, proposer, client): &(u64, u32, u32)| {
@@ -89,6 +95,7 @@ fn the_vote_of_the_highest_ballot_counts() {
         };
         MultiMessage::Promise(Promise { ballot, votes: votes.iter().map(vote).collect(), snapshot: None })
     };
+
     assert!(ballot.round > 2);
     replicas.hand(2, 1, promise(&[(2, 3, 3)]));
     replicas.hand(3, 1, promise(&[(1, 2, 2)]));
@@ -161,7 +168,7 @@ fn a_promise_holds_for_all_slots() {
     replicas.call(1, 1, 1, put(1, 1));
     replicas.deliver_if(on(1, 3, &["Accept"]));
     assert_eq!(vote(&replicas, 3, 1), None);
-    assert_eq!(replicas.kinds_on_the_way().iter().filter(|it| **it == (3, 1, "Nack")).count(), 1);
+    assert_eq!(replicas.kinds_on_the_way().iter().filter(|kind| **kind == (3, 1, "Nack")).count(), 1);
 }
 
 /// A vote raises the promise, for all slots (Brooker's counterexample of 2021).
@@ -174,7 +181,12 @@ fn a_vote_raises_the_promise() {
     replicas.hand(2, 1, MultiMessage::Prepare { ballot: b(4, 2), chosen: Slot(0) });
     replicas.hand(2, 1, accept(b(4, 2), 1, 1, 0));
     assert_eq!(replicas.node(1).acceptor().votes[&Slot(1)].ballot, b(5, 3));
-    assert!(replicas.network.iter().all(|it| !matches!(it.message.kind(), "Promise") || it.to != n(2)));
+    assert!(
+        replicas
+            .network
+            .iter()
+            .all(|envelope| !matches!(envelope.message.kind(), "Promise") || envelope.to != n(2))
+    );
 }
 
 /// A restart forgets who leads, and no promise or vote; no ballot is used again.
@@ -203,21 +215,23 @@ fn an_old_vote_does_not_tell_what_was_chosen() {
     replicas.isolate(1);
     replicas.isolate(3);
     replicas.crash(1);
+
     // 2 is elected by 1, and they choose slot 1 in the new ballot. 3 still has its vote of the old one.
     replicas.heal();
     replicas.restart(1);
     campaign(&mut replicas, 2);
-    replicas.deliver_if(|it| it.to != n(3) && it.from != n(3));
+    replicas.deliver_if(|envelope| envelope.to != n(3) && envelope.from != n(3));
     replicas.drop_if(|_| true);
     settle(&mut replicas, 2);
     assert_eq!(executed(&replicas), [1, 1, 1]);
+
     let learned = |(node, event): &(u32, MultiPaxosEvent)| {
         *node == 3 && matches!(event, MultiPaxosEvent::Learned { .. })
     };
-    let lacked = replicas.told.iter().any(|done| {
-        done.effects.iter().any(|effect| match effect {
+    let lacked = replicas.told.iter().any(|step| {
+        step.effects.iter().any(|effect| match effect {
             synod_protocol::Effect::Send(_, MultiMessage::Accepted(Accepted { missing, .. })) => {
-                done.node == n(3) && *missing == Some(Slot(1))
+                step.node == n(3) && *missing == Some(Slot(1))
             }
             _ => false,
         })
@@ -240,6 +254,7 @@ fn a_leader_outbids_a_server_that_comes_back() {
         replicas.fire(3, Timer::Election);
         replicas.deliver();
     }
+
     replicas.heal();
     let leader = replicas.node(1).promised();
     let stray = replicas.node(3).promised();
@@ -269,11 +284,13 @@ fn flexible_quorums_choose_with_few() {
     replicas.isolate(3);
     replicas.isolate(4);
     assert_eq!(ask(&mut replicas, 1, 1, 1, put(1, 1)), [Answer::Done(DONE)]);
+
     replicas.heal();
     replicas.isolate(1);
     replicas.isolate(2);
     elect(&mut replicas, 3);
     assert_eq!(replicas.node(3).role_name(), RoleName::Candidate);
+
     replicas.heal();
     replicas.crash(1);
     elect(&mut replicas, 3);
@@ -287,6 +304,7 @@ fn bad_input_is_ignored() {
     let mut replicas = with_leader(3);
     ask(&mut replicas, 1, 1, 1, put(1, 1));
     settle(&mut replicas, 1);
+
     let mine = replicas.node(1).promised();
     let answer = Accepted { ballot: mine, first: Slot(1), count: 1, round: 0, missing: None };
     let nonsense = [
@@ -307,6 +325,7 @@ fn bad_input_is_ignored() {
         (3, 1, MultiMessage::Accepted(Accepted { first: Slot(2), count: u64::MAX, ..answer })),
         (3, 1, MultiMessage::Nack { ballot: mine, promised: mine }),
     ];
+
     for (from, to, forged) in nonsense {
         let before = replicas.node(to).acceptor().clone();
         replicas.hand(from, to, forged.clone());
@@ -314,6 +333,7 @@ fn bad_input_is_ignored() {
         let last = replicas.events().pop();
         assert!(matches!(last, Some((_, MultiPaxosEvent::IgnoredNonsense { .. }))), "{forged:?}: {last:?}");
     }
+
     replicas.fire(2, Timer::LeaderContact);
     replicas.hand(3, 2, MultiMessage::Prepare { ballot: b(u64::MAX, 3), chosen: Slot(0) });
     replicas.fire(2, Timer::Election);

@@ -1,8 +1,8 @@
 //! Reconfiguration through the log, as described in *Paxos Made Simple* (end of §3) and in *Reconfiguring a
 //! State Machine* (Lamport, Malkhi & Zhou 2010), a test per claim.
 //!
-//! `members(ids)` requests new acceptors. That takes effect α slots after the slot in which it is chosen. An
-//! earlier slot introduces each spare that it is the first to name.
+//! A change takes effect α slots after the slot in which it is chosen. An earlier slot introduces each spare
+//! that it is the first to name.
 use synod_paxos::{
     QuorumError, QuorumSizes,
     multi::{Config, ConfigError, MultiPaxosEvent, Reconfiguration, Refusal, RoleName, Slot, Timer},
@@ -10,7 +10,7 @@ use synod_paxos::{
 use synod_protocol::Answer;
 
 use crate::servers::{
-    DONE, MultiMessage, Replicas, Request, Response, ask, b, campaign, elect, executed, get, holds, members,
+    DONE, MultiMessage, Replicas, Request, Response, ask, b, campaign, elect, executed, found, get, members,
     n, on, put, replicas_with, settle, with_leader_of,
 };
 
@@ -51,15 +51,17 @@ fn it_takes_effect_alpha_slots_later() {
     // 2 votes for nothing here: the former ones are 1 and 3, the new ones 1 and 4.
     replicas.crash(2);
     replicas.call(1, 1, 1, put(1, 1));
-    replicas.deliver_if(|it| it.to != n(4));
+    replicas.deliver_if(|envelope| envelope.to != n(4));
+
     let change = replicas.call(1, 2, 1, members(&[1, 2, 4]));
     let calls: Vec<_> =
         (3..=5).map(|client| replicas.call(1, client, 1, put(u64::from(client), 1))).collect();
-    replicas.deliver_if(|it| it.to != n(4));
+    replicas.deliver_if(|envelope| envelope.to != n(4));
     assert_eq!(replicas.answers_to(change), [&reconfigured(2, 4 + ALPHA)]);
     assert_eq!(executed(&replicas)[0], 3 + ALPHA, "what the former ones decide, they decide without 4");
     assert_eq!(replicas.answers_to(calls[1]), [&Answer::Done(DONE)]);
     assert_eq!(replicas.answers_to(calls[2]), [] as [&Answer<_>; 0], "3's vote does not count for slot 7");
+
     replicas.deliver();
     assert_eq!(replicas.answers_to(calls[2]), [&Answer::Done(DONE)], "4's does");
     assert_eq!(acceptors(&replicas, 1), [1, 2, 4]);
@@ -85,18 +87,20 @@ fn a_server_that_is_down_is_replaced() {
     replicas.deliver();
     settle(&mut replicas, 1);
     assert_eq!(replicas.answers_to(change), [&reconfigured(2, 2 + ALPHA)]);
+
     replicas.crash(3);
     let call = replicas.call(1, 2, 1, put(1, 1));
     replicas.deliver();
     settle(&mut replicas, 1);
     assert_eq!(replicas.answers_to(call), [&Answer::Done(DONE)], "1 and 4 are a majority of 1, 3, 4");
+
     // The new ones go on without the leader, too: 4 knows what was decided before it came.
     replicas.restart(3);
     settle(&mut replicas, 1);
     replicas.crash(1);
     elect(&mut replicas, 4);
     settle(&mut replicas, 4);
-    assert_eq!(ask(&mut replicas, 4, 3, 1, get(1)), [Answer::Done(holds(1))]);
+    assert_eq!(ask(&mut replicas, 4, 3, 1, get(1)), [Answer::Done(found(1))]);
 }
 
 /// A candidate may have to complete slots of two configurations: a quorum of one alone would not tell it what
@@ -106,6 +110,7 @@ fn a_candidate_asks_quorums_of_all_configurations_of_its_window() {
     let mut replicas = with_leader_of(config());
     introduce_4(&mut replicas);
     replicas.call(1, 1, 1, members(&[1, 2, 4]));
+
     // 3 hears that this is chosen, with what is proposed next; no follower hears what is chosen then.
     for _ in 0..2 {
         replicas.deliver_if(on(1, 3, &["Accept"]));
@@ -113,14 +118,16 @@ fn a_candidate_asks_quorums_of_all_configurations_of_its_window() {
     }
     replicas.drop_if(|_| true);
     assert_eq!(executed(&replicas)[2], 3);
+
     replicas.crash(1);
     campaign(&mut replicas, 3);
-    replicas.deliver_if(|it| it.to != n(4));
+    replicas.deliver_if(|envelope| envelope.to != n(4));
     assert!(
         !replicas.node(3).is_leader(),
         "2 and 3 are no quorum of 1, 2, 4, who decide from slot {}",
         3 + ALPHA
     );
+
     replicas.fire(3, Timer::Election);
     replicas.deliver();
     assert!(replicas.node(3).is_leader(), "with 4 they are quorums of both");
@@ -132,6 +139,7 @@ fn a_quorum_of_the_next_acceptors_alone_is_not_enough() {
     let mut replicas = with_leader_of(config());
     introduce_4(&mut replicas);
     replicas.call(1, 1, 1, members(&[1, 2, 4]));
+
     // 4 hears that this is chosen, with what is proposed next.
     for _ in 0..2 {
         replicas.deliver_if(on(1, 2, &["Accept"]));
@@ -140,11 +148,13 @@ fn a_quorum_of_the_next_acceptors_alone_is_not_enough() {
     }
     replicas.drop_if(|_| true);
     assert_eq!(executed(&replicas)[3], 3);
+
     replicas.crash(1);
     replicas.restart(1);
     campaign(&mut replicas, 4);
-    replicas.deliver_if(|it| it.to == n(1) || it.to == n(4));
+    replicas.deliver_if(|envelope| envelope.to == n(1) || envelope.to == n(4));
     assert!(!replicas.node(4).is_leader(), "1 and 4 are no quorum of 1, 2, 3, who decide up to slot 5");
+
     replicas.fire(4, Timer::Election);
     replicas.deliver();
     assert!(replicas.node(4).is_leader(), "with 2 they are quorums of both");
@@ -162,11 +172,12 @@ fn a_leader_wins_over_the_next_acceptors() {
     assert_eq!(replicas.answers_to(call), [&Answer::Done(DONE)]);
     settle(&mut replicas, 1);
     assert_eq!(acceptors(&replicas, 4), [3, 4, 5]);
+
     // It is no longer an acceptor, so it steps down.
     replicas.fire(1, Timer::CheckQuorum);
     assert_eq!(replicas.node(1).role_name(), RoleName::Follower);
     elect(&mut replicas, 4);
-    assert_eq!(ask(&mut replicas, 4, 3, 1, get(1)), [Answer::Done(holds(1))]);
+    assert_eq!(ask(&mut replicas, 4, 3, 1, get(1)), [Answer::Done(found(1))]);
 }
 
 /// The same leader without a later ballot to begin: it leads no more. Of the next acceptors it does not know
@@ -177,13 +188,15 @@ fn a_leader_that_cannot_win_over_the_next_acceptors_steps_down() {
     replicas.isolate(2);
     ask(&mut replicas, 1, 1, 1, members(&[3, 4, 5]));
     settle(&mut replicas, 1);
+
     // 4 and 5 choose the value of the next slot, and only 1 knows.
     let call = replicas.call(1, 2, 1, put(7, 1));
-    replicas.deliver_if(|it| it.to != n(2) && it.to != n(3));
+    replicas.deliver_if(|envelope| envelope.to != n(2) && envelope.to != n(3));
     assert_eq!(replicas.answers_to(call), [&Answer::Done(DONE)]);
     replicas.drop_if(|_| true);
     replicas.crash(1);
     replicas.heal();
+
     // 2 knows nothing of that. It has a quorum of the former acceptors, and heard of the last ballot of all.
     campaign(&mut replicas, 2);
     let ballot = replicas.node(2).promised();
@@ -191,14 +204,16 @@ fn a_leader_that_cannot_win_over_the_next_acceptors_steps_down() {
     replicas.deliver_if(on(2, 3, &["Prepare"]));
     replicas.deliver_if(on(3, 2, &["Promise"]));
     assert!(replicas.node(2).is_leader());
+
     let other = replicas.call(2, 3, 1, put(7, 2));
-    replicas.deliver_if(|it| it.from != n(4) && it.to != n(4));
+    replicas.deliver_if(|envelope| envelope.from != n(4) && envelope.to != n(4));
     assert_eq!(executed(&replicas)[1], 3, "it executed both introductions and the change");
     assert_eq!(replicas.node(2).role_name(), RoleName::Follower);
     assert_eq!(replicas.answers_to(other), [&Answer::Elsewhere(None)]);
+
     elect(&mut replicas, 4);
     settle(&mut replicas, 4);
-    assert_eq!(ask(&mut replicas, 4, 4, 1, get(7)), [Answer::Done(holds(1))]);
+    assert_eq!(ask(&mut replicas, 4, 4, 1, get(7)), [Answer::Done(found(1))]);
 }
 
 /// A compacted log no longer has the reconfiguration, so the snapshot carries its outcome.
@@ -211,6 +226,7 @@ fn a_snapshot_brings_the_configuration() {
         ask(&mut replicas, 1, 2, number, put(number, 1));
     }
     assert_eq!(acceptors(&replicas, 3), [1, 2, 3]);
+
     replicas.heal();
     settle(&mut replicas, 1);
     let installed = replicas
@@ -220,6 +236,7 @@ fn a_snapshot_brings_the_configuration() {
     assert!(installed);
     assert_eq!(acceptors(&replicas, 3), [1, 2, 4]);
     assert_eq!(replicas.node(3).schedule(), replicas.node(1).schedule());
+
     replicas.crash(3);
     replicas.restart(3);
     assert_eq!(acceptors(&replicas, 3), [1, 2, 4], "its disk has it");
@@ -227,7 +244,7 @@ fn a_snapshot_brings_the_configuration() {
 
 /// A reconfiguration is a call like others: tried again it takes effect once, whatever came in between.
 #[test]
-fn a_wish_takes_effect_once() {
+fn a_reconfiguration_takes_effect_once() {
     let mut replicas = with_leader_of(config());
     let change = replicas.call(1, 1, 1, members(&[1, 2, 4]));
     replicas.deliver();
@@ -235,10 +252,12 @@ fn a_wish_takes_effect_once() {
     ask(&mut replicas, 1, 1, 1, members(&[1, 2, 4]));
     assert_eq!(replicas.answers_to(change), [&reconfigured(2, 2 + ALPHA); 2]);
     assert_eq!(acceptors(&replicas, 1), [1, 2, 5]);
+
     // With another command under its number it is the same call.
     replicas.call(1, 1, 1, put(1, 1));
     assert_eq!(replicas.answers_to(change), [&reconfigured(2, 2 + ALPHA); 3]);
     settle(&mut replicas, 1);
+
     // Every server that executed it knows its outcome.
     let elsewhere = replicas.call(3, 2, 1, members(&[1, 2, 5]));
     assert_eq!(replicas.answers_to(elsewhere), [&reconfigured(3, 6 + ALPHA)]);
@@ -248,29 +267,32 @@ fn a_wish_takes_effect_once() {
 #[test]
 fn what_makes_no_sense_is_refused() {
     let mut replicas = with_leader_of(config());
-    let of = |ids: &[u32], phase_1, phase_2, after| {
+    let change = |ids: &[u32], phase_1, phase_2, after| {
         let quorums = QuorumSizes { phase_1, phase_2 };
         let members = ids.iter().copied().map(n).collect();
         Request::Reconfigure(Reconfiguration { after, members, quorums })
     };
+
     let sizes = QuorumSizes { phase_1: 1, phase_2: 2 };
     let wrong = [
-        (of(&[], 0, 0, None), Refusal::Quorums(QuorumError::NoMembers)),
-        (of(&[1, 1, 2], 2, 2, None), Refusal::Quorums(QuorumError::MemberTwice)),
-        (of(&[1, 2, 4], 1, 2, None), Refusal::Quorums(QuorumError::DoNotIntersect { sizes, members: 3 })),
-        (of(&[1, 2, 4], 4, 2, None), Refusal::Quorums(QuorumError::NoSuchQuorum { size: 4 })),
-        (of(&[1, 2, 9], 2, 2, None), Refusal::Stranger { node: n(9) }),
-        (of(&[1, 2, 4], 2, 2, Some(0)), Refusal::NotTheLatest { after: 0, latest: 1 }),
-        (of(&[1, 2, 4], 2, 2, Some(u64::MAX)), Refusal::NotTheLatest { after: u64::MAX, latest: 1 }),
+        (change(&[], 0, 0, None), Refusal::Quorums(QuorumError::NoMembers)),
+        (change(&[1, 1, 2], 2, 2, None), Refusal::Quorums(QuorumError::MemberTwice)),
+        (change(&[1, 2, 4], 1, 2, None), Refusal::Quorums(QuorumError::DoNotIntersect { sizes, members: 3 })),
+        (change(&[1, 2, 4], 4, 2, None), Refusal::Quorums(QuorumError::NoSuchQuorum { size: 4 })),
+        (change(&[1, 2, 9], 2, 2, None), Refusal::Stranger { node: n(9) }),
+        (change(&[1, 2, 4], 2, 2, Some(0)), Refusal::NotTheLatest { after: 0, latest: 1 }),
+        (change(&[1, 2, 4], 2, 2, Some(u64::MAX)), Refusal::NotTheLatest { after: u64::MAX, latest: 1 }),
     ];
+
     for (client, (request, refusal)) in (1..).zip(wrong) {
         assert_eq!(ask(&mut replicas, 1, client, 1, request), [refused(refusal)], "{refusal}");
         assert!(refusal.to_string().len() > 20);
     }
     assert_eq!(replicas.node(1).schedule().latest().epoch(), 1);
+
     // Of two requests to replace the same configuration, one succeeds.
-    let first = replicas.call(1, 10, 1, of(&[1, 2, 4], 2, 2, Some(1)));
-    let second = replicas.call(1, 11, 1, of(&[1, 2, 5], 2, 2, Some(1)));
+    let first = replicas.call(1, 10, 1, change(&[1, 2, 4], 2, 2, Some(1)));
+    let second = replicas.call(1, 11, 1, change(&[1, 2, 5], 2, 2, Some(1)));
     replicas.deliver();
     assert!(matches!(
         replicas.answers_to(first)[..],

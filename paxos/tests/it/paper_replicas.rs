@@ -4,7 +4,7 @@ use synod_paxos::multi::{Config, MultiPaxosEvent, Slot, Timer};
 use synod_protocol::{Answer, Caller, Time, by_hand::Envelope};
 
 use crate::servers::{
-    DONE, MultiMessage, NOTHING, Replicas, ask, campaign, elect, executed, get, holds, members, n, on, put,
+    DONE, MultiMessage, NOTHING, Replicas, ask, campaign, elect, executed, found, get, members, n, on, put,
     settle, with_leader, with_leader_of,
 };
 
@@ -27,14 +27,16 @@ fn a_call_takes_effect_once_though_it_has_two_slots() {
     replicas.deliver_if(on(1, 3, &["Accept"]));
     replicas.drop_if(|_| true);
     replicas.crash(1);
+
     campaign(&mut replicas, 2);
     // 2 hears of the vote only after it was asked again.
-    replicas.deliver_if(|it| !(it.from == n(2) && it.to == n(3)));
+    replicas.deliver_if(|envelope| !(envelope.from == n(2) && envelope.to == n(3)));
     replicas.restart(1);
     replicas.deliver();
     let again = replicas.call(2, 1, 1, put(1, 99));
     replicas.deliver();
     settle(&mut replicas, 2);
+
     let put_after = replicas.call(2, 2, 1, put(2, 2));
     replicas.deliver();
     assert_eq!(replicas.answers_to(again), [&Answer::Done(DONE)]);
@@ -57,6 +59,7 @@ fn a_leader_elected_again_does_not_wait_for_what_it_lost() {
     settle(&mut replicas, 2);
     assert_eq!(replicas.answers_to(other).len(), 1);
     assert!(replicas.answers_to(call).is_empty());
+
     elect(&mut replicas, 1);
     ask(&mut replicas, 1, 1, 1, put(1, 1));
     assert_eq!(replicas.answers_to(call), [&Answer::Done(DONE)]);
@@ -71,7 +74,7 @@ fn a_read_needs_a_quorum_and_no_slot() {
     let read = replicas.call(1, 2, 1, get(7));
     assert!(replicas.answers_to(read).is_empty());
     replicas.deliver();
-    assert_eq!(replicas.answers_to(read), [&Answer::Done(holds(42))]);
+    assert_eq!(replicas.answers_to(read), [&Answer::Done(found(42))]);
     assert_eq!(replicas.node(1).last_voted(), Slot(1));
 }
 
@@ -80,9 +83,9 @@ fn a_read_needs_a_quorum_and_no_slot() {
 fn an_earlier_answer_does_not_confirm_a_read() {
     let mut replicas = with_leader(3);
     replicas.fire(1, Timer::Heartbeat);
-    replicas.deliver_if(|it| it.from == n(1));
+    replicas.deliver_if(|envelope| envelope.from == n(1));
     let read = replicas.call(1, 1, 1, get(7));
-    replicas.deliver_if(|it| it.to == n(1));
+    replicas.deliver_if(|envelope| envelope.to == n(1));
     assert!(replicas.answers_to(read).is_empty(), "only now is a round begun for it");
     replicas.deliver();
     assert_eq!(replicas.answers_to(read), [&Answer::Done(NOTHING)]);
@@ -98,7 +101,7 @@ fn a_deposed_leader_answers_no_read() {
     ask(&mut replicas, 2, 1, 1, put(7, 42));
     replicas.heal();
     let read = replicas.call(1, 2, 1, get(7));
-    replicas.deliver_if(|it| it.to == n(1) || it.from == n(1));
+    replicas.deliver_if(|envelope| envelope.to == n(1) || envelope.from == n(1));
     assert!(!replicas.answers_to(read).contains(&&Answer::Done(NOTHING)));
     assert_eq!(replicas.answers_to(read), [&Answer::Elsewhere(None)]);
 }
@@ -113,13 +116,16 @@ fn a_new_leader_reads_after_it_has_caught_up_with_the_past() {
     replicas.deliver_if(on(2, 3, &["Prepare"]));
     replicas.deliver_if(on(3, 2, &["Promise"]));
     assert!(replicas.node(2).is_leader() && replicas.node(2).chosen() == Slot(0));
+
     let read = replicas.call(2, 2, 1, get(7));
     // Its heartbeats are answered; the vote for slot 1 is not there yet.
-    replicas.drop_if(|it| matches!(&it.message, synod_paxos::multi::MultiPaxosMessage::Accept(accept) if !accept.values.is_empty()));
+    replicas.drop_if(
+        |envelope| matches!(&envelope.message, MultiMessage::Accept(accept) if !accept.values.is_empty()),
+    );
     replicas.deliver();
     assert!(replicas.answers_to(read).is_empty());
     settle(&mut replicas, 2);
-    assert_eq!(replicas.answers_to(read), [&Answer::Done(holds(42))]);
+    assert_eq!(replicas.answers_to(read), [&Answer::Done(found(42))]);
 }
 
 fn frequent_snapshots() -> Config {
@@ -136,6 +142,7 @@ fn a_snapshot_takes_the_place_of_the_log() {
     let disk = replicas.node(1).acceptor();
     assert_eq!(disk.snapshot.as_ref().map(|snapshot| snapshot.through), Some(Slot(4)));
     assert_eq!(disk.votes.keys().copied().collect::<Vec<_>>(), [Slot(4), Slot(5), Slot(6)]);
+
     replicas.crash(1);
     replicas.restart(1);
     assert!(replicas.node(1).chosen() >= Slot(5), "what it knew to be chosen rode on its records");
@@ -166,7 +173,7 @@ fn a_laggard_gets_the_snapshot() {
     let mut replicas = with_n3_behind(frequent_snapshots());
     settle(&mut replicas, 1);
     assert_eq!(executed(&replicas), [10, 10, 10]);
-    let installed = |it: &(u32, MultiPaxosEvent)| matches!(it, (3, MultiPaxosEvent::Installed { .. }));
+    let installed = |event: &(u32, MultiPaxosEvent)| matches!(event, (3, MultiPaxosEvent::Installed { .. }));
     assert!(replicas.events().iter().any(installed));
 }
 
@@ -225,9 +232,11 @@ fn a_lease_answers_reads_at_once_and_ends() {
     replicas.fire(1, Timer::Heartbeat);
     set_clock_ms(&mut replicas, 150);
     replicas.deliver();
+
     set_clock_ms(&mut replicas, 209);
     let early = replicas.call(1, 1, 1, get(1));
     assert_eq!(replicas.answers_to(early), [&Answer::Done(NOTHING)], "120 + 100 - 10");
+
     set_clock_ms(&mut replicas, 210);
     let late = replicas.call(1, 2, 1, get(1));
     assert!(replicas.answers_to(late).is_empty(), "it asks a quorum again");
@@ -266,6 +275,7 @@ fn a_lease_is_kept_through_a_restart() {
     replicas.isolate(1);
     replicas.crash(2);
     replicas.restart(2);
+
     set_clock_ms(&mut replicas, 199);
     replicas.fire(3, Timer::LeaderContact);
     replicas.fire(3, Timer::Election);
@@ -273,6 +283,7 @@ fn a_lease_is_kept_through_a_restart() {
     assert_eq!(replicas.node(3).promised(), replicas.node(1).promised(), "it is bound itself");
     replicas.fire(2, Timer::Election);
     assert_eq!(replicas.node(2).promised(), replicas.node(1).promised(), "so is who has forgotten");
+
     set_clock_ms(&mut replicas, 200);
     replicas.fire(3, Timer::Election);
     replicas.deliver();
@@ -288,33 +299,37 @@ fn a_lease_is_kept_when_the_former_acceptors_elect_another() {
     let lease = Some(synod_paxos::multi::LeaseConfig { length: ms(1000), drift: ms(10) });
     let spares = vec![n(4), n(5)];
     let mut replicas = crate::servers::replicas_with(Config { lease, spares, window: 3, ..leased() });
+
     set_clock_ms(&mut replicas, 1000);
     elect(&mut replicas, 1);
     replicas.isolate(2);
     ask(&mut replicas, 1, 1, 1, members(&[1, 4, 5]));
     settle(&mut replicas, 1);
     assert_eq!(executed(&replicas), [5, 0, 5, 5, 5], "1, 4 and 5 decide from now on");
+
     // Now only they hear 1, and 2 hears all others.
     replicas.heal();
     set_clock_ms(&mut replicas, 1900);
     replicas.fire(1, Timer::Heartbeat);
-    replicas.drop_if(|it| it.to == n(2) || it.to == n(3));
+    replicas.drop_if(|envelope| envelope.to == n(2) || envelope.to == n(3));
     replicas.deliver();
+
     set_clock_ms(&mut replicas, 2100);
-    let is_of_1 = |it: &Envelope<MultiMessage>| it.from == n(1) || it.to == n(1);
+    let involves_n1 = |envelope: &Envelope<MultiMessage>| envelope.from == n(1) || envelope.to == n(1);
     campaign(&mut replicas, 2);
-    replicas.deliver_if(|it| !is_of_1(it));
+    replicas.deliver_if(|envelope| !involves_n1(envelope));
     let write = replicas.call(2, 2, 1, put(7, 42));
-    replicas.deliver_if(|it| !is_of_1(it));
+    replicas.deliver_if(|envelope| !involves_n1(envelope));
     let read = replicas.call(1, 3, 1, get(7));
     assert_eq!(replicas.answers_to(read), [&Answer::Done(NOTHING)], "1900 + 1000 - 10");
     assert!(!replicas.answers_to(write).contains(&&Answer::Done(DONE)), "4 and 5 are bound to 1");
+
     // When the lease is over, they are free.
     set_clock_ms(&mut replicas, 2900);
-    replicas.drop_if(is_of_1);
+    replicas.drop_if(involves_n1);
     replicas.fire(2, Timer::Election);
-    replicas.deliver_if(|it| !is_of_1(it));
+    replicas.deliver_if(|envelope| !involves_n1(envelope));
     let write = replicas.call(2, 2, 1, put(7, 42));
-    replicas.deliver_if(|it| !is_of_1(it));
+    replicas.deliver_if(|envelope| !involves_n1(envelope));
     assert_eq!(replicas.answers_to(write).last(), Some(&&Answer::Done(DONE)));
 }

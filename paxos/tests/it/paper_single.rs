@@ -21,7 +21,7 @@ fn finish(synod: &mut Synod, proposer: u32) {
 fn finish_phase_1(synod: &mut Synod, proposer: u32) {
     while synod.node(proposer).phase() != Phase::Proposing {
         synod.fire(proposer, Timer::Retry);
-        synod.deliver_if(|it| matches!(it.message.kind(), "Prepare" | "Promise" | "Nack"));
+        synod.deliver_if(|envelope| matches!(envelope.message.kind(), "Prepare" | "Promise" | "Nack"));
     }
 }
 
@@ -53,23 +53,27 @@ fn the_vote_of_the_highest_ballot_binds_the_proposer() {
     let mut synod = synod(5);
     synod.call(1, 1, 1, 7);
     // 7 is proposed in ballot 1.1, and only its own acceptor votes for it.
-    synod.deliver_if(|it| matches!(it.message.kind(), "Prepare" | "Promise"));
+    synod.deliver_if(|envelope| matches!(envelope.message.kind(), "Prepare" | "Promise"));
     assert_eq!(synod.node(1).vote(), Some(&Vote { ballot: b(1, 1), value: 7 }));
     synod.drop_if(|_| true);
     synod.isolate(1);
+
     // 8 is proposed in 2.2 by a server that has not heard of it: no acceptor in its quorum voted.
     synod.call(2, 2, 1, 8);
-    synod.deliver_if(|it| matches!(it.message.kind(), "Prepare" | "Promise" | "Nack"));
-    synod.deliver_one(|it| it.message.kind() == "Accept" && it.to == n(3));
+    synod.deliver_if(|envelope| matches!(envelope.message.kind(), "Prepare" | "Promise" | "Nack"));
+    synod.deliver_one(|envelope| envelope.message.kind() == "Accept" && envelope.to == n(3));
     let eight = synod.node(3).vote().cloned().expect("it voted");
     assert_eq!(eight.value, 8);
     synod.drop_if(|_| true);
     synod.heal();
+
     // 9's proposer hears of both votes: 7 in 1.1 and 8 in a later ballot.
     synod.call(4, 3, 1, 9);
-    synod.deliver_if(|it| matches!(it.message.kind(), "Prepare" | "Promise" | "Nack"));
+    synod.deliver_if(|envelope| matches!(envelope.message.kind(), "Prepare" | "Promise" | "Nack"));
     finish_phase_1(&mut synod, 4);
-    synod.deliver_if(|it| it.to != n(5) && it.from != n(5) && it.message.kind() != "Accepted");
+    synod.deliver_if(|envelope| {
+        envelope.to != n(5) && envelope.from != n(5) && envelope.message.kind() != "Accepted"
+    });
     let proposed = synod.events().into_iter().rev().find_map(|(node, event)| match event {
         PaxosEvent::Proposed { bound_by, .. } if node == 4 => Some(bound_by),
         _ => None,
@@ -98,7 +102,7 @@ fn a_promise_is_kept() {
     synod.hand(3, 1, SingleMessage::Prepare { ballot: b(5, 3) });
     synod.hand(2, 1, SingleMessage::Accept { ballot: b(4, 2), value: 8 });
     assert_eq!(synod.node(1).vote(), None);
-    let sent: Vec<_> = synod.network.iter().map(|it| it.message.clone()).collect();
+    let sent: Vec<_> = synod.network.iter().map(|envelope| envelope.message.clone()).collect();
     assert!(sent.contains(&SingleMessage::Nack { ballot: b(4, 2), promised: b(5, 3) }), "{sent:?}");
 }
 
@@ -184,12 +188,13 @@ fn two_proposers_can_duel_for_ever() {
     for _ in 0..10 {
         for (proposer, other) in [(1, 2), (2, 1)] {
             // Its prepare reaches all, before the other's accept does.
-            synod.deliver_if(|it| matches!(it.message.kind(), "Prepare" | "Promise" | "Nack"));
-            synod.drop_if(|it| it.message.kind() == "Accept" && it.from == n(proposer));
-            synod.drop_if(|it| it.message.kind() == "Accepted");
+            synod.deliver_if(|envelope| matches!(envelope.message.kind(), "Prepare" | "Promise" | "Nack"));
+            synod.drop_if(|envelope| envelope.message.kind() == "Accept" && envelope.from == n(proposer));
+            synod.drop_if(|envelope| envelope.message.kind() == "Accepted");
             synod.fire(other, Timer::Retry);
         }
     }
+
     assert_eq!(learned(&synod), [None; 3]);
     assert!(synod.node(1).promised().round > 10);
     finish(&mut synod, 1);
@@ -201,7 +206,7 @@ fn two_proposers_can_duel_for_ever() {
 fn what_was_chosen_survives_its_proposer() {
     let mut synod = synod(3);
     synod.call(1, 1, 1, 7);
-    synod.deliver_if(|it| it.message.kind() != "Accepted");
+    synod.deliver_if(|envelope| envelope.message.kind() != "Accepted");
     synod.drop_if(|_| true);
     synod.crash(1);
     let call = synod.call(3, 2, 1, 9);
@@ -214,10 +219,11 @@ fn what_was_chosen_survives_its_proposer() {
 fn a_small_phase_2_quorum_is_enough_if_phase_1_has_more() {
     let mut synod = synod_of(4, 3, 2);
     let call = synod.call(1, 1, 1, 7);
-    synod.deliver_if(|it| matches!(it.message.kind(), "Prepare" | "Promise"));
-    synod.drop_if(|it| it.to == n(3) || it.to == n(4));
+    synod.deliver_if(|envelope| matches!(envelope.message.kind(), "Prepare" | "Promise"));
+    synod.drop_if(|envelope| envelope.to == n(3) || envelope.to == n(4));
     synod.deliver();
     assert_eq!(synod.answers_to(call), [&Answer::Done(7)]);
+
     // The two others alone are no phase-1 quorum: they cannot miss what was chosen.
     synod.crash(1);
     synod.crash(2);
@@ -226,6 +232,7 @@ fn a_small_phase_2_quorum_is_enough_if_phase_1_has_more() {
     synod.fire(3, Timer::Retry);
     synod.deliver();
     assert_eq!(synod.node(3).chosen(), None);
+
     synod.restart(2);
     synod.fire(3, Timer::Retry);
     synod.deliver();
@@ -253,6 +260,7 @@ fn bad_input_is_ignored() {
             "{forged:?} is noted"
         );
     }
+
     synod.hand(2, 1, SingleMessage::Prepare { ballot: b(u64::MAX, 2) });
     assert_eq!(synod.node(1).promised(), b(u64::MAX, 2), "a ballot like any other");
     synod.call(1, 1, 1, 7);

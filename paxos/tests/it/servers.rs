@@ -53,7 +53,7 @@ pub(crate) fn accept(ballot: Ballot, first: u64, no_ops: usize, chosen: u64) -> 
 }
 
 /// The response to a get of a number.
-pub(crate) fn holds(value: i64) -> Response {
+pub(crate) fn found(value: i64) -> Response {
     Response::Output(Output::Value(Some(Value::Number(value))))
 }
 
@@ -155,5 +155,7 @@ pub(crate) fn on<M: Message>(
     to: u32,
     kinds: &'static [&'static str],
 ) -> impl Fn(&Envelope<M>) -> bool {
-    move |it| it.from == n(from) && it.to == n(to) && kinds.contains(&it.message.kind())
+    move |envelope| {
+        envelope.from == n(from) && envelope.to == n(to) && kinds.contains(&envelope.message.kind())
+    }
 }

@@ -47,7 +47,7 @@ fn a_leader_with_a_hung_disk_and_a_cut_link_is_replaced() {
     while replicas.node(1).is_leader() && checks < 100 {
         replicas.fire(1, Timer::Heartbeat);
         replicas.fire(1, Timer::Heartbeat);
-        replicas.drop_if(|it| it.to == n(3));
+        replicas.drop_if(|envelope| envelope.to == n(3));
         replicas.deliver();
         replicas.fire(1, Timer::CheckQuorum);
         checks += 1;

@@ -1,7 +1,6 @@
 //! The commands of both kinds of server in a dialogue, and the format of its transcript.
 //!
 //! A dialogue is a golden file: commands that drive a scripted cluster, each followed by its expected output.
-//! `Stage` runs the commands.
 use synod_kv::{Command, Store};
 use synod_paxos::{
     QuorumSizes,
@@ -147,15 +146,7 @@ impl Words for ManySlots {
             MultiPaxosMessage::Prepare { ballot, chosen } => {
                 format!("Prepare {ballot}, for slots after {chosen}")
             }
-            MultiPaxosMessage::Promise(promise) => {
-                let vote = |(slot, vote): &(_, multi::Vote<_>)| {
-                    format!("; slot {slot}: {} in {}", value(&vote.value), vote.ballot)
-                };
-                let votes: String = promise.votes.iter().map(vote).collect();
-                let snapshot =
-                    promise.snapshot.as_ref().map(|it| format!("; a snapshot of slots up to {}", it.through));
-                format!("Promise {}{}{votes}", promise.ballot, snapshot.unwrap_or_default())
-            }
+            MultiPaxosMessage::Promise(promise) => format_promise(promise),
             MultiPaxosMessage::Accept(accept) => {
                 let values: Vec<String> = accept.values.iter().map(value).collect();
                 let what = match accept.values.len() {
@@ -197,6 +188,17 @@ impl Words for ManySlots {
     fn fields(event: &MultiPaxosEvent) -> String {
         fields(event)
     }
+}
+
+fn format_promise(promise: &multi::Promise<Store>) -> String {
+    let mut text = format!("Promise {}", promise.ballot);
+    if let Some(snapshot) = &promise.snapshot {
+        text += &format!("; a snapshot of slots up to {}", snapshot.through);
+    }
+    for (slot, vote) in promise.votes.iter() {
+        text += &format!("; slot {slot}: {} in {}", value(&vote.value), vote.ballot);
+    }
+    text
 }
 
 fn value(value: &multi::Value<Command>) -> String {

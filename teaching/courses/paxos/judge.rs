@@ -2,13 +2,6 @@
 //!
 //! Each public function checks one graded part of the student's code. Section numbers refer to Lamport,
 //! "Paxos Made Simple" (2001).
-//!
-//! `script(nodes, config, ..)` drives a cluster by single actions, such as `call(client, node, request)` and
-//! `deliver(from, to, kind)`. To *settle* is to deliver messages until none is in flight. `crash(node, 9)`
-//! loses up to 9 of the last records, except those that a delivered message waited for. `sweep(n)` simulates
-//! n seeds with faults. A `Scope` is a small cluster for the model checker. `RECORDED` compares results in
-//! generated states with the reference solution's: safety or progress depends on its *rules*, but not on its
-//! *details*.
 use synod_lab::{Draws, Invariants, Simulated, film, protocol::*};
 use synod_model_check::{Budget, Opening, Scope};
 use synod_paxos::{
@@ -306,8 +299,7 @@ impl Algorithm for Paxos {
     }
 }
 
-/// Connects the lab to the simulator. `counted` also fails a run at the given number of messages.
-/// `is_favourite` selects the nodes that faults prefer. `holds` shows a node's state in the timeline.
+/// Connects the lab to the simulator. A run also fails when it reaches a limit on the number of messages.
 impl Simulated for Paxos {
     /// Each client has a value of its own.
     fn request(client: ClientId, _: u64, _: &mut Draws) -> u64 {

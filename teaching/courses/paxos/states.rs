@@ -1,11 +1,8 @@
 //! Generated states for the lab `paxos`. Each is reached through the student's own handlers, which may store
 //! what they like.
 //!
-//! Each function in `RECORDED` builds a random state, describes it with `case.given`, runs the student's
-//! code, and notes named facts. A fact is not an assertion: it must equal what the reference solution gave,
-//! as stored in `recorded.json`. Safety or progress depends on a `case.rule`, whereas a different
-//! `case.detail` harms no client. `durable_at` returns what is on the disk when a chosen output leaves. The
-//! feedback puts backticks around the names in `RECORDED`.
+//! Each function in `RECORDED` builds a random state, runs the student's code, and notes named facts. A fact
+//! is not an assertion: it must equal what the reference solution gave, as stored in `recorded.json`.
 use std::collections::{BTreeMap, BTreeSet};
 
 use synod_lab::{Draws, protocol::*};
@@ -115,8 +112,8 @@ fn voting(draws: &mut Draws, case: &mut Case) {
     // c1 has asked for 77 and waits, so that a step may also answer a client.
     server.node.waiting.push((caller(1), 77));
     let (nodes, mut current) = (server.nodes, ballot(server.nodes, draws));
-    // `heard` has the voters that n1 has heard of, by ballot. Correct learners may differ in the old votes
-    // that they keep, so n1 is required to learn only if the votes came in order (`is_in_order`).
+    // Correct learners may differ in the old votes that they keep, so n1 is required to learn only if the
+    // votes came in order.
     let (mut heard, mut is_in_order, mut learned) = (BTreeMap::<Ballot, BTreeSet<NodeId>>::new(), true, 0);
     let chosen = |heard: &BTreeMap<Ballot, BTreeSet<NodeId>>| {
         heard.iter().find(|(_, voters)| 2 * voters.len() > nodes as usize).map(|(ballot, _)| *ballot)

@@ -53,14 +53,18 @@ fn churn(params: &WorkloadParams) -> Result<u32, KnobError> {
 /// Builds the workload from a run's `load.*` parameters.
 pub(super) fn load(params: &WorkloadParams) -> Result<Load<MultiPaxosNode>, KnobError> {
     let servers = churn(params)?;
-    let others: WorkloadParams =
-        params.iter().filter(|(name, _)| *name != CHURN).map(|(a, b)| (a.clone(), b.clone())).collect();
+    let others: WorkloadParams = params
+        .iter()
+        .filter(|(name, _)| *name != CHURN)
+        .map(|(name, value)| (name.clone(), value.clone()))
+        .collect();
     let workload = key_value::read(&others).map_err(|error| match error {
         KnobError::Load { name, .. } => {
             KnobError::Load { name, known: "keys, skew, reads, values and churn" }
         }
         other => other,
     })?;
+
     Ok(Load::new(move |client, nth, draws| {
         if servers > 0 && draws.below(RECONFIGURE_ONE_IN) == 0 {
             return wish(servers, draws);
@@ -80,10 +84,8 @@ pub(super) fn random_workload(nodes: u32, draws: &mut Draws) -> WorkloadParams {
 
 /// A majority of all servers may lack a majority of the acceptors, so no more than one server may be lost.
 pub(super) fn tolerance(params: &WorkloadParams, nodes: u32) -> Tolerance {
-    let needed = churn(params)
-        .ok()
-        .filter(|servers| *servers > 0)
-        .map(|_| nodes.saturating_sub(1).max(nodes.min(MIN_ACCEPTORS)));
+    let reconfigures = churn(params).is_ok_and(|servers| servers > 0);
+    let needed = reconfigures.then(|| nodes.saturating_sub(1).max(nodes.min(MIN_ACCEPTORS)));
     Tolerance { needed, ..Tolerance::default() }
 }
 
@@ -92,13 +94,14 @@ pub(super) fn tolerance(params: &WorkloadParams, nodes: u32) -> Tolerance {
 pub fn wish(servers: u32, draws: &mut Draws) -> Request {
     let mut members: Vec<NodeId> = (1..=servers).map(NodeId).collect();
     draws.shuffle(&mut members);
-    members
-        .truncate((u64::from(MIN_ACCEPTORS) + draws.below(u64::from(servers - MIN_ACCEPTORS) + 1)) as usize);
-    let mut wish = Reconfiguration::to(members);
+    let size = u64::from(MIN_ACCEPTORS) + draws.below(u64::from(servers - MIN_ACCEPTORS) + 1);
+    members.truncate(size as usize);
+
+    let mut change = Reconfiguration::to(members);
     if draws.chance(0.5) {
         // This is the smallest phase 2 quorum that intersects every phase 1 quorum.
-        wish.quorums.phase_2 = wish.members.len() + 1 - wish.quorums.phase_1;
+        change.quorums.phase_2 = change.members.len() + 1 - change.quorums.phase_1;
     }
-    wish.after = draws.chance(0.3).then(|| 1 + draws.below(4));
-    Request::Reconfigure(wish)
+    change.after = draws.chance(0.3).then(|| 1 + draws.below(4));
+    Request::Reconfigure(change)
 }

@@ -1,12 +1,4 @@
 //! Turns the steps of Multi-Paxos into actions of its spec, as `tla/paxos/MultiPaxosTrace.tla` reads them.
-//!
-//! * `Done` is one step of a node. `actions` pairs each spec action with the index of the effect that reports
-//!   it.
-//! * `post` gives the part of a node's state that the spec compares after a step.
-//! * `on_disk` derives such fields from the durable state, as a cross-check.
-//! * `unknown` returns the reason why runs with a configuration cannot be validated, if there is one.
-//! * `judge` supplies a checker for the records and replies, whose contents the spec does not model.
-//! * `arranged` post-processes all actions of a run, each paired with its step number.
 use std::collections::BTreeMap;
 
 use serde_json::{Value as Json, json};
@@ -65,25 +57,20 @@ impl Conforms for MultiPaxos {
             .or_else(|| accepted_action(step, message.as_ref()))
             .into_iter()
             .collect();
-        let mut sent = Json::Null;
+
+        let mut last_sent = Json::Null;
         for (at, effect) in step.effects.iter().enumerate() {
             let action = match effect {
-                Effect::Event(event) => event.action().map(|name| {
-                    let mut action = action_of(name, event, &step.effects[at..]);
-                    if let Some(message) = message.as_ref().filter(|_| takes_message(name)) {
-                        action["m"] = message.clone();
-                    }
-                    let reads =
-                        step.results(at).filter(|(_, it)| matches!(it, Response::Output(Output::Value(_))));
-                    // If the action answers reads, list their calls in it.
-                    add_answered_reads(&mut action, reads.map(|(caller, _)| json!(read_id(caller))));
-                    action
-                }),
+                Effect::Event(event) => event_action(step, at, event, message.as_ref()),
                 Effect::Send(_, message) => {
+                    let Some(action) = send_action(message, &step.effects[..at]) else { continue };
                     // In the spec a message has no recipient, so sending it to several followers is one
                     // action.
-                    let action = send_action(message, &step.effects[..at]);
-                    action.filter(|action| *action != sent).inspect(|action| sent = action.clone())
+                    if action == last_sent {
+                        continue;
+                    }
+                    last_sent = action.clone();
+                    Some(action)
                 }
                 _ => None,
             };
@@ -128,9 +115,12 @@ impl Conforms for MultiPaxos {
         for (_, action) in actions.iter_mut().rev() {
             let node = action["node"].as_str().unwrap_or_default().to_owned();
             let (needed, annotate_below) = later.entry(node).or_insert((u64::MAX, u64::MAX));
-            *needed = first_slot_needed(action).map_or(*needed, |slot| slot.min(*needed));
-            if let Some(through) =
-                action["through"].as_u64().filter(|through| (EVERY..*annotate_below).contains(through))
+            if let Some(slot) = first_slot_needed(action) {
+                *needed = slot.min(*needed);
+            }
+
+            if let Some(through) = action["through"].as_u64()
+                && (EVERY..*annotate_below).contains(&through)
             {
                 action["needed"] = json!(through.min(*needed));
                 *annotate_below = through - EVERY;
@@ -162,7 +152,8 @@ fn reexecute_action(step: &NodeStep<'_, MultiPaxosNode>) -> Option<(usize, Json)
 fn read_action(step: &NodeStep<'_, MultiPaxosNode>) -> Option<(usize, Json)> {
     let Some(Input::Request(caller, Request::Command(command))) = step.input else { return None };
     let led = step.before.is_some_and(|view| view.role == RoleName::Leader);
-    let was_seen = step.effects.iter().any(|it| matches!(it, Effect::Event(Event::SawCallAgain { .. })));
+    let was_seen =
+        step.effects.iter().any(|effect| matches!(effect, Effect::Event(Event::SawCallAgain { .. })));
     let id = read_id(*caller);
     (led && !was_seen && Store::is_read_only(command)).then(|| (0, json!({ "action": "AskRead", "id": id })))
 }
@@ -170,11 +161,33 @@ fn read_action(step: &NodeStep<'_, MultiPaxosNode>) -> Option<(usize, Json)> {
 /// A leader that counts a vote emits no event either, so the action is recognised by the message.
 fn accepted_action(step: &NodeStep<'_, MultiPaxosNode>, message: Option<&Json>) -> Option<(usize, Json)> {
     let Some(Input::Message(_, Message::Accepted(accepted))) = step.input else { return None };
-    let led = |view: &&View| view.role == RoleName::Leader && view.promised == accepted.ballot;
-    step.before.filter(led)?;
-    let is_nonsense =
-        |it: &Effect<MultiPaxosNode>| matches!(it, Effect::Event(Event::IgnoredNonsense { .. }));
-    (!step.effects.iter().any(is_nonsense)).then(|| (0, json!({ "action": "HandleAccepted", "m": message })))
+    let led =
+        step.before.is_some_and(|view| view.role == RoleName::Leader && view.promised == accepted.ballot);
+    let was_ignored =
+        step.effects.iter().any(|effect| matches!(effect, Effect::Event(Event::IgnoredNonsense { .. })));
+    (led && !was_ignored).then(|| (0, json!({ "action": "HandleAccepted", "m": message })))
+}
+
+/// Returns the action that the event at position `at` reports, if any. `message` is the one that the step
+/// handled.
+fn event_action(
+    step: &NodeStep<'_, MultiPaxosNode>,
+    at: usize,
+    event: &Event,
+    message: Option<&Json>,
+) -> Option<Json> {
+    let name = event.action()?;
+    let mut action = action_of(name, event, &step.effects[at..]);
+    if let Some(message) = message
+        && takes_message(name)
+    {
+        action["m"] = message.clone();
+    }
+
+    let reads =
+        step.results(at).filter(|(_, response)| matches!(response, Response::Output(Output::Value(_))));
+    add_answered_reads(&mut action, reads.map(|(caller, _)| json!(read_id(caller))));
+    Some(action)
 }
 
 /// Returns whether this action of the spec has the handled message as an argument.
@@ -275,10 +288,12 @@ fn send_action(message: &Message<Store>, before: &[Effect<MultiPaxosNode>]) -> O
                 Effect::Event(Event::Proposed { first: of, .. }) => of == first && !values.is_empty(),
                 _ => false,
             });
+            if was_proposed {
+                return None;
+            }
+
             let first = if values.is_empty() { Slot::ZERO } else { *first };
-            (!was_proposed).then(
-                || json!({ "action": "SendAccept", "first": first.0, "count": values.len(), "round": round }),
-            )
+            Some(json!({ "action": "SendAccept", "first": first.0, "count": values.len(), "round": round }))
         }
         Message::Install { .. } => Some(json!({ "action": "SendInstall" })),
         _ => None,
@@ -319,6 +334,7 @@ fn message_of(from: NodeId, message: &Message<Store>) -> Option<Json> {
         }
         Message::Nack { .. } | Message::Ping { .. } | Message::Pong { .. } => return None,
     };
+
     json["type"] = json!(synod_protocol::Message::kind(message));
     json["from"] = json!(from.to_string());
     Some(json)

@@ -1,5 +1,4 @@
-//! The coverage goals of Multi-Paxos. A sweep counts the seeds that reach each goal, and reports unreached
-//! goals as untested.
+//! The coverage goals of Multi-Paxos, and the conditions that a scenario can wait for.
 use std::collections::BTreeMap;
 
 use synod_paxos::multi::{MultiPaxosEvent, MultiPaxosMessage, RoleName, View};
@@ -52,26 +51,14 @@ impl Sometimes<MultiPaxosNode> for MultiPaxosCoverage {
     ) {
         self.partitions.observe(step, nodes);
         let Place::Node(id) = step.place else { return };
+
         match &step.what {
             StepKind::Handled { input, effects, view, .. } => {
                 let before = self.views.insert(id, *view);
                 for effect in &**effects {
-                    match effect {
-                        Effect::Event(event) => {
-                            on_event(event, before, tally);
-                            if matches!(event, MultiPaxosEvent::Installed { .. }) && self.partitions.is_any()
-                            {
-                                tally.reach("snapshot_was_installed_during_a_partition");
-                            }
-                        }
-                        Effect::Send(_, MultiPaxosMessage::Accepted(accepted))
-                            if accepted.missing.is_some() =>
-                        {
-                            tally.reach("follower_lacked_a_chosen_value");
-                        }
-                        _ => {}
-                    }
+                    self.on_effect(effect, before, tally);
                 }
+
                 if let Input::Message(_, MultiPaxosMessage::Promise(promise)) = &**input
                     && promise.snapshot.is_some()
                 {
@@ -80,14 +67,16 @@ impl Sometimes<MultiPaxosNode> for MultiPaxosCoverage {
                 if matches!(&**input, Input::Request(..)) && is_answered_by_lease(effects) {
                     tally.reach("lease_answered_a_read");
                 }
+
                 if let Some(node) = nodes.get(id) {
-                    self.members(node, before, tally);
+                    self.on_reconfiguration(node, before, tally);
                 }
                 if matches!(&**input, Input::Message(_, MultiPaxosMessage::Accepted(_)))
                     && nodes.get(id).is_some_and(MultiPaxosNode::has_chosen_ahead)
                 {
                     tally.reach("later_slot_was_chosen_before_an_earlier_one");
                 }
+
                 if before.is_some_and(|before| before.role != view.role) {
                     let count_in_role = |role| self.views.values().filter(|view| view.role == role).count();
                     if count_in_role(RoleName::Leader) > 1 {
@@ -114,9 +103,24 @@ impl Sometimes<MultiPaxosNode> for MultiPaxosCoverage {
 }
 
 impl MultiPaxosCoverage {
-    /// Detects the goals of reconfiguration. `before` is the node's view before the step, and an era is one
-    /// configuration of acceptors.
-    fn members(&self, node: &MultiPaxosNode, before: Option<View>, tally: &mut Tally) {
+    /// Detects the goals that one effect shows. `before` is the node's view before the step.
+    fn on_effect(&self, effect: &Effect<MultiPaxosNode>, before: Option<View>, tally: &mut Tally) {
+        match effect {
+            Effect::Event(event) => {
+                on_event(event, before, tally);
+                if matches!(event, MultiPaxosEvent::Installed { .. }) && self.partitions.is_any() {
+                    tally.reach("snapshot_was_installed_during_a_partition");
+                }
+            }
+            Effect::Send(_, MultiPaxosMessage::Accepted(accepted)) if accepted.missing.is_some() => {
+                tally.reach("follower_lacked_a_chosen_value");
+            }
+            _ => {}
+        }
+    }
+
+    /// Detects the goals of reconfiguration. `before` is the node's view before the step.
+    fn on_reconfiguration(&self, node: &MultiPaxosNode, before: Option<View>, tally: &mut Tally) {
         let was = |role| before.is_some_and(|view| view.role == role);
         let is_acceptor = node.schedule().eras().any(|era| era.members().contains(&node.id()));
         if was(RoleName::Leader) && !node.is_leader() && !is_acceptor {
@@ -134,8 +138,8 @@ impl MultiPaxosCoverage {
 /// leader that is a quorum by itself also answers at once, but without leases it emits the event of such a
 /// round.)
 fn is_answered_by_lease(effects: &[Effect<MultiPaxosNode>]) -> bool {
-    let has = |is_it: fn(&MultiPaxosEvent) -> bool| {
-        effects.iter().any(|effect| matches!(effect, Effect::Event(event) if is_it(event)))
+    let has = |is_wanted: fn(&MultiPaxosEvent) -> bool| {
+        effects.iter().any(|effect| matches!(effect, Effect::Event(event) if is_wanted(event)))
     };
     has(|event| matches!(event, MultiPaxosEvent::AnsweredReads { .. }))
         && !has(|event| matches!(event, MultiPaxosEvent::StartedRound { .. } | MultiPaxosEvent::Chose { .. }))
@@ -143,8 +147,7 @@ fn is_answered_by_lease(effects: &[Effect<MultiPaxosNode>]) -> bool {
 
 fn on_event(event: &MultiPaxosEvent, before: Option<View>, tally: &mut Tally) {
     match event {
-        // `recovered` is the last slot that phase 1 found in use. Beyond `chosen`, the new leader must
-        // propose earlier votes again.
+        // Phase 1 has found votes beyond the chosen slots, which the new leader must propose again.
         MultiPaxosEvent::BecameLeader { recovered, .. }
             if before.is_some_and(|view| view.chosen < *recovered) =>
         {
@@ -169,28 +172,31 @@ fn on_event(event: &MultiPaxosEvent, before: Option<View>, tally: &mut Tally) {
 
 /// Returns the conditions that a scenario can wait for.
 pub(super) fn predicates() -> Predicates<MultiPaxosNode> {
-    let open_slots = |nodes: Nodes<'_, MultiPaxosNode>| {
-        let has = |node: &MultiPaxosNode| node.is_leader() && node.chosen() < node.last_voted();
-        nodes.iter().find(|(_, node)| has(node)).map(|(id, _)| id)
-    };
-    let candidate = |nodes: Nodes<'_, MultiPaxosNode>| {
-        nodes.iter().find(|(_, node)| node.role_name() == RoleName::Candidate).map(|(id, _)| id)
-    };
-    // This picks the leader with the later ballot. The other has not learned that it was replaced.
-    let two_leaders = |nodes: Nodes<'_, MultiPaxosNode>| {
-        let leaders = || nodes.iter().filter(|(_, node)| node.is_leader());
-        (leaders().count() > 1)
-            .then(|| leaders().max_by_key(|(_, node)| node.promised()))
-            .flatten()
-            .map(|(id, _)| id)
-    };
-    let lags = |nodes: Nodes<'_, MultiPaxosNode>| {
-        let furthest = nodes.iter().map(|(_, node)| node.chosen().0).max()?;
-        nodes.iter().find(|(_, node)| node.chosen().0 + 20 < furthest).map(|(id, _)| id)
-    };
     Predicates::default()
-        .with("leader_has_open_slots", open_slots)
+        .with("leader_has_open_slots", leader_with_open_slots)
         .with("candidate_stands", candidate)
-        .with("two_servers_lead", two_leaders)
-        .with("server_lags_behind", lags)
+        .with("two_servers_lead", later_of_two_leaders)
+        .with("server_lags_behind", lagging_server)
+}
+
+fn leader_with_open_slots(nodes: Nodes<'_, MultiPaxosNode>) -> Option<NodeId> {
+    nodes.iter().find(|(_, node)| node.is_leader() && node.chosen() < node.last_voted()).map(|(id, _)| id)
+}
+
+fn candidate(nodes: Nodes<'_, MultiPaxosNode>) -> Option<NodeId> {
+    nodes.iter().find(|(_, node)| node.role_name() == RoleName::Candidate).map(|(id, _)| id)
+}
+
+/// Picks the leader with the later ballot. The other has not learned that it was replaced.
+fn later_of_two_leaders(nodes: Nodes<'_, MultiPaxosNode>) -> Option<NodeId> {
+    let leaders = || nodes.iter().filter(|(_, node)| node.is_leader());
+    if leaders().count() < 2 {
+        return None;
+    }
+    leaders().max_by_key(|(_, node)| node.promised()).map(|(id, _)| id)
+}
+
+fn lagging_server(nodes: Nodes<'_, MultiPaxosNode>) -> Option<NodeId> {
+    let furthest = nodes.iter().map(|(_, node)| node.chosen().0).max()?;
+    nodes.iter().find(|(_, node)| node.chosen().0 + 20 < furthest).map(|(id, _)| id)
 }

@@ -11,15 +11,6 @@
 //! | `spans.rs` | the grouping of messages into Jaeger traces |
 //! | `scopes.rs` | the model checker's scopes and invariants |
 //! | `conform.rs` | steps as actions of the spec `tla/paxos/MultiPaxos.tla` |
-//!
-//! `forward!` implements members of `Simulated` by delegation.
-//!
-//! * `promise` is the consistency model that the clients' history is checked against, and `sometimes` the
-//!   coverage goals.
-//! * `typed` parses a request that a user types.
-//! * `holds` draws a node's state, and `narrator` groups steps into traces.
-//! * `is_favourite` picks the nodes that fault injection prefers.
-//! * `LECTURE` is the fault script of `synod run --lecture`.
 use std::time::Duration;
 
 use synod_kv::{Command, Output, Store};
@@ -83,6 +74,7 @@ impl Algorithm for MultiPaxos {
         if config.servers().len() == nodes as usize {
             return config.clone();
         }
+
         let members = Self::config(nodes).members;
         let mut quorums = QuorumSizes::majorities(members.len());
         // If phase 2 used less than a majority, use the smallest quorum that still intersects those of
@@ -132,7 +124,8 @@ impl Simulated for MultiPaxos {
     }
 
     fn confirmed_reads() -> Option<ConfirmedReads<MultiPaxosNode>> {
-        let is_read = |request: &Request| matches!(request, Request::Command(it) if Store::is_read_only(it));
+        let is_read =
+            |request: &Request| matches!(request, Request::Command(command) if Store::is_read_only(command));
         Some(ConfirmedReads::new(is_read, |node| node.read_quorum().cloned()))
     }
 
@@ -172,6 +165,7 @@ impl Simulated for MultiPaxos {
         if draws.pick(&[false, true]) == Some(&true) {
             config.quorums.phase_2 = config.members.len() + 1 - config.quorums.phase_1;
         }
+
         // No lease is shorter than the shortest election timeout: it would end before another leader can be
         // elected, and could never be wrong. How far clocks drift apart is filled in by `with_clock_drift`.
         let lengths = [None, None, None, Some(timeout.start), Some(timeout.end), Some(4 * timeout.end)];
@@ -203,7 +197,10 @@ impl Simulated for MultiPaxos {
                 _ => Some(request.to_string()),
             },
             opens_lecture: |step| {
-                step.what.effects().iter().any(|it| matches!(it, Effect::Event(MultiPaxosEvent::BecameLeader { recovered, .. }) if recovered.0 > 0))
+                step.what.effects().iter().any(|effect| match effect {
+                    Effect::Event(MultiPaxosEvent::BecameLeader { recovered, .. }) => recovered.0 > 0,
+                    _ => false,
+                })
             },
             ..Described::by(Self::describe)
         };

@@ -1,13 +1,4 @@
 //! The model checker's scopes for Multi-Paxos, and the invariants that it checks at each step.
-//!
-//! * A scope is a small cluster that is explored exhaustively, within a `Budget` of faults, timeouts and
-//!   requests.
-//! * `scripts` lists the requests of each client.
-//! * `fires` selects the timers that may fire.
-//! * `opening` is a fixed sequence of steps before the search. `Call(i, node)` sends the next request of
-//!   script `i`.
-//! * `Settle` delivers messages until none is in flight.
-//! * `ALWAYS` names the invariants, and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
 use synod_kv::{Command, Value};
 use synod_model_check::{Budget, Moment, Opening, Scope, Seen, Watch};
 use synod_paxos::{
@@ -157,6 +148,7 @@ impl Watch<MultiPaxosNode> for Memory {
         if let Some(Input::Request(caller, request)) = moment.input {
             self.asked.ask(*caller, request);
         }
+
         for effect in moment.effects {
             let Effect::Persist(Record::Voted { ballot, first, values, .. }) = effect else { continue };
             let is_new_ballot = moment.before.is_some_and(|before| before.promised() < *ballot);
@@ -167,6 +159,7 @@ impl Watch<MultiPaxosNode> for Memory {
                 self.asked.validity(moment.node, Slot(slot), value)?;
             }
         }
+
         invariants::promises_kept(after)?;
         for (_, other) in moment.others() {
             invariants::agreement(after, other)?;
@@ -178,6 +171,7 @@ impl Watch<MultiPaxosNode> for Memory {
                 seen.see(DUEL);
             }
         }
+
         for event in moment.events() {
             match event {
                 MultiPaxosEvent::BecameLeader { recovered, .. } => {
@@ -195,6 +189,7 @@ impl Watch<MultiPaxosNode> for Memory {
         if after.schedule().current().epoch() > 1 {
             seen.see(OTHERS);
         }
+
         let is_up = |id| id == moment.node || moment.others().any(|(other, _)| other == id);
         // Count this step's votes, and check that no slot has two chosen values. A node that is down may have
         // lost its last votes.

@@ -1,7 +1,5 @@
 //! Assigns the steps and messages of Multi-Paxos to Jaeger traces. There is a trace for phase 1 of each
 //! ballot, for each call of a client, and for the heartbeats of each leader.
-//!
-//! A `Milestone` records an event on a trace's root span. `question` names the span of a request message.
 use synod_kv::{Command, Store};
 use synod_paxos::multi::{self, MultiPaxosEvent, MultiPaxosMessage, Timer, View};
 use synod_protocol::{Effect, NodeId, Place, Step, StepKind};

@@ -40,7 +40,7 @@ impl Summary<MultiPaxosNode> for MultiPaxosSummary {
     fn summary(&self) -> Map<String, Value> {
         let elected = self.leaders.elected().iter();
         let leaders: Vec<Value> =
-            elected.map(|it| json!({ "at": it.at, "ballot": it.term.number })).collect();
+            elected.map(|election| json!({ "at": election.at, "ballot": election.term.number })).collect();
         let ballots =
             json!({ "begun": self.leaders.candidacies(), "led": leaders.len(), "leaders": leaders });
         let snapshots = json!({ "taken": self.snapshots, "installed": self.installed });
@@ -51,7 +51,10 @@ impl Summary<MultiPaxosNode> for MultiPaxosSummary {
         let MultiPaxosSummary { leaders, snapshots, installed, .. } = self;
         let led = leaders.elected().len();
         let begun = leaders.candidacies();
-        let last = leaders.elected().last().map_or(Ballot::ZERO.to_string(), |it| it.term.number.clone());
+        let last = leaders
+            .elected()
+            .last()
+            .map_or(Ballot::ZERO.to_string(), |election| election.term.number.clone());
         let ballots = format!(
             "ballots      {led} led of {begun} begun, up to {last}; {snapshots} snapshots, {installed} installed"
         );

@@ -46,9 +46,11 @@ fn check_consensus(calls: &[&ClientCall<PaxosNode>]) -> Judged {
             "one call returned {chosen} as the chosen value, but another returned {other}"
         ));
     }
-    let proposed = |call: &&&ClientCall<PaxosNode>| call.request == chosen && call.called <= first_answer;
-    match calls.iter().find(proposed) {
-        Some(_) => Judged::Kept(format!("all {} calls agree on {chosen}", calls.len())),
-        None => Judged::Broken(format!("{chosen} was chosen before any client proposed it")),
+
+    let was_proposed = calls.iter().any(|call| call.request == chosen && call.called <= first_answer);
+    if was_proposed {
+        Judged::Kept(format!("all {} calls agree on {chosen}", calls.len()))
+    } else {
+        Judged::Broken(format!("{chosen} was chosen before any client proposed it"))
     }
 }

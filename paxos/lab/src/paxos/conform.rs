@@ -1,13 +1,6 @@
 //! Turns the steps of Paxos into actions of its spec, as `tla/paxos/PaxosTrace.tla` reads them.
 //!
 //! The spec writes -1 for "no ballot".
-//!
-//! * `Done` is one step of a node. `actions` pairs each spec action with the index of the effect that reports
-//!   it.
-//! * `post` gives the part of a node's state that the spec compares after a step.
-//! * `on_disk` derives such fields from the durable state, as a cross-check.
-//! * `unknown` returns the reason why runs with a configuration cannot be validated, if there is one.
-//! * `judge` supplies a checker for the records and replies, whose contents the spec does not model.
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value as Json, json};
@@ -46,6 +39,7 @@ impl Conforms for Paxos {
             Some(Input::Message(from, message)) => message_of(*from, message),
             _ => None,
         };
+
         let mut actions = Vec::new();
         for (at, effect) in step.effects.iter().enumerate() {
             let Effect::Event(event) = effect else { continue };
@@ -56,7 +50,9 @@ impl Conforms for Paxos {
                 let mut proposals = step.effects[at..].iter().filter_map(proposed);
                 let Some((_, value)) = proposals.find(|(of, _)| *of == ballot) else { continue };
                 action["val"] = value_of(&value);
-            } else if let Some(message) = message.as_ref().filter(|message| message["bal"] == action["bal"]) {
+            } else if let Some(message) = &message
+                && message["bal"] == action["bal"]
+            {
                 action["m"] = message.clone();
             }
             actions.push((at, action));
@@ -97,6 +93,7 @@ impl Judge<PaxosNode> for Proposals {
     fn effect(&mut self, at: &Context<'_, PaxosNode>, effect: &Effect<PaxosNode>) -> Result<(), String> {
         // Register the step's request first, because the same step may already propose its value.
         self.stepped(at);
+
         if let Some((ballot, value)) = proposed(effect) {
             let first = *self.of_ballots.entry(ballot).or_default().get_or_insert(value);
             if !self.asked.contains(&(value.client, value.nth)) {
@@ -105,8 +102,11 @@ impl Judge<PaxosNode> for Proposals {
                 return Err(format!("has {value} in ballot {ballot}, in which {first} was proposed"));
             }
         }
+
         match effect {
-            Effect::Event(PaxosEvent::Proposed { ballot, .. }) => drop(self.of_ballots.insert(*ballot, None)),
+            Effect::Event(PaxosEvent::Proposed { ballot, .. }) => {
+                self.of_ballots.insert(*ballot, None);
+            }
             Effect::Reply(caller, Answer::Done(reported)) => {
                 // The reply must carry the value of the ballot that this server knows to be chosen.
                 return match at.view.chosen.and_then(|ballot| *self.of_ballots.get(&ballot)?) {

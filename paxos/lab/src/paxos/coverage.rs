@@ -1,5 +1,4 @@
-//! The coverage goals of Paxos. A sweep counts the seeds that reach each goal, and reports unreached goals as
-//! untested.
+//! The coverage goals of Paxos, and the conditions that a scenario can wait for.
 use std::collections::BTreeMap;
 
 use synod_paxos::single::{PaxosEvent, Phase};
@@ -28,12 +27,14 @@ impl Sometimes<PaxosNode> for PaxosCoverage {
 
     fn watch(&mut self, step: &Step<'_, PaxosNode>, nodes: Nodes<'_, PaxosNode>, tally: &mut Tally) {
         let Place::Node(id) = step.place else { return };
+
         match &step.what {
             StepKind::Handled { effects, view, .. } => {
                 self.phases.insert(id, view.phase);
                 if self.phases.values().filter(|phase| **phase != Phase::Idle).count() > 1 {
                     tally.reach("two_proposers_dueled");
                 }
+
                 for effect in &**effects {
                     match effect {
                         Effect::Event(PaxosEvent::Proposed { bound_by: Some(_), .. }) => {

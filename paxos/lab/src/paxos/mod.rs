@@ -11,16 +11,6 @@
 //! | `spans.rs` | the grouping of messages into Jaeger traces |
 //! | `scopes.rs` | the model checker's scopes and invariants |
 //! | `conform.rs` | steps as actions of the spec `tla/paxos/Paxos.tla` |
-//!
-//! `forward!` implements members of `Simulated` by delegation.
-//!
-//! * `promise` is the consistency model that the clients' history is checked against, and `sometimes` the
-//!   coverage goals.
-//! * `typed` parses a request that a user types.
-//! * `holds` draws a node's state, and `narrator` groups steps into traces.
-//! * `is_favourite` picks the nodes that fault injection prefers.
-//! * `LECTURE` is the fault script of `synod run --lecture`.
-//! * In `deployment`, `free` settings may change when a real node restarts, and `fixed` ones may not.
 use std::time::Duration;
 
 use synod_paxos::{
@@ -130,10 +120,9 @@ impl Simulated for Paxos {
             request: |proposal| Some(Self::format_request(proposal)),
             response: |chosen| Some(Self::format_response(chosen)),
             opens_lecture: |step| {
-                step.what
-                    .effects()
-                    .iter()
-                    .any(|it| matches!(it, Effect::Event(PaxosEvent::Proposed { bound_by: Some(_), .. })))
+                step.what.effects().iter().any(|effect| {
+                    matches!(effect, Effect::Event(PaxosEvent::Proposed { bound_by: Some(_), .. }))
+                })
             },
             ..Described::by(Self::describe)
         };

@@ -1,11 +1,4 @@
 //! The model checker's scopes for Paxos, and the invariants that it checks at each step.
-//!
-//! * A scope is a small cluster that is explored exhaustively, within a `Budget` of faults, timeouts and
-//!   requests.
-//! * `scripts` lists the requests of each client.
-//! * `opening` is a fixed sequence of steps before the search. `Call(i, node)` sends the next request of
-//!   script `i`.
-//! * `ALWAYS` names the invariants, and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
 use synod_model_check::{Budget, Moment, Opening, Scope, Seen, Watch};
 use synod_paxos::{
     Tally,
@@ -97,6 +90,7 @@ impl Watch<PaxosNode> for Memory {
         {
             self.asked.insert(index, *value);
         }
+
         if let Some(vote) = after.vote() {
             invariants::validity(moment.node, &vote.value, &self.asked)?;
         }
@@ -110,10 +104,12 @@ impl Watch<PaxosNode> for Memory {
                 seen.see(VOTES_DIFFER);
             }
         }
+
         let is_up = |id| id == moment.node || moment.others().any(|(other, _)| other == id);
         // Count this server's vote, and check that only one value is chosen. A server that is down may have
         // lost its last vote.
         invariants::chosen(&mut self.votes, after, is_up)?;
+
         for event in moment.events() {
             match event {
                 PaxosEvent::Learned { .. } => seen.see(CHOSEN),
@@ -122,6 +118,7 @@ impl Watch<PaxosNode> for Memory {
                 _ => {}
             }
         }
+
         let told_another = moment.effects.iter().any(|effect| match effect {
             Effect::Reply(caller, Answer::Done(chosen)) => chosen.client != caller.client,
             _ => false,

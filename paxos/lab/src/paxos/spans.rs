@@ -1,7 +1,5 @@
 //! Assigns the steps and messages of Paxos to Jaeger traces. There is a trace for each call of a client, and
 //! for each ballot that begins because an earlier one failed.
-//!
-//! A `Milestone` records an event on a trace's root span. `question` names the span of a request message.
 use std::collections::BTreeMap;
 
 use synod_paxos::{

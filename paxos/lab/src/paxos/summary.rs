@@ -1,8 +1,5 @@
 //! The run summary of Paxos: who proposes what, why a later ballot proposes the same value, and who learns
 //! that it is chosen.
-//!
-//! `tell` turns an event into a line of the summary, and `watch` sees the whole step first. Lines that are
-//! `major` are always printed.
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,
@@ -13,7 +10,7 @@ use synod_paxos::{
     Ballot,
     single::{PaxosEvent, PaxosMessage, Record},
 };
-use synod_protocol::{Effect, NodeId, Nodes, Place, Step, StepKind, Time, majority};
+use synod_protocol::{Effect, NodeId, Nodes, Note, Place, Step, StepKind, Time, majority};
 
 use super::{PaxosNode, Proposal};
 use crate::summary::{Line, Summary};
@@ -46,35 +43,12 @@ impl Summary<PaxosNode> for PaxosSummary {
     fn tell(&mut self, at: Time, node: NodeId, event: &PaxosEvent) -> Option<Line> {
         let note = event.describe();
         let note = match *event {
-            PaxosEvent::Prepared { .. } => {
-                self.ballots += 1;
-                let note = note.major_if(self.decided.is_none());
-                match self.failed.insert(node, None) {
-                    Some(Some(by)) => note.because(format!("{by} has overruled its last one")),
-                    Some(None) => note.because("its last one got too few responses"),
-                    None => note,
-                }
-            }
+            PaxosEvent::Prepared { .. } => self.on_prepared(node, note),
             PaxosEvent::Proposed { ballot, bound_by } => {
                 self.bound += u64::from(bound_by.is_some());
                 return Some(Line::new(format!("{} ({})", Line::of(node, note)?.text, self.value(ballot))));
             }
-            PaxosEvent::Learned { ballot } => {
-                self.failed.remove(&node);
-                let chosen = format!("{} is chosen", self.value(ballot));
-                match self.decided.map(|(first, ..)| at - first) {
-                    Some(after) => note
-                        .because(format!(
-                            "{chosen}, which it learns {:.1} s after the first",
-                            after.as_secs_f64()
-                        ))
-                        .major_if(after >= LATE),
-                    None => {
-                        self.decided = Some((at, ballot, node));
-                        note.because(chosen)
-                    }
-                }
-            }
+            PaxosEvent::Learned { ballot } => self.on_learned(at, node, ballot, note),
             PaxosEvent::WasRefused { promised, .. } => {
                 self.refused += 1;
                 self.failed.insert(node, Some(promised));
@@ -101,9 +75,12 @@ impl Summary<PaxosNode> for PaxosSummary {
             }
             _ => {}
         }
+
         let effects = step.what.effects();
         self.proposed.extend(effects.iter().filter_map(proposed));
-        let learns = |effect: &Effect<PaxosNode>| matches!(effect, Effect::Event(PaxosEvent::Learned { .. }));
+
+        // Report the vote that first makes a majority, unless a server knows at once that the value is
+        // chosen.
         let ballot = effects.iter().find_map(|effect| match effect {
             Effect::Event(PaxosEvent::Accepted { ballot }) => Some(*ballot),
             _ => None,
@@ -114,12 +91,15 @@ impl Summary<PaxosNode> for PaxosSummary {
         let servers = self.servers.len();
         let is_news = !self.has_majority && votes >= majority(servers);
         self.has_majority |= is_news;
-        (is_news && self.decided.is_none() && !effects.iter().any(learns)).then(|| {
-            let value = self.value(ballot);
-            Line::new(format!(
-                "{votes} of {servers} have voted for {value} in {ballot}, and no server knows it yet"
-            ))
-        })
+
+        let learns = effects.iter().any(|effect| matches!(effect, Effect::Event(PaxosEvent::Learned { .. })));
+        if !is_news || self.decided.is_some() || learns {
+            return None;
+        }
+        let value = self.value(ballot);
+        Some(Line::new(format!(
+            "{votes} of {servers} have voted for {value} in {ballot}, and no server knows it yet"
+        )))
     }
 
     fn summary(&self) -> Map<String, Value> {
@@ -140,6 +120,31 @@ impl Summary<PaxosNode> for PaxosSummary {
 }
 
 impl PaxosSummary {
+    /// Counts a new ballot, and adds to its note why the proposer's previous one failed.
+    fn on_prepared(&mut self, node: NodeId, note: Note) -> Note {
+        self.ballots += 1;
+        let note = note.major_if(self.decided.is_none());
+        match self.failed.insert(node, None) {
+            Some(Some(by)) => note.because(format!("{by} has overruled its last one")),
+            Some(None) => note.because("its last one got too few responses"),
+            None => note,
+        }
+    }
+
+    /// Adds the chosen value to the note, and how long after the first server this one learns it.
+    fn on_learned(&mut self, at: Time, node: NodeId, ballot: Ballot, note: Note) -> Note {
+        self.failed.remove(&node);
+        let chosen = format!("{} is chosen", self.value(ballot));
+        let Some((first_learned_at, ..)) = self.decided else {
+            self.decided = Some((at, ballot, node));
+            return note.because(chosen);
+        };
+
+        let delay = at - first_learned_at;
+        note.because(format!("{chosen}, which it learns {:.1} s after the first", delay.as_secs_f64()))
+            .major_if(delay >= LATE)
+    }
+
     fn value(&self, ballot: Ballot) -> String {
         self.proposed.get(&ballot).map_or("a value".into(), Proposal::to_string)
     }

@@ -1,8 +1,6 @@
 //! Tests the workload of Multi-Paxos.
 //!
 //! With the parameter `churn`, clients sometimes request a reconfiguration to some of that many servers.
-//! `wish` generates such a request, `random_workload` generates random workload parameters, and `load` parses
-//! them. `Draws` is a seeded random source.
 use insta::assert_snapshot;
 use synod_lab_core::{Simulated, load::WorkloadParams};
 use synod_paxos_lab::multi_paxos::{MultiPaxos, Request, wish};
@@ -14,6 +12,7 @@ fn what_is_drawn_is_known() {
         let mut draws = Draws::new(seed, Site::Swarm, 0, 0);
         assert!(MultiPaxos::load(&MultiPaxos::random_workload(nodes, &mut draws)).is_ok());
     }
+
     let refused = |name: &str, value: &str| {
         let params = WorkloadParams::from([(name.to_owned(), value.to_owned())]);
         MultiPaxos::load(&params).expect_err("it makes no sense").to_string()

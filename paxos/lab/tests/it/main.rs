@@ -1,11 +1,4 @@
 //! Paxos and Multi-Paxos under the simulator and the model checker.
-//!
-//! A sweep simulates many seeds with random faults. Its goals are rare situations that some seed must reach.
-//! A scope is a small cluster that the model checker explores exhaustively. The files in `scopes/` pin the
-//! expected state counts. stateright is an independent model checker, which must agree.
-//!
-//! The contract is the list of rules in the documentation of the `Node` trait, such as that an output waits
-//! for the records before it. The array gives the cluster sizes to check it on.
 use synod_lab_checks as checks;
 use synod_lab_core::Fault;
 use synod_paxos_lab::{multi_paxos::MultiPaxos, paxos::Paxos};

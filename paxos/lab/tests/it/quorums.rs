@@ -1,9 +1,7 @@
 //! Tests Multi-Paxos with settings that no sweep draws: quorums larger than a majority, and acceptors that
 //! come and go.
 //!
-//! A sweep simulates many seeds with random settings. `load.churn` makes clients request reconfigurations,
-//! each of which takes effect `window` slots after it is chosen. `run_size(nodes, calls, seconds)` gives the
-//! size of a run.
+//! The parameter `load.churn` makes clients request reconfigurations.
 use synod_lab_checks::{config, failure_of, run_size, without_reports};
 use synod_lab_core::{
     draw::{Overrides, draw},

@@ -1,9 +1,4 @@
 //! These tests check the span names that a run shows in Jaeger.
-//!
-//! `assert_has_spans(calls, pairs)` simulates that many client calls under faults. Each pair names a parent
-//! span and a child span that must appear below it at least once. Numbers are removed from the names before
-//! they are compared.
-//! An empty parent stands for the root of a trace.
 use synod_lab_checks::{assert_has_spans, traces_match_the_run, votes_in_notes};
 use synod_paxos::single::PaxosEvent;
 use synod_paxos_lab::{multi_paxos::MultiPaxos, paxos::Paxos};

@@ -1,9 +1,6 @@
 //! Checks the records of Multi-Paxos, and the responses to its clients.
 //!
-//! Trace validation runs this checker beside the TLA+ spec, which does not model these contents. `at`
-//! describes the node at the effect being checked, and `at.asked(client, number)` returns the requests made
-//! under that call number. `Executed` holds the committed log and a reference store, from which the correct
-//! responses follow.
+//! Trace validation runs this checker beside the TLA+ spec, which does not model these contents.
 use std::collections::BTreeSet;
 
 use synod_kv::{Command, Output};
@@ -33,13 +30,17 @@ impl Judge<MultiPaxosNode> for MultiPaxosJudge {
         effect: &Effect<MultiPaxosNode>,
     ) -> Result<(), String> {
         match effect {
-            Effect::Persist(Record::Voted { values, .. }) => values.iter().try_for_each(|value| {
-                let Value::Command { client, number, command } = value else { return Ok(()) };
-                if value.introduces().is_some() {
-                    return Ok(());
+            Effect::Persist(Record::Voted { values, .. }) => {
+                for value in values.iter() {
+                    if let Value::Command { client, number, command } = value
+                        && value.introduces().is_none()
+                    {
+                        let is_requested = at.asked(*client, *number).contains(command);
+                        was_asked(*client, *number, &**command, is_requested)?;
+                    }
                 }
-                was_asked(*client, *number, &**command, at.asked(*client, *number).contains(command))
-            }),
+                Ok(())
+            }
             Effect::Event(Event::Chose { through, .. } | Event::Learned { through, .. }) => {
                 let entry = |slot| at.disk.votes.get(&Slot(slot)).map(|vote| entry_of(&vote.value));
                 self.executed.commit(at, through.0, &entry)
