@@ -3,9 +3,6 @@
 //!
 //! A node forwards a call that another node must answer. If it redirected the client instead, the client
 //! would keep moving between the head for updates and the tail for reads.
-//!
-//! `Seen` compares a call with its client's session: it is new (`Never`), the latest applied one, or older.
-//! An update is "clean" at a server that knows it to be committed.
 use alloc::sync::Arc;
 
 use synod_protocol::{Caller, Effects, Seen, Shared, StateMachine};
@@ -24,24 +21,20 @@ impl<S: StateMachine> Chain<S> {
     ///
     /// Spec: ChainReplication!ClientRequest · §2
     pub(crate) fn on_client_request(&mut self, from: Caller, command: &S::Command, out: &mut Effects<Self>) {
-        let takes = match S::is_read_only(command) {
-            true => self.answers_reads(),
-            false => self.takes_updates(),
-        };
+        let is_read = S::is_read_only(command);
+        let takes = if is_read { self.answers_reads() } else { self.takes_updates() };
         let is_known = !matches!(self.replicated().seen(from.client, from.number), Seen::Never);
         if takes || is_known {
             return self.on_call(from, &Shared::new(command.clone()), out);
         }
+
         // The client stays with the node that it asked; the call is forwarded.
-        let to = match S::is_read_only(command) {
-            true => self.configuration.tail(),
-            false => self.configuration.head(),
-        };
-        match to.filter(|&to| to != self.id && self.configuration.serves) {
-            Some(to) => {
+        let to = if is_read { self.configuration.serving_tail() } else { self.configuration.serving_head() };
+        match to {
+            Some(to) if to != self.id => {
                 self.send(to, Body::Call { caller: from, command: Shared::new(command.clone()) }, out)
             }
-            None => out.redirect(from, None),
+            _ => out.redirect(from, None),
         }
     }
 
@@ -61,7 +54,8 @@ impl<S: StateMachine> Chain<S> {
     pub(crate) fn on_call(&mut self, from: Caller, command: &Shared<S::Command>, out: &mut Effects<Self>) {
         let Caller { client, number, .. } = from;
         match self.replicated().seen(client, number) {
-            // An update that is clean here was answered, so any server may repeat the answer.
+            // The session has only committed updates, which were answered, so any server may repeat the
+            // answer.
             Seen::Latest(output) => {
                 out.note(ChainEvent::SawCallAgain { client, number });
                 return out.reply(from, output.clone());
@@ -69,19 +63,22 @@ impl<S: StateMachine> Chain<S> {
             Seen::Outdated => return out.note(ChainEvent::SawCallAgain { client, number }),
             Seen::Never => {}
         }
-        let reads = S::is_read_only(command);
-        if !reads && !self.takes_updates() {
-            return out.redirect(from, self.configuration.head().filter(|_| self.configuration.serves));
+
+        let is_read = S::is_read_only(command);
+        if !is_read && !self.takes_updates() {
+            return out.redirect(from, self.configuration.serving_head());
         }
+
         // The first call under this number is on its way down the chain, or is a read that waits for the
         // master or the tail. It will be answered, and nothing else under its number.
         let is_under_way = self.persistent.pending.get(&client).is_some_and(|&pending| number <= pending);
         if is_under_way || self.reads.asks_another(from, command) {
             return out.note(ChainEvent::SawCallAgain { client, number });
         }
-        if reads {
+        if is_read {
             return self.on_read(from, command, out);
         }
+
         if self.persistent.sent.len() >= out.threshold("unanswered_updates", MAX_UNANSWERED) {
             return out.redirect(from, None);
         }

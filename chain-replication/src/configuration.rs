@@ -36,6 +36,16 @@ impl Configuration {
         self.chain.last().copied()
     }
 
+    /// Returns the head, if the chain is long enough to answer.
+    pub(crate) fn serving_head(&self) -> Option<NodeId> {
+        if self.serves { self.head() } else { None }
+    }
+
+    /// Returns the tail, if the chain is long enough to answer.
+    pub(crate) fn serving_tail(&self) -> Option<NodeId> {
+        if self.serves { self.tail() } else { None }
+    }
+
     /// Returns whether the server is in the chain. A joining server is not yet.
     pub fn is_member(&self, id: NodeId) -> bool {
         self.chain.contains(&id)
@@ -60,7 +70,8 @@ impl Configuration {
     pub fn predecessor(&self, id: NodeId) -> Option<NodeId> {
         match self.position(id) {
             Some(position) => self.chain.get(position.checked_sub(1)?).copied(),
-            None => self.tail().filter(|_| self.is_joining(id)),
+            None if self.is_joining(id) => self.tail(),
+            None => None,
         }
     }
 

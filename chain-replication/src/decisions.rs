@@ -45,7 +45,8 @@ impl StateMachine for Configurations {
 impl Change {
     /// Emits the event that describes the result of this change.
     ///
-    /// Spec: ChainReplication!Exclude, ChainReplication!Admit, ChainReplication!Promote, ChainReplication!Name
+    /// Spec: ChainReplication!Exclude, ChainReplication!Admit
+    /// Spec: ChainReplication!Promote, ChainReplication!Name
     pub fn announce(&self, next: &Configuration, note: impl FnOnce(ChainEvent)) {
         let Configuration { epoch, chain, joining, serves } = next.clone();
         match self {

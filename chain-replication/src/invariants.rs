@@ -3,10 +3,6 @@
 //! The histories of servers of different epochs are not compared: one that was taken out of the chain may
 //! have diverged from it, and is given the state before it comes back. Only what was answered binds later
 //! epochs.
-//!
-//! `Hist` is a server's history of updates. It ends at `last()`, is committed up to `acked()`, and `sent()`
-//! is the part in between. `is_nobody()` holds for a server with an empty disk that the master has not
-//! admitted yet.
 use alloc::format;
 
 use synod_protocol::{Nodes, StateMachine, Violation};
@@ -83,14 +79,15 @@ fn one_configuration<S: StateMachine>(one: &Chain<S>, other: &Chain<S>) -> Check
     Ok(())
 }
 
-/// "For servers i and j such that i ≤ j holds: Hist_j ≼ Hist_i", and j has every update that i knows to be at
-/// the tail.
+/// "For servers i and j such that i ≤ j holds: Hist_j ≼ Hist_i", where `Hist` is a server's history of
+/// updates. Also, j has every update that i knows to be at the tail.
 pub(crate) fn update_propagation<S: StateMachine>(predecessor: &Chain<S>, node: &Chain<S>) -> Checked {
     let is_out = node.role() == RoleName::Outside || (node.role() == RoleName::Joining && !node.has_copy());
     if is_out || predecessor.epoch() != node.epoch() {
         return Ok(());
     }
-    let parted = |what: &str| {
+
+    let violation = |what: &str| {
         let message = format!(
             "{} has updates up to {} ({} acknowledged), its predecessor {} up to {} ({} acknowledged): {what}",
             node.id(),
@@ -102,19 +99,21 @@ pub(crate) fn update_propagation<S: StateMachine>(predecessor: &Chain<S>, node: 
         );
         Err(Violation::new(name::UPDATE_PROPAGATION, message))
     };
+
     if node.last() > predecessor.last() {
-        return parted("it has more than its predecessor");
+        return violation("it has more than its predecessor");
     }
     if node.role() != RoleName::Joining && predecessor.acked() > node.last() {
-        return parted("it lacks what the tail has");
+        return violation("it lacks what the tail has");
     }
+
     // Up to the later of these two indexes, both histories are what was answered, so only the rest is
     // compared.
     let from = node.acked().max(predecessor.acked());
     let mine = node.sent().skip(from.since(node.acked()));
     let theirs = predecessor.sent().skip(from.since(predecessor.acked()));
     if mine.zip(theirs).any(|(mine, theirs)| mine != theirs) {
-        return parted("their updates differ");
+        return violation("their updates differ");
     }
     Ok(())
 }

@@ -6,8 +6,9 @@
 //! state machine; each call takes effect once.
 //!
 //! ```
-//! use synod_chain_replication::{Chain, Config};
-//! use synod_chain_replication::{Answer, Caller, ClientId, Effect, Effects, Input, NodeId, StateMachine, Time};
+//! use synod_chain_replication::{
+//!     Answer, Caller, Chain, ClientId, Config, Effect, Effects, Input, NodeId, StateMachine, Time,
+//! };
 //!
 //! // The replicated application: a command adds to a total, and returns the new total.
 //! #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]

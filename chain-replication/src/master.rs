@@ -22,10 +22,10 @@
 //! counts them:
 //!
 //! ```text
-//!   n2 ── Unnamed ─▶ master       its disk is empty
-//!   n2 ◀── Named ─── master       the next name after that of the last disk of n2 that lived; n2 writes it down
-//!   n2 ── Hello ───▶ master       a new name: what was on the disk before is lost, and n2 leaves the chain
-//!   n2 ◀── Welcome ─ master       from this configuration on n2 may live, outside the chain; it joins as a new tail
+//!   n2 ── Unnamed ─▶ master   its disk is empty
+//!   n2 ◀── Named ─── master   the name after that of the last disk of n2 that lived; n2 writes it down
+//!   n2 ── Hello ───▶ master   a new name: what was on the disk before is lost, and n2 leaves the chain
+//!   n2 ◀── Welcome ─ master   from this configuration on n2 lives outside the chain, and joins as a new tail
 //! ```
 //!
 //! 1. No two disks of a server are used under one name: a name is given only to an empty disk, and only while
@@ -133,6 +133,7 @@ impl Configurations {
             }
             Change::Exclude { .. } | Change::Admit { .. } | Change::Promote { .. } => {}
         }
+
         if next.serves {
             self.base.clone_from(&next.chain);
         }
@@ -141,12 +142,12 @@ impl Configurations {
 
     /// Returns the configuration after this change, or `None` if the change has no effect.
     ///
-    /// Spec: ChainReplication!Exclude, ChainReplication!Admit, ChainReplication!Promote, ChainReplication!Name
+    /// Spec: ChainReplication!Exclude, ChainReplication!Admit
+    /// Spec: ChainReplication!Promote, ChainReplication!Name
     pub fn after(&self, change: &Change) -> Option<Configuration> {
         let Configuration { epoch, chain, joining, .. } = &self.current;
-        // `of` becomes the epoch that the change applies to. A change for any other epoch than the current
-        // one is ignored.
-        let of = match change {
+
+        let target_epoch = match change {
             Change::Begin { servers, least } => {
                 let is_first = epoch.0 == 0 && !servers.is_empty();
                 return is_first.then(|| Configuration::first(servers, *least));
@@ -166,9 +167,10 @@ impl Configurations {
                 *epoch
             }
         };
-        if of != *epoch || epoch.0 == 0 {
+        if target_epoch != *epoch || epoch.0 == 0 {
             return None;
         }
+
         let (chain, joining) = match change {
             Change::Begin { .. } => return None,
             Change::Exclude { dead, .. } => self.without(|server| dead.contains(&server))?,
@@ -179,8 +181,12 @@ impl Configurations {
                 }
                 (chain.clone(), Some(*server))
             }
-            Change::Promote { .. } => (chain.iter().copied().chain(Some((*joining)?)).collect(), None),
+            Change::Promote { .. } => {
+                let new_tail = (*joining)?;
+                (chain.iter().copied().chain([new_tail]).collect(), None)
+            }
         };
+
         if chain == self.current.chain && joining == self.current.joining {
             return None;
         }
@@ -210,16 +216,18 @@ impl Configurations {
     /// everything would be left.
     fn without(&self, is_dead: impl Fn(NodeId) -> bool) -> Option<(Vec<NodeId>, Option<NodeId>)> {
         let Configuration { chain, joining, serves, .. } = &self.current;
-        let left = |servers: &[NodeId]| -> Vec<NodeId> {
+        let alive_of = |servers: &[NodeId]| -> Vec<NodeId> {
             servers.iter().copied().filter(|server| !is_dead(*server)).collect()
         };
-        let mut survivors = left(chain);
+
+        let mut survivors = alive_of(chain);
         if survivors.is_empty() && !serves {
             // Only one of them is taken, because their histories may have diverged: each may have been given
             // the state of another server since.
-            survivors = left(&self.base);
+            survivors = alive_of(&self.base);
             survivors.truncate(1);
         }
+
         let joining = joining.filter(|server| !is_dead(*server) && !survivors.contains(server));
         (!survivors.is_empty()).then_some((survivors, joining))
     }
@@ -265,6 +273,7 @@ impl Detector {
     /// Returns the next change, if any. Call it once per detection interval. Failures come before admissions.
     pub fn look(&mut self, configurations: &Configurations) -> Option<Change> {
         let alive = self.alive.replace(BTreeSet::new())?;
+
         let Configuration { epoch, chain, joining, .. } = &configurations.current;
         let in_use = chain.iter().chain(joining).chain(&configurations.base);
         let dead: BTreeSet<NodeId> = in_use.copied().filter(|server| !alive.contains(server)).collect();
@@ -272,14 +281,19 @@ impl Detector {
         if configurations.after(&exclude).is_some() {
             return Some(exclude);
         }
+
         self.turns_lost.retain(|server, _| !chain.contains(server));
         let mut waiting: Vec<NodeId> =
             alive.into_iter().filter(|server| !chain.contains(server) && *joining != Some(*server)).collect();
+
+        // Only one server joins at a time. It loses its turn if it keeps others waiting for too long.
         if let Some(joining) = *joining {
-            let loses_its_turn = !waiting.is_empty() && self.takes_too_long(joining);
-            return loses_its_turn
-                .then(|| Change::Exclude { epoch: *epoch, dead: BTreeSet::from([joining]) });
+            if !waiting.is_empty() && self.takes_too_long(joining) {
+                return Some(Change::Exclude { epoch: *epoch, dead: BTreeSet::from([joining]) });
+            }
+            return None;
         }
+
         self.joining = None;
         // Admit the server whose joins have timed out least often.
         waiting.sort_by_key(|server| self.turns_lost.get(server).copied());
@@ -372,6 +386,7 @@ pub trait Master<S: StateMachine> {
         } else if of < Some(disk) {
             self.decide(Change::Name { server: from, disk, of }, out);
         }
+
         let Configurations { current, disks, .. } = self.decided();
         if disks.get(&from) == Some(&disk) {
             let epoch = current.epoch;
@@ -412,11 +427,13 @@ impl<S: StateMachine> Master<S> for Chain<S> {
         self.detector.as_mut()
     }
 
-    /// Spec: ChainReplication!Exclude, ChainReplication!Admit, ChainReplication!Promote, ChainReplication!Name
+    /// Spec: ChainReplication!Exclude, ChainReplication!Admit
+    /// Spec: ChainReplication!Promote, ChainReplication!Name
     fn decide(&mut self, change: Change, out: &mut Effects<Self>) {
         let Some(next) = self.persistent.configurations.after(&change) else { return };
         change.announce(&next, |event| out.note(event));
         self.persistent.write(Record::Decided(change), out);
+
         if next.epoch == self.epoch() {
             return;
         }

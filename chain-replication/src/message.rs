@@ -1,7 +1,4 @@
 //! The messages along the chain, and between the servers and the master.
-//!
-//! An epoch numbers a configuration of the chain. A disk's "name" is a counter, stored as a `Time`, by which
-//! the master tells a server's new disk from a lost one. A server's "life" is its incarnation number.
 use alloc::sync::Arc;
 
 use serde::{Deserialize, Serialize};
@@ -85,7 +82,8 @@ pub enum Body<S: StateMachine> {
         /// The number of heartbeats since the master was last heard.
         unanswered: u32,
     },
-    /// To the master: the sender is alive, and has an empty disk of this name.
+    /// To the master: the sender is alive, and has an empty disk of this name. A name is a counter, stored as
+    /// a `Time`, by which the master tells a server's new disk from a lost one.
     Hello {
         /// The name of the server's disk.
         disk: Time,

@@ -1,10 +1,5 @@
 //! One node: its state, dispatch by message, and the rule for all servers: messages of other epochs are
 //! ignored.
-//!
-//! An epoch numbers a configuration of the chain. `Hist` and `Sent` are the terms of van Renesse & Schneider
-//! (2004) for a server's updates and for the unacknowledged ones among them. A server with a replaced disk
-//! stays in epoch 0 until the master has numbered the disk (`Unnamed`, `Named`) and accepted it (`Hello`,
-//! `Welcome`). `life` counts a node's boots.
 use alloc::{
     boxed::Box,
     collections::{BTreeMap, VecDeque},
@@ -92,6 +87,7 @@ impl<S: StateMachine> Node for Chain<S> {
     /// Spec: ChainReplication!Restart
     fn boot(id: NodeId, config: &Config, durable: Self::Durable, out: &mut Effects<Self>) -> Self {
         config.validate().unwrap_or_else(|error| panic!("invalid configuration: {error}"));
+
         // The first configuration is for first disks only: the chain may have answered updates that a later
         // disk lacks.
         let disks_replaced = out.disk();
@@ -103,6 +99,7 @@ impl<S: StateMachine> Node for Chain<S> {
             None => Configuration::first(&config.servers, config.least),
         };
         let booted_at = if is_new && durable.disk.is_none() { out.now() } else { Time::ZERO };
+
         let mut node = Chain {
             id,
             config: config.clone(),
@@ -119,13 +116,15 @@ impl<S: StateMachine> Node for Chain<S> {
             disks_replaced,
             detector: (id == config.master).then(Detector::default),
         };
+
         out.note(ChainEvent::Booted { life: node.persistent.life.saturating_add(1) });
-        // A new master stores the first configuration with its boot record. Otherwise this is `None`.
+        // A new master stores the first configuration with its boot record.
         let begin = node.begin();
         node.persistent.write(Record::Booted { begin, disk: None }, out);
         // Read confirmations carry the boot count, so that a reply from before the restart does not count.
         node.reads.live(node.persistent.life);
         node.link.sent = node.acked();
+
         if node.is_server() {
             out.set_timer(Timer::Resend, config.resend());
             node.send_heartbeat(out);
@@ -133,6 +132,7 @@ impl<S: StateMachine> Node for Chain<S> {
         if node.is_master() {
             out.set_timer(Timer::Detect, node.config.detection());
         }
+
         // A tail may have gone down between an update and its commitment.
         node.settle(out);
         node
@@ -149,6 +149,7 @@ impl<S: StateMachine> Node for Chain<S> {
         if by_master {
             self.unanswered = 0;
         }
+
         match body {
             Body::Heartbeat { unanswered } if to_master => self.on_heartbeat(from, *epoch, *unanswered, out),
             Body::Unnamed { clock } if to_master => self.on_unnamed(from, *clock, out),
@@ -226,7 +227,7 @@ impl<S: StateMachine> Chain<S> {
         (self.config.reads != Reads::Eventual).then_some(self.config.master)
     }
 
-    /// Returns the end of `Hist`.
+    /// Returns the end of this server's history of updates, `Hist` in the paper.
     pub fn last(&self) -> Index {
         self.persistent.last()
     }
@@ -236,7 +237,7 @@ impl<S: StateMachine> Chain<S> {
         self.persistent.acked
     }
 
-    /// Returns `Sent`: the updates after `acked`.
+    /// Returns the updates after `acked`, `Sent` in the paper.
     pub fn sent(&self) -> impl ExactSizeIterator<Item = &Entry<S::Command>> {
         self.persistent.sent.iter()
     }
@@ -266,7 +267,8 @@ impl<S: StateMachine> Chain<S> {
         self.is_tail() && self.configuration.serves
     }
 
-    /// Returns whether this server has an empty disk, and no welcome from the master yet.
+    /// Returns whether this server has an empty disk, and no welcome from the master yet. It stays in
+    /// epoch 0 until then.
     pub fn is_nobody(&self) -> bool {
         self.epoch() == Epoch(0)
     }
@@ -300,6 +302,7 @@ impl<S: StateMachine> Chain<S> {
             out.note(ChainEvent::FellBehind { from, epoch: *epoch });
             return self.report(out);
         }
+
         match body {
             Body::Update { first, entries } => self.on_update(from, *first, entries, out),
             Body::Ack { acked, has } => self.on_ack(from, *acked, *has, out),
@@ -336,16 +339,16 @@ impl<S: StateMachine> Chain<S> {
 
     /// Sends a heartbeat to the master.
     pub(crate) fn report(&self, out: &mut Effects<Self>) {
-        let unanswered = self.unanswered;
         let clock = self.booted_at;
-        let body = match self.persistent.disk {
-            _ if !self.is_nobody() => Body::Heartbeat { unanswered },
-            Some(disk) => Body::Hello { disk },
-            None => Body::Unnamed { clock },
-        };
-        if self.is_nobody() {
+        let body = if self.is_nobody() {
             out.note(ChainEvent::SaidHello { disk: self.persistent.disk.unwrap_or(clock) });
-        }
+            match self.persistent.disk {
+                Some(disk) => Body::Hello { disk },
+                None => Body::Unnamed { clock },
+            }
+        } else {
+            Body::Heartbeat { unanswered: self.unanswered }
+        };
         self.send(self.config.master, body, out);
     }
 }

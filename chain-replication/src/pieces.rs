@@ -10,12 +10,9 @@
 //!    state of the pieces itself. The server therefore first compares the pieces with its own state. If all
 //!    match, it keeps that state, and one record replaces the updates after it. If one differs, the server
 //!    lacks an answered update, and the transfer begins again.
-//! 3. The server has no copy of this epoch, or one that ends before the state of the pieces. So all that it
-//!    has acknowledged is less than the tail has answered, and the tail neither has reported it as joined nor
-//!    will for those acknowledgements.
-//!
-//! A chain "answers" if it is long enough to serve clients. A "copy" is a complete state that the joining
-//! server received in this epoch, and `link.has` the last update that this server has acknowledged.
+//! 3. The server has received no complete state (no *copy*) in this epoch, or one that ends before the state
+//!    of the pieces. So all that it has acknowledged is less than the tail has answered, and the tail neither
+//!    has reported it as joined nor will for those acknowledgements.
 use alloc::{boxed::Box, sync::Arc, vec, vec::Vec};
 
 use serde::{Deserialize, Serialize};
@@ -65,10 +62,12 @@ impl<S: StateMachine> Transfer<S> {
         let sessions =
             self.frozen.sessions_after(client).map(|(client, call, output)| (client, call, output.clone()));
         let (sessions, _) = fill_piece(sessions, bytes);
-        let end = (commands.last().cloned().or(command), sessions.last().map(|it| it.0).or(client));
+
+        let last_command = commands.last().cloned().or(command);
+        let last_client = sessions.last().map(|(client, ..)| *client).or(client);
         let entries = (commands.is_empty() && sessions.is_empty()).then(|| self.entries.clone());
         if entries.is_none() && number + 1 == self.starts.len() as u64 {
-            self.starts.push(end);
+            self.starts.push((last_command, last_client));
         }
         self.piece = Arc::new(StatePiece { index: self.piece.index, number, commands, sessions, entries });
     }
@@ -88,24 +87,7 @@ impl<S: StateMachine> Chain<S> {
 
     /// Begins a transfer, or sends its present piece again.
     pub(crate) fn send_piece(&mut self, joining: NodeId, out: &mut Effects<Self>) {
-        let mut transfer = self.transfer.take().unwrap_or_else(|| {
-            if self.link.catch_up.is_some() {
-                self.link.fell_behind += 1;
-            }
-            self.link.has = None;
-            self.begin_to_catch_up(joining, out);
-            // This placeholder only carries the index. `cut` replaces it with the first piece.
-            let none = StatePiece {
-                index: self.acked(),
-                number: 0,
-                commands: Vec::new(),
-                sessions: Vec::new(),
-                entries: None,
-            };
-            let frozen = self.replicated().clone();
-            let entries = self.sent().cloned().collect();
-            Box::new(Transfer { frozen, entries, piece: Arc::new(none), starts: vec![(None, None)] })
-        });
+        let mut transfer = self.transfer.take().unwrap_or_else(|| self.begin_transfer(joining, out));
         if transfer.piece.number == 0 {
             transfer.cut(0, out);
         }
@@ -113,18 +95,40 @@ impl<S: StateMachine> Chain<S> {
         self.transfer = Some(transfer);
     }
 
+    /// Freezes a copy of the state for the joining server.
+    fn begin_transfer(&mut self, joining: NodeId, out: &mut Effects<Self>) -> Box<Transfer<S>> {
+        if self.link.catch_up.is_some() {
+            self.link.fell_behind += 1;
+        }
+        self.link.has = None;
+        self.begin_to_catch_up(joining, out);
+
+        // The placeholder only carries the index. `cut` replaces it with the first piece.
+        let placeholder = StatePiece {
+            index: self.acked(),
+            number: 0,
+            commands: Vec::new(),
+            sessions: Vec::new(),
+            entries: None,
+        };
+        let frozen = self.replicated().clone();
+        let entries = self.sent().cloned().collect();
+        Box::new(Transfer { frozen, entries, piece: Arc::new(placeholder), starts: vec![(None, None)] })
+    }
+
     /// Sends the piece that the receipt asks for. That may be any earlier piece, because a server that
     /// restarts begins again, and late pieces may advance it. If the receipt itself was late, the next one
     /// corrects it.
     pub(crate) fn on_received(&mut self, from: NodeId, index: Index, pieces: u64, out: &mut Effects<Self>) {
-        let is_joining = self.configuration.is_joining(from);
-        let Some(transfer) = self.transfer.as_mut().filter(|it| is_joining && it.piece.index == index) else {
+        let Some(transfer) = &mut self.transfer else { return };
+        if !self.configuration.is_joining(from) || transfer.piece.index != index {
             return;
-        };
+        }
         let wanted = pieces.min(transfer.starts.len() as u64 - 1);
         if wanted == transfer.piece.number {
             return;
         }
+
         transfer.cut(wanted, out);
         let piece = transfer.piece.clone();
         // This counts as progress, so the next resend timer does not repeat the piece.
@@ -172,7 +176,7 @@ impl<S: StateMachine> OwnState<S> {
             && sessions.eq(piece.sessions.iter().map(|(client, call, output)| (*client, *call, output)));
 
         *command = piece.commands.last().cloned().or(command.take());
-        *client = piece.sessions.last().map(|session| session.0).or(*client);
+        *client = piece.sessions.last().map(|(client, ..)| *client).or(*client);
         !matches
     }
 }
@@ -197,7 +201,10 @@ impl<S: StateMachine> Chain<S> {
 
         // A piece of an older state is ignored, and a newer state starts from 0.
         let mut reception = match self.reception.take() {
-            Some(newer) if newer.index > index => return self.reception = Some(newer),
+            Some(newer) if newer.index > index => {
+                self.reception = Some(newer);
+                return;
+            }
             Some(same) if same.index == index => same,
             _ => Box::new(Reception { index, pieces: 0, own_state: self.own_state(index) }),
         };

@@ -110,16 +110,18 @@ impl<S: StateMachine> Chain<S> {
             return out.reply_to_read(from, self.last().0, || self.newest(command));
         }
         if !self.answers_reads() {
-            return out.redirect(from, self.configuration.tail().filter(|_| self.configuration.serves));
+            return out.redirect(from, self.configuration.serving_tail());
         }
-        if !self.reads.waits(from) {
-            if self.reads.all().count() >= out.threshold("waiting_reads", MAX_WAITING) {
-                return out.redirect(from, None);
-            }
-            out.note(ChainEvent::TookRead { caller: from });
-            self.reads.asked.push((from, command.clone()));
-            self.ask_master(out);
+        if self.reads.waits(from) {
+            return;
         }
+        if self.reads.all().count() >= out.threshold("waiting_reads", MAX_WAITING) {
+            return out.redirect(from, None);
+        }
+
+        out.note(ChainEvent::TookRead { caller: from });
+        self.reads.asked.push((from, command.clone()));
+        self.ask_master(out);
     }
 
     pub(crate) fn answers_reads(&self) -> bool {
@@ -148,6 +150,7 @@ impl<S: StateMachine> Chain<S> {
         else {
             return;
         };
+
         let (clean, dirty): (Vec<_>, Vec<_>) = reads.into_iter().partition(|(_, read)| self.is_clean(read));
         self.reads.dirty.extend(dirty);
         self.answer(clean, false, out);
@@ -173,6 +176,7 @@ impl<S: StateMachine> Chain<S> {
         if reads.is_empty() {
             return;
         }
+
         let all = reads.len() as u64;
         let (clean, dirty) = if were_dirty { (0, all) } else { (all, 0) };
         out.note(ChainEvent::AnsweredReads { epoch: self.epoch(), clean, dirty });
@@ -237,7 +241,7 @@ impl<S: StateMachine> Chain<S> {
             self.reads.asked = all;
             return self.ask_master(out);
         }
-        let tail = self.configuration.tail().filter(|_| self.configuration.serves);
+        let tail = self.configuration.serving_tail();
         for (caller, _) in all {
             out.redirect(caller, tail);
         }

@@ -26,9 +26,7 @@
 //! n2 hands over, and clients wait only for the remaining backlog. So there are few rounds, however many
 //! clients write and however slow n3 is.
 //!
-//! Sections refer to van Renesse & Schneider (2004), whose `Sent` holds a server's unacknowledged updates.
-//! `link.has` is the last update that the successor has reported. A disk's "name" is a counter by which the
-//! master detects a replaced disk, and a server `is_nobody` until the master has accepted its new disk.
+//! Sections refer to van Renesse & Schneider (2004).
 use alloc::{collections::VecDeque, sync::Arc};
 use core::cmp::Ordering;
 
@@ -57,15 +55,19 @@ impl<S: StateMachine> Chain<S> {
         if configuration.epoch <= self.epoch() || configuration.chain.is_empty() {
             return self.ignore(configuration, out);
         }
+
         self.configuration = configuration.clone();
         let (epoch, role, serves) = (self.epoch(), self.role(), self.configuration.serves);
         out.note(ChainEvent::Configured { epoch, role, serves });
         self.persistent.write(Record::Configured(configuration.clone()), out);
+
+        // The successor's progress and the transfers of the previous epoch no longer count.
         self.link = Link { sent: self.acked(), ..Link::default() };
         self.kept = VecDeque::new();
         self.reception = None;
         self.end_transfer(out);
         self.early.clear();
+
         if !self.configuration.is_joining(self.id) {
             // The predecessor may have missed what was under way, and now knows where to go on.
             self.acknowledge(out);
@@ -143,6 +145,7 @@ impl<S: StateMachine> Chain<S> {
         if !times.is_power_of_two() && !times.is_multiple_of(LONGEST_PAUSE) {
             return;
         }
+
         self.begin_to_catch_up(joining, out);
         let index = self.acked();
         let image = Arc::new(self.replicated().image());
@@ -178,6 +181,7 @@ impl<S: StateMachine> Chain<S> {
         if !is_for_me || index.0.checked_add(entries.len() as u64).is_none() {
             return out.note(ChainEvent::IgnoredNonsense { from });
         }
+
         if !self.has_copy() || index.plus(entries.len()) > self.last() {
             out.note(ChainEvent::Restored { epoch: self.epoch(), index: index.plus(entries.len()) });
             let (image, entries) = (Arc::clone(image), Arc::clone(entries));
@@ -202,6 +206,7 @@ impl<S: StateMachine> Chain<S> {
             out.note(ChainEvent::HandedOver { epoch, to: joining, index });
             self.persistent.write(Record::HandedOver, out);
         }
+
         self.settle(out);
         if has >= self.acked() && !self.link.has_joined {
             self.link.has_joined = true;

@@ -110,7 +110,9 @@ impl<S: StateMachine> Durable for Persistent<S> {
             Record::Booted { begin, disk } => {
                 self.life = self.life.saturating_add(1);
                 self.disk = self.disk.or(*disk);
-                begin.iter().for_each(|begin| self.configurations.decide(begin));
+                if let Some(begin) = begin {
+                    self.configurations.decide(begin);
+                }
             }
             Record::Configured(configuration) => {
                 self.configuration = Some(configuration.clone());
@@ -167,10 +169,14 @@ impl<S: StateMachine> Persistent<S> {
             self.restart_history(Index::ZERO);
             self.copied_in = Epoch(0);
         }
-        piece.commands.iter().for_each(|command| self.replicated.rebuild(command));
+
+        for command in &piece.commands {
+            self.replicated.rebuild(command);
+        }
         for (client, number, output) in &piece.sessions {
             self.replicated.rebuild_session(*client, *number, output.clone());
         }
+
         if let Some(entries) = &piece.entries {
             // A server that has kept its own state may have applied fewer updates than the tail, or more.
             self.commit(piece.index);
@@ -183,7 +189,7 @@ impl<S: StateMachine> Persistent<S> {
     fn copied(&mut self, index: Index, entries: &[Entry<S::Command>]) {
         self.restart_history(index);
         self.append(entries);
-        self.copied_in = self.configuration.as_ref().map_or(Epoch(1), |it| it.epoch);
+        self.copied_in = self.configuration.as_ref().map_or(Epoch(1), |configuration| configuration.epoch);
     }
 
     fn restart_history(&mut self, after: Index) {

@@ -15,8 +15,6 @@
 //! every later chain are some of these, or were given the state by one of them, so what an old tail answers
 //! is in every history that counts. Only a joining server may lack it, and therefore the old tail hands over
 //! (`reconfigure`).
-//!
-//! `kept` holds committed updates that a joining server may still lack.
 use alloc::{sync::Arc, vec::Vec};
 
 use synod_protocol::{Effects, NodeId, Seen, StateMachine};
@@ -73,6 +71,7 @@ impl<S: StateMachine> Chain<S> {
         if is_joining && !self.has_copy() {
             return;
         }
+
         let next = self.last().next();
         let window = next.plus(out.threshold("early_updates", MAX_EARLY));
         for (position, entry) in entries.iter().enumerate() {
@@ -81,6 +80,7 @@ impl<S: StateMachine> Chain<S> {
                 self.early.entry(index).or_insert_with(|| entry.clone());
             }
         }
+
         let entries = self.take_in_order(next);
         let news = !entries.is_empty();
         if news {
@@ -154,13 +154,16 @@ impl<S: StateMachine> Chain<S> {
         if !self.is_tail_of_serving() {
             return;
         }
-        let index = match self.persistent.handed_over {
-            true => self.link.has.unwrap_or_default().min(self.last()),
-            false => self.last(),
+
+        let index = if self.persistent.handed_over {
+            self.link.has.unwrap_or_default().min(self.last())
+        } else {
+            self.last()
         };
         if index <= self.acked() {
             return;
         }
+
         out.note(ChainEvent::Committed { epoch: self.epoch(), index });
         let answered = self.commit(index, out);
         // Each call number gets one answer. A client that was told the result of a read under this number is
@@ -172,10 +175,10 @@ impl<S: StateMachine> Chain<S> {
         }
         if self.link.catch_up.is_some() {
             self.kept.extend(answered);
-            let most =
+            let max_kept =
                 self.config.max_entries_per_update.saturating_mul(out.threshold("kept_messages", MAX_KEPT));
-            let most = most.saturating_mul(2_usize.saturating_pow(self.link.fell_behind));
-            self.kept.drain(..self.kept.len().saturating_sub(most));
+            let max_kept = max_kept.saturating_mul(2_usize.saturating_pow(self.link.fell_behind));
+            self.kept.drain(..self.kept.len().saturating_sub(max_kept));
         }
         self.acknowledge(out);
     }
@@ -204,6 +207,7 @@ impl<S: StateMachine> Chain<S> {
         if self.replaces_copy(has) {
             return;
         }
+
         if self.link.has.is_none() {
             // This is the successor's first message in this epoch. Updates that were sent before it may be
             // lost (§3.4.2).
@@ -213,6 +217,7 @@ impl<S: StateMachine> Chain<S> {
         self.link.moved |= Some(has) > self.link.has || acked > self.acked();
         self.link.has = self.link.has.max(Some(has));
         self.link.sent = self.link.sent.max(has);
+
         if self.configuration.is_member(from) {
             self.learn_acked(acked, out);
         } else {
@@ -237,6 +242,7 @@ impl<S: StateMachine> Chain<S> {
     pub(crate) fn resend(&mut self, out: &mut Effects<Self>) {
         out.set_timer(Timer::Resend, self.config.resend());
         self.ask_again(out);
+
         let moved = core::mem::take(&mut self.link.moved);
         let Some(to) = self.successor() else { return };
         let joins = self.configuration.joining == Some(to);
@@ -245,6 +251,7 @@ impl<S: StateMachine> Chain<S> {
             // or not the joining server got further.
             self.send(self.config.master, Body::Joined, out);
         }
+
         if moved {
             return;
         }

@@ -87,6 +87,7 @@ impl<C: Data> History<C> {
             );
             return Err(Violation::new(name::IN_PROCESS, message));
         }
+
         if let Some(index) = self.lacks(&committed[..last]) {
             let message =
                 format!("{} treats update {index} as answered, but the tail had a different one", id);
@@ -128,6 +129,7 @@ impl<S: StateMachine> Observer<Chain<S>> for Watch<S> {
         if let StepKind::Wiped = step.what {
             self.wiped(id);
         }
+
         let Some(node) = nodes.get(id) else { return Ok(()) };
         match &step.what {
             StepKind::Booted { durable, records, .. } => {
@@ -136,6 +138,7 @@ impl<S: StateMachine> Observer<Chain<S>> for Watch<S> {
             StepKind::Handled { .. } => {}
             _ => return Ok(()),
         }
+
         // Every server writes `Record::Committed`, but only a tail emits the event `Committed` right before
         // it.
         let mut is_tail = false;
@@ -146,6 +149,7 @@ impl<S: StateMachine> Observer<Chain<S>> for Watch<S> {
                 _ => {}
             }
         }
+
         self.steps += 1;
         if self.steps < ONE_BY_ONE || self.steps.is_multiple_of(MOMENT_EVERY) {
             invariants::check(nodes)?;
@@ -195,7 +199,8 @@ impl<S: StateMachine> Watch<S> {
             }
             Record::Piece(piece) => match &piece.entries {
                 Some(entries) => {
-                    self.copied(node.id(), piece.index, entries).and_then(|()| propagated(node, at))
+                    self.copied(node.id(), piece.index, entries)?;
+                    propagated(node, at)
                 }
                 None => {
                     // Until the last piece of a state transfer arrives, the server has no updates at all.
@@ -250,12 +255,12 @@ impl<S: StateMachine> Watch<S> {
     /// Checks that every server of the tail's chain has the updates that the tail answers, at the same
     /// indexes.
     fn tail_has(&mut self, node: &Chain<S>, index: Index) -> Checked {
-        let of = |id: NodeId, position: usize| {
+        let entry_at = |id: NodeId, position: usize| {
             self.histories.get(&id).and_then(|history| history.entries.get(position))
         };
         for position in self.committed.len()..usize::try_from(index.0).unwrap_or(usize::MAX) {
-            let Some(entry) = of(node.id(), position) else { break };
-            let lacks = |&&id: &&NodeId| !self.blank.contains(&id) && of(id, position) != Some(entry);
+            let Some(entry) = entry_at(node.id(), position) else { break };
+            let lacks = |&&id: &&NodeId| !self.blank.contains(&id) && entry_at(id, position) != Some(entry);
             if let Some(id) = node.configuration().chain.iter().find(lacks) {
                 let message = format!(
                     "{} answers update {} in epoch {}, but {id} does not have it",
@@ -266,6 +271,7 @@ impl<S: StateMachine> Watch<S> {
                 return Err(Violation::new(name::ALL_HAVE_IT, message));
             }
         }
+
         let record = self.written.get(&node.id()).copied().unwrap_or_default();
         self.unsynced.entry(node.id()).or_default().push_back(Commit { record, index, dropped: None });
         Ok(())
@@ -283,6 +289,7 @@ impl<S: StateMachine> Watch<S> {
             last = Some(commit);
         }
         let Some(Commit { index: last, mut dropped, .. }) = last else { return Ok(()) };
+
         let history = dropped.as_mut().unwrap_or(self.histories.entry(id).or_default());
         let end = usize::try_from(last.0).unwrap_or(usize::MAX).min(history.entries.len());
         let new = history.entries.get(self.committed.len()..end).unwrap_or_default();
@@ -290,6 +297,7 @@ impl<S: StateMachine> Watch<S> {
             self.replicated.apply(entry.caller.client, entry.caller.number, &entry.command);
         }
         self.committed.extend_from_slice(new);
+
         history.learned(id, last, &self.committed)?;
         self.nothing_is_lost()
     }
@@ -324,6 +332,7 @@ impl<S: StateMachine> Watch<S> {
         for commit in self.unsynced.entry(id).or_default() {
             commit.dropped.get_or_insert_with(|| history.clone());
         }
+
         let History { entries, verified } = history;
         entries.truncate(end.min(*verified));
         entries.extend_from_slice(&self.committed[entries.len()..end]);
@@ -349,6 +358,11 @@ fn propagated<'a, S: StateMachine + 'a>(
     let configuration = node.configuration();
     let neighbours = [configuration.predecessor(node.id()), configuration.successor(node.id())];
     let [predecessor, successor] = neighbours.map(|neighbour| at(neighbour?));
-    predecessor.map_or(Ok(()), |predecessor| invariants::update_propagation(predecessor, node))?;
-    successor.map_or(Ok(()), |successor| invariants::update_propagation(node, successor))
+    if let Some(predecessor) = predecessor {
+        invariants::update_propagation(predecessor, node)?;
+    }
+    if let Some(successor) = successor {
+        invariants::update_propagation(node, successor)?;
+    }
+    Ok(())
 }

@@ -1,8 +1,5 @@
 //! Backup and restore for chains. A backup is the store after all of a server's updates. A restore writes
 //! puts that the tail has acknowledged, or for a user's state machine, a snapshot.
-//!
-//! `SalvagedData` is a store that was read from a data folder. It comes with a function that writes the first
-//! records of each node of the new cluster from batches of numbered puts.
 use std::sync::Arc;
 
 use synod_chain_replication::{Change, Config, Entry, Epoch, Index, Persistent, Record};
@@ -41,7 +38,9 @@ pub fn read_chain(durable: Persistent<Store>) -> Result<SalvagedData, String> {
     read(durable, |settings, id, batches, records| {
         let config = node_config_from_json::<Chain>(settings);
         if id == config.master {
-            first_decisions(&config).for_each(|change| records.write(&Record::<Store>::Decided(change)));
+            for change in first_decisions(&config) {
+                records.write(&Record::<Store>::Decided(change));
+            }
         }
         seed_server(&config, id, batches, &mut |record| records.write(&record));
     })
@@ -67,10 +66,13 @@ fn read_machine<M: Workload>(mut durable: Persistent<M>) -> Result<SalvagedData,
     let position = apply_all(&mut durable)?;
     let state = durable.replicated.state_machine().clone();
     machine::check_snapshot(&state)?;
+
     Ok(machine::restore::salvaged(state, position, |state, settings, id, records| {
         let config = node_config_from_json::<Chain>(settings);
         if id == config.master {
-            first_decisions(&config).for_each(|change| records.write_named(&Record::<M>::Decided(change)));
+            for change in first_decisions(&config) {
+                records.write_named(&Record::<M>::Decided(change));
+            }
         }
         if config.servers.contains(&id) {
             let image = Arc::new(Replicated::new(state.clone()).image());
@@ -93,7 +95,7 @@ fn apply_all<S: StateMachine>(durable: &mut Persistent<S>) -> Result<String, Str
     if durable.last() == Index::ZERO && durable.replicated != Replicated::default() {
         return Err(UNFINISHED.into());
     }
-    let epoch = durable.configuration.as_ref().map_or(Epoch(1), |it| it.epoch);
+    let epoch = durable.configuration.as_ref().map_or(Epoch(1), |configuration| configuration.epoch);
     let index = durable.last();
     durable.apply(&Record::Committed { index });
     Ok(format!("epoch {epoch}, update {index}"))
@@ -138,12 +140,14 @@ pub fn seed_server(
         return;
     }
     write(Record::Named { disk: FIRST_DISK });
+
     let entry = |(number, put)| Entry {
         caller: Caller { client: CLIENT, number, via: NodeId(1) },
         command: Shared::new(put),
     };
     for batch in batches {
-        let index = Index(batch[0].0).plus(batch.len() - 1);
+        let (first_number, _) = batch[0];
+        let index = Index(first_number).plus(batch.len() - 1);
         write(Record::Updated { entries: batch.into_iter().map(entry).collect() });
         write(Record::Committed { index });
     }

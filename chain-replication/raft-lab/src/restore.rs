@@ -1,9 +1,7 @@
 //! Backups of a chain whose masters run Raft: servers are restored as in a plain chain, and masters get a log
 //! of first decisions.
 //!
-//! The first decisions set up the initial chain, and register each server's disk. The closure given to `read`
-//! runs at restore time, once for each node, and writes that node's first records. `batches` holds the
-//! backup's keys as puts.
+//! The first decisions set up the initial chain, and register each server's disk.
 use synod_chain_replication::{Ask, Persistent};
 use synod_chain_replication_lab::restore::{OF_A_MASTER, first_decisions, read, recency, seed_server};
 use synod_kv::Command;

@@ -7,7 +7,7 @@ use synod_chain_replication::{Body, ChainEvent, Config, Configuration, Epoch, In
 use synod_kv::{Store, Value};
 use synod_protocol::{Caller, ClientId, Effects, Replicated, Shared, Time};
 
-use crate::cluster::{Cluster, Server, config, done, get, holds, n, put};
+use crate::cluster::{Cluster, Server, config, done, found, get, n, put};
 
 fn configuration(epoch: u64, chain: &[u32]) -> Configuration {
     let chain = chain.iter().copied().map(n).collect();
@@ -19,6 +19,7 @@ fn configuration(epoch: u64, chain: &[u32]) -> Configuration {
 fn strangers_are_ignored() {
     let mut cluster = Cluster::craq(3);
     cluster.ask(1, 1, 1, put(7, 1));
+
     let caller = Caller { client: ClientId(2), number: 1, via: n(1) };
     let round = Round { life: 1, number: 1 };
     let bodies = || -> Vec<Body<Store>> {
@@ -36,16 +37,19 @@ fn strangers_are_ignored() {
             Body::Configured(configuration(9, &[2])),
         ]
     };
+
     for from in [0, 9, u32::MAX] {
         for to in 1..=4 {
-            for (epoch, body) in [0, 1, 7, u64::MAX]
-                .into_iter()
-                .flat_map(|epoch| bodies().into_iter().map(move |body| (epoch, body)))
-            {
-                let before = cluster.node(to).clone();
-                cluster.hand(from, to, epoch, body.clone());
-                assert_eq!(cluster.node(to), &before, "n{from} to n{to}: {body:?}");
-                assert_eq!(cluster.events().pop(), Some((to, ChainEvent::IgnoredNonsense { from: n(from) })));
+            for epoch in [0, 1, 7, u64::MAX] {
+                for body in bodies() {
+                    let before = cluster.node(to).clone();
+                    cluster.hand(from, to, epoch, body.clone());
+                    assert_eq!(cluster.node(to), &before, "n{from} to n{to}: {body:?}");
+                    assert_eq!(
+                        cluster.events().pop(),
+                        Some((to, ChainEvent::IgnoredNonsense { from: n(from) }))
+                    );
+                }
             }
         }
     }
@@ -61,6 +65,7 @@ fn configurations_that_are_none_are_ignored() {
     let second = cluster.node(1).configuration().clone();
     let old = |epoch| Some(ChainEvent::IgnoredOldEpoch { from: n(4), epoch: Epoch(epoch) });
     let nonsense = Some(ChainEvent::IgnoredNonsense { from: n(4) });
+
     for (epoch, chain, noted) in [
         (9, vec![], nonsense),
         (0, vec![1], old(0)),
@@ -73,8 +78,10 @@ fn configurations_that_are_none_are_ignored() {
         assert_eq!(cluster.node(1).configuration(), &second, "epoch {epoch}: {chain:?}");
         assert_eq!(cluster.events().pop(), noted.map(|event| (1, event)), "epoch {epoch}: {chain:?}");
     }
+
     cluster.hand(2, 1, 9, Body::Configured(configuration(9, &[1, 2, 3])));
     assert_eq!((cluster.node(1).configuration(), second.epoch), (&second, Epoch(2)), "n2 is not the master");
+
     let last = configuration(u64::MAX, &[1]);
     cluster.hand(4, 1, u64::MAX, Body::Configured(last.clone()));
     cluster.hand(4, 1, 0, Body::Configured(configuration(0, &[2])));
@@ -93,10 +100,12 @@ fn places_at_the_end_of_all_numbers() {
         cluster.hand(1, 2, 1, Body::Update { first: Index(first), entries: [entry(1), entry(2)].into() });
         assert_eq!(cluster.node(2).last(), Index::ZERO, "{first}");
     }
+
     for (acked, has) in [(u64::MAX, u64::MAX), (0, u64::MAX), (u64::MAX, 0)] {
         cluster.hand(2, 1, 1, Body::Ack { acked: Index(acked), has: Index(has) });
         assert_eq!(cluster.events().pop(), Some((1, ChainEvent::IgnoredNonsense { from: n(2) })));
     }
+
     cluster.drop_if(|_| true);
     assert_eq!(cluster.ask(1, 1, u64::MAX, put(7, 5)), [done()], "the last number of all");
     assert_eq!(cluster.value(2, 7), Some(&Value::Number(5)));
@@ -113,14 +122,16 @@ fn a_call_that_changes_its_mind_is_noted() {
         assert_eq!(cluster.events().pop(), saw(1, 1));
         cluster.deliver();
         assert_eq!(cluster.responses_to(call), [done()], "once");
+
         cluster.ask(1, 1, 1, put(7, 3));
         assert_eq!(cluster.events().pop(), saw(1, 1));
         assert_eq!(cluster.value(2, 7), Some(&Value::Number(1)));
+
         let read = cluster.call(2, 1, 2, get(7));
         cluster.call(2, 1, 2, get(8));
         assert_eq!(cluster.events().pop(), saw(2, 2));
         cluster.deliver();
-        assert_eq!(cluster.responses_to(read), [holds(1)]);
+        assert_eq!(cluster.responses_to(read), [found(1)]);
     }
 }
 
@@ -169,6 +180,7 @@ fn a_server_does_not_start_with_a_configuration_that_makes_no_sense() {
     use synod_chain_replication::ConfigError::*;
     let good = config(3);
     good.validate().expect("the defaults make sense");
+
     let heartbeat_interval = good.detection_interval;
     let mut messages = Vec::new();
     for (config, error) in [
@@ -187,6 +199,7 @@ fn a_server_does_not_start_with_a_configuration_that_makes_no_sense() {
         let message = panic.downcast_ref::<String>().cloned().unwrap_or_default();
         messages.push(message.to_owned());
     }
+
     assert_snapshot!(messages.join("\n"), @"
     invalid configuration: a chain needs at least one server
     invalid configuration: a server is listed twice: each has one place in the chain

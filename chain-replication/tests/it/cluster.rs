@@ -52,7 +52,7 @@ pub(crate) fn get(key: u64) -> Command {
 }
 
 /// The response to a get of a number.
-pub(crate) fn holds(value: i64) -> ClientAnswer {
+pub(crate) fn found(value: i64) -> ClientAnswer {
     Answer::Done(Output::Value(Some(Value::Number(value))))
 }
 
@@ -124,6 +124,12 @@ impl Cluster {
     pub(crate) fn decided(&self) -> (u64, Vec<u32>, Option<u32>) {
         let current = &self.node(self.master()).persistent().configurations.current;
         (current.epoch.0, current.chain.iter().map(|id| id.0).collect(), current.joining.map(|id| id.0))
+    }
+
+    /// Returns the servers of the latest chain, the head first.
+    pub(crate) fn chain(&self) -> Vec<u32> {
+        let (_, chain, _) = self.decided();
+        chain
     }
 
     /// Returns the responses to this call, from any server.

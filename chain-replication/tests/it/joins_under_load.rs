@@ -1,7 +1,5 @@
 //! A new tail joins although clients never pause (§3.5): the tests count the round trips and the resend
 //! intervals that this takes.
-//!
-//! * `Cluster::admitting` starts with the last server about to rejoin as the tail.
 use synod_chain_replication::{Config, Timer};
 
 use crate::cluster::{Cluster, Envelope, config, is, put};
@@ -34,7 +32,9 @@ impl Load {
 
     /// Runs one resend interval of n1: five round trips, and then its timer.
     fn interval(&mut self) {
-        (0..5).for_each(|_| self.trip());
+        for _ in 0..5 {
+            self.trip();
+        }
         self.cluster.fire(1, Timer::Resend);
     }
 
@@ -49,7 +49,7 @@ impl Load {
     }
 
     fn has_joined(&self) -> bool {
-        self.cluster.decided().1 == [1, 2]
+        self.cluster.chain() == [1, 2]
     }
 }
 
@@ -86,18 +86,24 @@ fn a_lost_update_is_sent_again_while_writes_go_on() {
     let mut load = Load::new(60);
     load.lose(|envelope| is(envelope, 1, 2, "Update"));
     let lacked = load.cluster.node(2).last();
-    (0..3).for_each(|_| load.interval());
+    for _ in 0..3 {
+        load.interval();
+    }
     assert!(load.cluster.node(2).last() > lacked, "n2 stands still at {lacked}");
-    (0..2).for_each(|_| load.interval());
+
+    for _ in 0..2 {
+        load.interval();
+    }
     assert!(load.has_joined());
 }
 
 /// A joining server that does not answer costs the tail a bounded number of updates, and few copies of the
 /// state.
 #[test]
-fn who_does_not_answer_costs_little() {
+fn a_silent_joining_server_costs_the_tail_little() {
     let mut cluster = Cluster::admitting(Config { max_entries_per_update: 1, ..config(2) });
     cluster.deliver_kind(3, 1, "Configured");
+
     let mut states = 0;
     let mut sizes = Vec::new();
     for number in 1..=4000 {
@@ -114,9 +120,12 @@ fn who_does_not_answer_costs_little() {
     }
     assert!(states < 20, "{states} copies in 400 intervals");
     assert!(sizes[1] < sizes[0] + sizes[0] / 20, "what n1 remembers grows: {sizes:?}");
+
     cluster.reconfigure(&[1, 2]);
     // The tail backs off, but resends the state at least once in 64 intervals.
-    (0..64).for_each(|_| cluster.fire(1, Timer::Resend));
+    for _ in 0..64 {
+        cluster.fire(1, Timer::Resend);
+    }
     cluster.deliver();
-    assert_eq!(cluster.decided().1, [1, 2], "n2 answers at last");
+    assert_eq!(cluster.chain(), [1, 2], "n2 answers at last");
 }

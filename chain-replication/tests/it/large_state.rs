@@ -5,7 +5,7 @@ use synod_chain_replication::{Body, Config, Record, Timer};
 use synod_kv::{Command, Value};
 use synod_protocol::weight;
 
-use crate::cluster::{Cluster, config, done, get, holds, put};
+use crate::cluster::{Cluster, config, done, found, get, put};
 
 /// All servers have 10 MB.
 fn filled(servers: u32, least: usize) -> Cluster {
@@ -48,7 +48,7 @@ fn check_joins(cluster: &mut Cluster) {
         cluster.deliver();
         cluster.fire(1, Timer::Resend);
     }
-    assert_eq!(cluster.decided().1, [1, 2]);
+    assert_eq!(cluster.chain(), [1, 2]);
     assert!(cluster.node(1).replicated() == cluster.node(2).replicated(), "the states differ");
 }
 
@@ -70,12 +70,14 @@ fn a_transfer_survives_losses_copies_and_restarts() {
         deliver_pieces(&mut cluster, 2);
         cluster.deliver_link(2, 1);
         let late = std::mem::take(&mut cluster.network);
-        assert!(late.iter().any(|it| matches!(it.message.body, Body::Piece(_))));
+        assert!(late.iter().any(|envelope| matches!(envelope.message.body, Body::Piece(_))));
+
         cluster.call(1, 31, 1, Command::Delete { key: 1 });
         if let Some(id) = restarts {
             cluster.crash(id);
             cluster.restart(id);
         }
+
         deliver_pieces(&mut cluster, 4);
         cluster.network.extend(late);
         cluster.network.extend_from_within(..);
@@ -92,13 +94,15 @@ fn a_late_first_piece_after_a_restart_does_not_stall_the_transfer() {
         Record::Piece(piece) => Some(piece.clone()),
         _ => None,
     });
+
     deliver_pieces(&mut cluster, 3);
     cluster.deliver_link(2, 1);
-    cluster.network.retain(|it| matches!(it.message.body, Body::Piece(_)));
+    cluster.network.retain(|envelope| matches!(envelope.message.body, Body::Piece(_)));
     assert!(!cluster.network.is_empty());
-    for it in &mut cluster.network {
-        it.message.body = Body::Piece(first.clone().expect("a piece has arrived"));
+    for envelope in &mut cluster.network {
+        envelope.message.body = Body::Piece(first.clone().expect("a piece has arrived"));
     }
+
     cluster.crash(2);
     cluster.restart(2);
     check_joins(&mut cluster);
@@ -125,7 +129,7 @@ fn a_server_keeps_a_state_that_is_a_little_ahead_or_behind() {
         cluster.reconfigure(&[stays]);
 
         assert_eq!(pieces_to_join(&mut cluster, stays, joins), 1);
-        assert_eq!(cluster.ask(joins, 31, 1, get(0)), [holds(7)]);
+        assert_eq!(cluster.ask(joins, 31, 1, get(0)), [found(7)]);
     }
 }
 
@@ -140,7 +144,7 @@ fn a_diverged_state_is_overwritten_although_the_chain_is_too_short_to_answer() {
     cluster.reconfigure(&[3]);
 
     assert!(pieces_to_join(&mut cluster, 3, 1) > 1);
-    assert_eq!(cluster.ask(1, 31, 1, get(19)), [holds(8)]);
+    assert_eq!(cluster.ask(1, 31, 1, get(19)), [found(8)]);
 }
 
 /// Lets a server join a chain of one, and returns how many pieces it has written.
@@ -151,7 +155,7 @@ fn pieces_to_join(cluster: &mut Cluster, tail: u32, joining: u32) -> usize {
         cluster.deliver();
         cluster.fire(tail, Timer::Resend);
     }
-    assert_eq!(cluster.decided().1, [tail, joining]);
+    assert_eq!(cluster.chain(), [tail, joining]);
     assert!(cluster.node(tail).replicated() == cluster.node(joining).replicated(), "the states differ");
     cluster.records(joining).iter().filter(|record| matches!(record, Record::Piece(_))).count()
 }

@@ -1,8 +1,6 @@
 //! Laws over random inputs: no input makes a node panic, and configurations keep the master's promises.
 //!
-//! `Whatever` is an arbitrary input or a restart. `survives` feeds such inputs to one node, and calls a check
-//! after each step. In `config(3)`, n1 to n3 are the chain and n4 is the master. `least` is the shortest
-//! chain that may serve, and `base` the last chain that did.
+//! In `config(3)`, n1 to n3 are the chain and n4 is the master.
 use std::sync::Arc;
 
 use proptest::{collection::vec, prelude::*, sample::select};
@@ -24,9 +22,8 @@ fn number() -> impl Strategy<Value = u64> + Clone {
 }
 
 fn command() -> impl Strategy<Value = Command> {
-    (0..2u64, any::<bool>(), 0..3i64).prop_map(|(key, reads, value)| match reads {
-        true => Command::Get { key },
-        false => Command::Put { key, value: Value::Number(value) },
+    (0..2u64, any::<bool>(), 0..3i64).prop_map(|(key, reads, value)| {
+        if reads { Command::Get { key } } else { Command::Put { key, value: Value::Number(value) } }
     })
 }
 
@@ -104,13 +101,16 @@ proptest! {
         reads in select(vec![Reads::Tail, Reads::Apportioned, Reads::Eventual]),
         inputs in vec(any_input(), 0..60),
     ) {
-        let config = match alone {
-            true => Config { reads, ..Config::new([NodeId(id)], NodeId(id)) },
-            false => Config { reads, rejoins, ..config(3) },
+        let config = if alone {
+            Config { reads, ..Config::new([NodeId(id)], NodeId(id)) }
+        } else {
+            Config { reads, rejoins, ..config(3) }
         };
         let checked = survives::<Chain<Store>>(&config, NodeId(id), &inputs, |node, disk| {
-            let says_the_same = node.persistent() == disk && node.acked() <= node.last();
-            says_the_same.then_some(()).ok_or_else(|| format!("memory {:?}, disk {disk:?}", node.persistent()))
+            if node.persistent() != disk || node.acked() > node.last() {
+                return Err(format!("memory {:?}, disk {disk:?}", node.persistent()));
+            }
+            Ok(())
         });
         checked.map_err(TestCaseError::fail)?;
     }
@@ -135,6 +135,7 @@ proptest! {
                 }
                 _ => Change::Promote { epoch },
             };
+
             let before = all.clone();
             all.decide(&change);
             let Configuration { epoch, chain, joining, serves } = &all.current;
@@ -145,6 +146,7 @@ proptest! {
                 }
                 continue;
             }
+
             prop_assert_eq!(*epoch, before.current.epoch.next().expect("far from the last"));
             prop_assert!(!chain.is_empty());
             let mut distinct: Vec<_> = chain.iter().chain(joining).collect();
@@ -152,6 +154,7 @@ proptest! {
             distinct.dedup();
             prop_assert_eq!(distinct.len(), chain.len() + usize::from(joining.is_some()));
             prop_assert_eq!(*serves, chain.len() >= least);
+
             for server in chain.iter().filter(|server| !before.current.chain.contains(server)) {
                 let promoted = before.current.joining == Some(*server) && matches!(change, Change::Promote { .. });
                 let back = !before.current.serves && before.base.contains(server) && chain.len() == 1;
@@ -164,9 +167,12 @@ proptest! {
     #[test]
     fn recovery_loses_nothing(batches in vec(entries(), 0..6), clean in 0..12u64) {
         let mut disk = Persistent::<Store>::default();
-        batches.iter().for_each(|entries| disk.apply(&Record::Updated { entries: entries.clone() }));
+        for entries in &batches {
+            disk.apply(&Record::Updated { entries: entries.clone() });
+        }
         let all: Vec<_> = batches.iter().flat_map(|entries| entries.iter()).collect();
         disk.apply(&Record::Committed { index: Index(clean) });
+
         let clean = all.len().min(clean as usize);
         prop_assert_eq!((disk.acked, disk.last()), (Index(clean as u64), Index(all.len() as u64)));
         let mut expected = Replicated::<Store>::default();
@@ -174,6 +180,7 @@ proptest! {
             expected.apply(entry.caller.client, entry.caller.number, &entry.command);
         }
         prop_assert_eq!(&disk.replicated, &expected);
+
         let written = serde_json::to_string(&disk).expect("it is plain data");
         prop_assert_eq!(&serde_json::from_str::<Persistent<Store>>(&written).expect("it was written"), &disk);
     }

@@ -2,14 +2,12 @@
 //!
 //! An object is dirty at a server that has an unacknowledged write of it, and clean otherwise. Before a
 //! server answers a read, the master confirms its epoch.
-//!
-//! * `reconfigure_without_telling(server, alive)` changes the chain, but hides that from one server.
 use synod_chain_replication::{ChainEvent, Config, Reads, Timer};
 use synod_kv::operation;
 use synod_linearizability::{History, Options, Verdict, check};
 use synod_protocol::{Answer, ClientId, Message, Time};
 
-use crate::cluster::{Cluster, config, done, get, holds, put};
+use crate::cluster::{Cluster, config, done, found, get, put};
 
 /// "If the latest known version of the requested object is clean, the node returns this value", wherever it
 /// stands. (§2.3)
@@ -18,7 +16,7 @@ fn clean_objects_are_read_anywhere() {
     let mut cluster = Cluster::craq(3);
     cluster.ask(1, 1, 1, put(7, 1));
     for via in 1..=3 {
-        assert_eq!(cluster.ask(via, 2, u64::from(via), get(7)), [holds(1)]);
+        assert_eq!(cluster.ask(via, 2, u64::from(via), get(7)), [found(1)]);
     }
     let asked = |event: &ChainEvent| matches!(event, ChainEvent::AskedTail { .. });
     assert!(!cluster.events().iter().any(|(_, event)| asked(event)), "the tail was not asked");
@@ -32,14 +30,16 @@ fn dirty_objects_are_read_by_the_tails_word() {
     cluster.ask(1, 1, 1, put(7, 1));
     let write = cluster.call(1, 1, 2, put(7, 2));
     cluster.deliver_kind(1, 2, "Update");
+
     let early = cluster.call(2, 2, 1, get(7));
     cluster.deliver_if(|envelope| envelope.message.kind() != "Update");
-    assert_eq!(cluster.responses_to(early), [holds(1)], "2 is under way, and nobody was told so");
+    assert_eq!(cluster.responses_to(early), [found(1)], "2 is under way, and nobody was told so");
+
     cluster.deliver_kind(2, 3, "Update");
     assert_eq!(cluster.responses_to(write), [done()]);
     let late = cluster.call(2, 2, 2, get(7));
     cluster.deliver_if(|envelope| envelope.message.kind() != "Ack");
-    assert_eq!(cluster.responses_to(late), [holds(2)], "it was answered, whether n2 has heard of it or not");
+    assert_eq!(cluster.responses_to(late), [found(2)], "it was answered, whether n2 has heard of it or not");
 }
 
 /// Objects are dirty one by one.
@@ -50,7 +50,7 @@ fn other_objects_stay_clean() {
     cluster.call(1, 1, 2, put(8, 2));
     let read = cluster.call(1, 2, 1, get(7));
     cluster.deliver_if(|envelope| envelope.message.kind() != "Update");
-    assert_eq!(cluster.responses_to(read), [holds(1)]);
+    assert_eq!(cluster.responses_to(read), [found(1)]);
     assert!(!cluster.events().iter().any(|(_, event)| matches!(event, ChainEvent::AskedTail { .. })));
 }
 
@@ -62,19 +62,22 @@ fn reads_do_not_go_back_in_time() {
     cluster.ask(1, 1, 1, put(7, 1));
     cluster.call(1, 1, 2, put(7, 2));
     cluster.deliver_kind(1, 2, "Update");
+
     let first = cluster.call(1, 2, 1, get(7));
     // The tail answers this question with version 1, and its reply is late.
     cluster.deliver_kind(1, 4, "Confirm");
     cluster.deliver_kind(4, 1, "Confirmed");
     cluster.deliver_kind(1, 3, "VersionQuery");
+
     cluster.deliver_kind(2, 3, "Update");
     let at_the_tail = cluster.call(3, 3, 1, get(7));
     cluster.deliver_if(|envelope| matches!(envelope.message.kind(), "Confirm" | "Confirmed"));
-    assert_eq!(cluster.responses_to(at_the_tail), [holds(2)]);
+    assert_eq!(cluster.responses_to(at_the_tail), [found(2)]);
+
     let second = cluster.call(1, 4, 1, get(7));
     cluster.deliver_if(|envelope| envelope.message.kind() != "Ack");
-    assert_eq!(cluster.responses_to(first), [holds(1)], "it was asked before 2 was answered");
-    assert_eq!(cluster.responses_to(second), [holds(2)], "it was asked after n3 had returned 2");
+    assert_eq!(cluster.responses_to(first), [found(1)], "it was asked before 2 was answered");
+    assert_eq!(cluster.responses_to(second), [found(2)], "it was asked after n3 had returned 2");
 }
 
 /// A server that was taken out of the chain answers nothing, however clean it is.
@@ -87,7 +90,7 @@ fn a_middle_of_the_past_answers_no_reads() {
     assert_eq!(cluster.ask(1, 1, 2, put(7, 2)), [done()]);
     let read = cluster.call(2, 2, 1, get(7));
     cluster.deliver();
-    assert!(!cluster.responses_to(read).contains(&holds(1)));
+    assert!(!cluster.responses_to(read).contains(&found(1)));
 }
 
 /// A confirmation that was requested before a restart must not count for a read after it, although round
@@ -98,6 +101,7 @@ fn a_confirmation_outlives_no_crash() {
     cluster.ask(1, 1, 1, put(7, 1));
     cluster.call(2, 2, 1, get(7));
     cluster.deliver_kind(2, 4, "Confirm");
+
     // n2 crashes with the master's confirmation in flight, and comes back when the chain has gone on without
     // it.
     let late = cluster.network.iter().position(|envelope| envelope.message.kind() == "Confirmed");
@@ -105,6 +109,7 @@ fn a_confirmation_outlives_no_crash() {
     cluster.crash(2);
     cluster.reconfigure_without_telling(2, &[1, 3]);
     assert_eq!(cluster.ask(1, 1, 2, put(7, 2)), [done()]);
+
     cluster.restart(2);
     let read = cluster.call(2, 3, 1, get(7));
     cluster.network.clear();
@@ -119,6 +124,7 @@ fn a_confirmation_outlives_no_crash() {
 fn the_eventual_mode_is_not_linearizable() {
     for (reads, is_linearizable) in [(Reads::Eventual, false), (Reads::Apportioned, true)] {
         let mut cluster = Cluster::with(Config { reads, ..config(3) });
+
         // Each entry has the client, the command, the times of the call and of its return, and the responses.
         let mut history = vec![(1, put(7, 1), 0, Some(1), cluster.ask(1, 1, 1, put(7, 1)))];
         cluster.call(1, 1, 2, put(7, 2));
@@ -128,6 +134,7 @@ fn the_eventual_mode_is_not_linearizable() {
             cluster.deliver_if(|envelope| envelope.message.kind() != "Update");
             history.push((2, get(7), at, Some(at + 1), cluster.responses_to(caller)));
         }
+
         let operations = history.iter().map(|(client, command, called, returned, answers)| {
             let output = match answers.first() {
                 Some(Answer::Done(output)) => Some(output),

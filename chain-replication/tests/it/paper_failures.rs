@@ -1,13 +1,10 @@
 //! Failures of head, middle and tail, new tails, and epochs: one test per claim of van Renesse & Schneider
 //! 2004, §3, and per bug that others had.
-//!
-//! * `reconfigure_without_telling(server, alive)` changes the chain, but hides that from one server.
-//! * `Cluster::admitting` starts with the last server about to rejoin as the tail.
 use synod_chain_replication::{Body, ChainEvent, Change, Config, Configurations, Epoch, Index, Timer};
 use synod_kv::{Command, Value};
 use synod_protocol::{Message, NodeId};
 
-use crate::cluster::{Cluster, config, done, get, holds, is, n, put};
+use crate::cluster::{Cluster, config, done, found, get, is, n, put};
 
 /// "Failure of the head: the new head is the successor." Updates that it had not passed on are lost; their
 /// client asks again. (§3.2)
@@ -33,6 +30,7 @@ fn a_new_head_does_not_repeat_what_the_old_one_did() {
     cluster.deliver_kind(1, 2, "Update");
     cluster.crash(1);
     cluster.network.clear();
+
     cluster.detect(&[2, 3]);
     cluster.deliver_kind(4, 2, "Configured");
     let again = cluster.call(2, 1, 1, append());
@@ -54,7 +52,7 @@ fn the_one_before_becomes_the_tail() {
     cluster.reconfigure(&[1, 2]);
     assert_eq!(cluster.decided(), (2, vec![1, 2], None));
     assert_eq!(cluster.responses_to(caller), [done()]);
-    assert_eq!(cluster.ask(2, 2, 1, get(7)), [holds(1)]);
+    assert_eq!(cluster.ask(2, 2, 1, get(7)), [found(1)]);
     assert!((1..=2).all(|id| cluster.node(id).acked() == Index(1)), "nothing stays dirty");
 }
 
@@ -88,7 +86,7 @@ fn a_tail_of_the_past_answers_no_reads() {
     assert!(cluster.responses_to(read).is_empty());
     cluster.deliver();
     assert!(
-        !cluster.responses_to(read).contains(&holds(1)),
+        !cluster.responses_to(read).contains(&found(1)),
         "it learned that it is out, and sent the client on"
     );
 }
@@ -117,7 +115,7 @@ fn what_a_tail_of_the_past_answered_stays() {
     cluster.deliver_kind(2, 3, "Update");
     assert_eq!(cluster.responses_to(caller), [done()], "n3 does not know that it is out");
     cluster.deliver();
-    assert_eq!(cluster.ask(2, 2, 1, get(7)), [holds(1)]);
+    assert_eq!(cluster.ask(2, 2, 1, get(7)), [found(1)]);
 }
 
 /// "A new tail": it is given the history, and then what came meanwhile; writes go on. (§3.5)
@@ -126,21 +124,26 @@ fn a_new_tail_joins_while_writes_go_on() {
     let mut cluster = Cluster::new(3);
     cluster.crash(3);
     cluster.reconfigure(&[1, 2]);
-    (1..=5).for_each(|number| assert_eq!(cluster.ask(1, 1, number, put(number, 1)), [done()]));
+    for number in 1..=5 {
+        assert_eq!(cluster.ask(1, 1, number, put(number, 1)), [done()]);
+    }
+
     cluster.restart(3);
     cluster.detect(&[1, 2, 3]);
     assert_eq!(cluster.decided(), (3, vec![1, 2], Some(3)));
     cluster.deliver_if(|envelope| envelope.message.kind() == "Configured");
     assert!(cluster.kinds_on_the_way().contains(&(2, 3, "State")));
+
     // The state is under way, and n2 answers all the same.
     let meanwhile = cluster.call(1, 1, 6, put(6, 1));
     cluster.deliver_kind(1, 2, "Update");
     assert_eq!(cluster.responses_to(meanwhile), [done()]);
+
     cluster.deliver();
     assert_eq!(cluster.decided(), (4, vec![1, 2, 3], None));
     cluster.resend(2);
     assert!((1..=6).all(|key| cluster.value(3, key).is_some()), "it has what came meanwhile");
-    assert_eq!(cluster.ask(3, 2, 1, get(6)), [holds(1)]);
+    assert_eq!(cluster.ask(3, 2, 1, get(6)), [found(1)]);
     assert_eq!(cluster.ask(1, 1, 7, put(7, 1)), [done()]);
 }
 
@@ -150,6 +153,7 @@ fn a_tail_that_handed_over_waits_for_the_one_that_joins() {
     let mut cluster = Cluster::admitting(config(2));
     cluster.deliver_if(|envelope| !matches!(envelope.message.kind(), "Joined"));
     assert!(cluster.node(1).has_handed_over());
+
     for incarnation in 0..2 {
         let caller = cluster.call(1, 1 + incarnation, 1, put(7, 1));
         assert!(cluster.responses_to(caller).is_empty(), "n1 is alone in its chain, and says nothing");
@@ -157,8 +161,9 @@ fn a_tail_that_handed_over_waits_for_the_one_that_joins() {
         cluster.crash(1);
         cluster.restart(1);
     }
+
     cluster.resend(1);
-    assert_eq!(cluster.decided().1, [1, 2]);
+    assert_eq!(cluster.chain(), [1, 2]);
     cluster.resend(1);
     assert_eq!(cluster.node(2).last(), Index(2));
     assert_eq!(cluster.answers.len(), 2);
@@ -171,14 +176,15 @@ fn a_join_is_broken_off_by_the_tail_that_fails() {
     cluster.crash(3);
     cluster.reconfigure(&[1, 2]);
     cluster.ask(1, 1, 1, put(7, 1));
+
     cluster.restart(3);
     cluster.detect(&[1, 2, 3]);
     cluster.deliver_if(|envelope| envelope.message.kind() == "Configured");
     cluster.crash(2);
     cluster.reconfigure(&[1, 3]);
     // The dead tail's messages have an old epoch.
-    assert_eq!(cluster.decided().1, [1, 3]);
-    assert_eq!(cluster.ask(1, 1, 2, get(7)), [holds(1)]);
+    assert_eq!(cluster.chain(), [1, 3]);
+    assert_eq!(cluster.ask(1, 1, 2, get(7)), [found(1)]);
 }
 
 /// The state of a server that comes back may have diverged from the chain: it is replaced, not mended.
@@ -190,10 +196,11 @@ fn what_nobody_else_had_is_gone_after_a_join() {
     cluster.network.clear();
     cluster.reconfigure(&[2]);
     assert_eq!(cluster.ask(2, 2, 1, put(7, 2)), [done()]);
+
     cluster.restart(1);
     assert_eq!(cluster.node(1).last(), Index(1), "its own update is on its disk");
     cluster.reconfigure(&[1, 2]);
-    assert_eq!(cluster.decided().1, [2, 1]);
+    assert_eq!(cluster.chain(), [2, 1]);
     assert!(cluster.responses_to(lost).is_empty());
     assert_eq!(cluster.value(1, 7), Some(&Value::Number(2)));
 }
@@ -203,27 +210,38 @@ fn what_nobody_else_had_is_gone_after_a_join() {
 fn a_deaf_server_is_taken_for_dead() {
     for deaf in 1..=3 {
         let mut cluster = Cluster::new(3);
+
         let interval = |cluster: &mut Cluster| {
             for _ in 0..5 {
-                (1..=3).for_each(|id| cluster.fire(id, Timer::Heartbeat));
+                for id in 1..=3 {
+                    cluster.fire(id, Timer::Heartbeat);
+                }
                 cluster.deliver_if(|envelope| envelope.to != n(deaf));
                 cluster.drop_if(|_| true);
             }
             cluster.fire(4, Timer::Detect);
             cluster.deliver_if(|envelope| envelope.to != n(deaf));
         };
-        (0..3).for_each(|_| interval(&mut cluster));
+
+        for _ in 0..3 {
+            interval(&mut cluster);
+        }
         let others: Vec<u32> = (1..=3).filter(|id| *id != deaf).collect();
         assert_eq!(cluster.decided(), (2, others.clone(), None));
+
         let caller = cluster.call(others[0], 1, 1, put(7, 1));
         cluster.deliver_if(|envelope| envelope.to != n(deaf));
         assert_eq!(cluster.responses_to(caller), [done()]);
-        (0..5).for_each(|_| interval(&mut cluster));
+
+        for _ in 0..5 {
+            interval(&mut cluster);
+        }
         assert_eq!(cluster.decided(), (2, others, None), "n{deaf} does not join, and nobody else leaves");
+
         for _ in 0..2 {
             cluster.reconfigure(&[1, 2, 3]);
         }
-        assert_eq!(cluster.decided().1.last(), Some(&deaf), "n{deaf} hears again, and joins");
+        assert_eq!(cluster.chain().last(), Some(&deaf), "n{deaf} hears again, and joins");
     }
 }
 
@@ -248,9 +266,9 @@ fn a_short_chain_can_go_back_to_another_server() {
     cluster.reconfigure(&[2]);
     assert_eq!(cluster.decided(), (3, vec![2], None));
     cluster.reconfigure(&[2, 3]);
-    assert_eq!(cluster.decided().1, [2, 3]);
+    assert_eq!(cluster.chain(), [2, 3]);
     cluster.resend(2);
-    assert_eq!(cluster.ask(3, 2, 1, get(7)), [holds(1)]);
+    assert_eq!(cluster.ask(3, 2, 1, get(7)), [found(1)]);
 }
 
 /// A change names the epoch that it changes: late ones, repeated ones and senseless ones change nothing.
@@ -263,6 +281,7 @@ fn changes_are_of_an_epoch() {
         epoch: Epoch(epoch),
         dead: dead.iter().copied().map(NodeId).collect(),
     };
+
     all.decide(&exclude(0, &[1]));
     assert_eq!(all, Configurations::default(), "there is nothing to change yet");
     all.decide(&Change::Begin { servers: vec![], least: 1 });
@@ -270,6 +289,7 @@ fn changes_are_of_an_epoch() {
     all.decide(&Change::Begin { servers: servers.clone(), least: 1 });
     let first = Configurations::new(&servers, 1);
     assert_eq!(all, first);
+
     let nothing = [
         Change::Begin { servers, least: 1 },
         Change::Begin { servers: vec![n(4), n(5)], least: 1 },
@@ -285,10 +305,12 @@ fn changes_are_of_an_epoch() {
         all.decide(&change);
         assert_eq!(all, first, "{change:?}");
     }
+
     let once = exclude(1, &[2]);
     all.decide(&once);
     all.decide(&once);
     assert_eq!((all.current.epoch, all.current.chain.len()), (Epoch(2), 2));
+
     all.current.epoch = Epoch(u64::MAX);
     let last = all.clone();
     all.decide(&exclude(u64::MAX, &[1]));

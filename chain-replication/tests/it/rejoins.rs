@@ -2,7 +2,7 @@
 //! that leaves nothing).
 //!
 //! A server with an empty disk sends `Unnamed`, and the master replies with a disk number (`Named`). The
-//! server then sends `Hello`, and `is_nobody` until the master's `Welcome`. With the setting `rejoins`, a
+//! server then sends `Hello`, and takes no part until the master's `Welcome`. With the setting `rejoins`, a
 //! server's first disk goes through this too.
 use std::collections::VecDeque;
 
@@ -10,7 +10,7 @@ use synod_chain_replication::{Body, ChainMessage, Config, ConfigError, Epoch, Ro
 use synod_kv::{Command, Output, Value};
 use synod_protocol::{Answer, Caller, ClientId, Effect, Effects, Input, Message as _, Node as _, Time};
 
-use crate::cluster::{Cluster, Envelope, Server, config, done, get, holds, is, n, put};
+use crate::cluster::{Cluster, Envelope, Server, config, done, found, get, is, n, put};
 
 fn with_rejoins(servers: u32) -> Cluster {
     Cluster::with(Config { rejoins: true, ..config(servers) })
@@ -27,7 +27,9 @@ fn loses_its_disk(cluster: &mut Cluster, id: u32) {
 
 /// The master hears all three servers for two detection intervals, which is enough for one of them to join.
 fn let_join(cluster: &mut Cluster) {
-    (0..2).for_each(|_| cluster.reconfigure(&[1, 2, 3]));
+    for _ in 0..2 {
+        cluster.reconfigure(&[1, 2, 3]);
+    }
 }
 
 /// Takes the messages that `kept` picks off the network, so that the test can deliver them later.
@@ -60,6 +62,7 @@ fn who_lost_its_disk_leaves_the_chain_and_is_given_the_state_whatever_the_clock_
     for (lost, clock) in [(1, 0), (2, 0), (3, 0), (1, 1), (2, 1), (3, 1)] {
         let mut cluster = with_rejoins(3);
         assert_eq!(cluster.ask(1, 1, 1, put(7, 42)), [done()]);
+
         cluster.crash(lost);
         cluster.wipe(lost);
         cluster.now = Time(clock);
@@ -67,11 +70,12 @@ fn who_lost_its_disk_leaves_the_chain_and_is_given_the_state_whatever_the_clock_
         cluster.deliver();
         let others: Vec<u32> = (1..=3).filter(|id| *id != lost).collect();
         assert_eq!(cluster.decided(), (2, others.clone(), None), "n{lost} has nothing of what was answered");
+
         let_join(&mut cluster);
         let anew: Vec<u32> = others.into_iter().chain([lost]).collect();
         assert_eq!(cluster.decided(), (4, anew, None), "n{lost} is the new tail");
         assert_eq!(cluster.value(lost, 7), Some(&Value::Number(42)));
-        assert_eq!(cluster.ask(lost, 2, 1, get(7)), [holds(42)]);
+        assert_eq!(cluster.ask(lost, 2, 1, get(7)), [found(42)]);
     }
 }
 
@@ -83,9 +87,11 @@ fn a_message_for_another_disk_makes_nobody_a_member() {
     assert_eq!(cluster.ask(1, 1, 1, put(7, 42)), [done()]);
     let first = cluster.node(2).configuration().clone();
     let disk = cluster.disk(2).disk.expect("it has a name");
+
     loses_its_disk(&mut cluster, 2);
     cluster.hand(3, 2, 1, Body::Named { clock: Time::ZERO, disk });
     assert_eq!(cluster.disk(2).disk, None, "that was for a life whose clock read otherwise");
+
     cluster.hand(3, 2, 1, Body::Welcome { disk, configuration: first.clone() });
     cluster.hand(3, 2, 1, Body::Configured(first));
     assert!(cluster.node(2).is_nobody());
@@ -124,16 +130,18 @@ fn what_comes_late_of_a_lost_disk_costs_nobody_its_place() {
     let disk = cluster.disk(2).disk.expect("it has a name");
     let hello = ChainMessage { epoch: Epoch(0), body: Body::Hello { disk } };
     reply.push(Envelope { from: n(2), to: n(4), message: hello });
+
     loses_its_disk(&mut cluster, 2);
     cluster.deliver();
     assert!(cluster.disk(2).disk > Some(disk), "each disk has a name of its own");
     assert_eq!(cluster.ask(1, 1, 1, put(7, 42)), [done()]);
     let_join(&mut cluster);
-    let whole = cluster.decided();
-    assert_eq!(whole.1, [1, 3, 2]);
+    let rejoined = cluster.decided();
+    assert_eq!(cluster.chain(), [1, 3, 2]);
+
     deliver_late(&mut cluster, reply);
-    assert_eq!(cluster.decided(), whole);
-    assert_eq!(cluster.ask(2, 2, 1, get(7)), [holds(42)]);
+    assert_eq!(cluster.decided(), rejoined);
+    assert_eq!(cluster.ask(2, 2, 1, get(7)), [found(42)]);
 }
 
 /// The clock of a real node reads zero at every boot, so the message that named the lost disk fits the new
@@ -149,8 +157,8 @@ fn a_late_name_does_not_make_a_new_disk_the_lost_one() {
         cluster.restart(lost);
         cluster.hand(4, lost, 1, Body::Named { clock: Time::ZERO, disk });
         cluster.deliver();
-        assert_eq!(cluster.ask(1, 2, 1, get(7)), [holds(42)]);
-        assert!(!cluster.decided().1.contains(&lost), "n{lost} has nothing of what was answered");
+        assert_eq!(cluster.ask(1, 2, 1, get(7)), [found(42)]);
+        assert!(!cluster.chain().contains(&lost), "n{lost} has nothing of what was answered");
     }
 }
 
@@ -181,8 +189,8 @@ fn what_the_tail_has_is_answered_although_others_lost_it() {
     assert_eq!(cluster.responses_to(call), [done()]);
     cluster.deliver();
     let_join(&mut cluster);
-    assert_eq!(cluster.decided().1, [1, 3, 2]);
-    assert_eq!(cluster.ask(1, 2, 1, get(7)), [holds(42)]);
+    assert_eq!(cluster.chain(), [1, 3, 2]);
+    assert_eq!(cluster.ask(1, 2, 1, get(7)), [found(42)]);
 }
 
 /// The last server that has everything cannot be replaced, not even by itself with a new disk.
@@ -196,7 +204,7 @@ fn who_lost_everything_is_not_welcome() {
     assert_eq!(cluster.decided(), (1, vec![1], None));
     let caller = cluster.call(1, 2, 1, get(7));
     cluster.deliver();
-    assert!(cluster.responses_to(caller).iter().all(|answer| *answer != holds(42)));
+    assert!(cluster.responses_to(caller).iter().all(|answer| *answer != found(42)));
 }
 
 #[test]
@@ -214,10 +222,10 @@ fn a_replaced_disk_joins_anew_without_the_setting() {
         assert_eq!(cluster.ask(lost, 2, 1, get(7)), [Answer::Elsewhere(None)]);
         cluster.fire(lost, Timer::Heartbeat);
         cluster.deliver();
-        assert!(!cluster.decided().1.contains(&lost) && !cluster.node(lost).is_whole());
+        assert!(!cluster.chain().contains(&lost) && !cluster.node(lost).is_whole());
         let_join(&mut cluster);
-        assert_eq!(cluster.decided().1.last(), Some(&lost));
-        assert_eq!(cluster.ask(lost, 2, 2, get(7)), [holds(42)]);
+        assert_eq!(cluster.chain().last(), Some(&lost));
+        assert_eq!(cluster.ask(lost, 2, 2, get(7)), [found(42)]);
     }
 }
 
@@ -256,6 +264,7 @@ fn a_master_with_a_replaced_disk_confirms_nothing() {
         assert_eq!(cluster.ask(1, 1, 1, put(7, 42)), [done()]);
         cluster.heal();
         assert!(cluster.node(3).is_tail_of_serving(), "n3 has not heard that it is out");
+
         for number in 1..=2 {
             cluster.crash(4);
             if number == 1 {
@@ -279,7 +288,7 @@ fn a_second_disk_is_not_taken_for_a_first_one() {
     assert_eq!(cluster.ask(3, 1, get(7)), [Answer::Elsewhere(None)]);
     cluster.settle();
     assert!(cluster.nodes[2].is_tail_of_serving());
-    assert_eq!(cluster.ask(3, 2, get(7)), [holds(42)]);
+    assert_eq!(cluster.ask(3, 2, get(7)), [found(42)]);
 
     let mut lone = Rebooted::after_a_write(1, &[1]);
     lone.boot(1, &Config { rejoins: true, ..config(1) }, 1);
@@ -295,7 +304,7 @@ fn a_cluster_goes_on_when_the_setting_is_turned_on() {
         let mut cluster = Rebooted::after_a_write(servers, alive);
         cluster.settle();
         assert!(cluster.nodes.iter().all(Server::is_whole));
-        assert_eq!(cluster.ask(servers, 1, get(7)), [holds(42)]);
+        assert_eq!(cluster.ask(servers, 1, get(7)), [found(42)]);
         assert_eq!(cluster.ask(1, 2, put(7, 43)), [done()]);
     }
 }
@@ -307,17 +316,20 @@ fn a_late_joined_of_a_lost_disk_still_counts() {
     assert_eq!(cluster.ask(1, 1, 1, put(7, 42)), [done()]);
     loses_its_disk(&mut cluster, 2);
     cluster.deliver();
+
     cluster.detect(&[1, 2]);
     cluster.deliver_if(|envelope| envelope.message.kind() != "Joined");
     let joined = hold_back(&mut cluster, |_| true);
+
     loses_its_disk(&mut cluster, 1);
     cluster.deliver();
     assert_eq!(cluster.decided(), (3, vec![1], Some(2)));
+
     deliver_late(&mut cluster, joined);
     cluster.fire(1, Timer::Heartbeat);
     cluster.deliver();
     assert_eq!(cluster.decided(), (5, vec![2], None));
-    assert_eq!(cluster.ask(2, 2, 1, get(7)), [holds(42)]);
+    assert_eq!(cluster.ask(2, 2, 1, get(7)), [found(42)]);
 }
 
 #[test]
@@ -329,11 +341,13 @@ fn a_late_state_replaces_nothing() {
     cluster.deliver_if(|envelope| envelope.message.kind() != "State");
     let state = hold_back(&mut cluster, |_| true);
     cluster.network.extend(state.clone());
+
     cluster.call(1, 1, 1, put(7, 42));
     cluster.deliver_if(|envelope| envelope.message.kind() != "Joined");
     cluster.drop_if(|_| true);
     deliver_late(&mut cluster, state.clone());
     assert_eq!((cluster.node(2).role(), cluster.node(2).last().0), (RoleName::Joining, 1));
+
     loses_its_disk(&mut cluster, 2);
     cluster.deliver();
     cluster.detect(&[1, 2]);
@@ -357,9 +371,12 @@ impl Rebooted {
     /// with `rejoins`, and their first messages are lost.
     fn after_a_write(servers: u32, alive: &[u32]) -> Rebooted {
         let mut old = Cluster::new(servers);
-        (1..=servers).filter(|id| !alive.contains(id)).for_each(|id| old.isolate(id));
+        for id in (1..=servers).filter(|id| !alive.contains(id)) {
+            old.isolate(id);
+        }
         old.reconfigure(alive);
         assert_eq!(old.ask(1, 1, 1, put(7, 42)), [done()]);
+
         let config = Config { rejoins: true, ..config(servers) };
         let boot = |id| Effects::default().boot(Time::ZERO, n(id), &config, old.disk(id).clone());
         Rebooted { nodes: old.ids().map(boot).collect(), ..Rebooted::default() }
@@ -402,7 +419,9 @@ impl Rebooted {
     fn settle(&mut self) {
         let master = self.nodes.len() as u32;
         for _ in 0..5 {
-            (1..master).for_each(|id| self.step(id, &Input::Timer(Timer::Heartbeat)));
+            for id in 1..master {
+                self.step(id, &Input::Timer(Timer::Heartbeat));
+            }
             self.deliver();
             self.step(master, &Input::Timer(Timer::Detect));
             self.deliver();

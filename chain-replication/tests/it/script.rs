@@ -100,8 +100,8 @@ impl dialogue::Stage for Stage {
                 assert!(dialogue::act::<ChainFormat, _>(cluster, words), "no such command: {words:?}");
             }
         }
-        let done = self.cluster.told.drain(..).map(|done| dialogue::tell_step::<ChainFormat>(&done));
-        text.extend(done);
+
+        text.extend(self.cluster.told.drain(..).map(|step| dialogue::tell_step::<ChainFormat>(&step)));
         text.extend(self.take_answers().into_iter().map(|(caller, answer)| {
             let Caller { client, number, .. } = caller;
             format!("        → {client}#{number}: {}\n", dialogue::said::<ChainFormat>(&answer))
@@ -110,7 +110,7 @@ impl dialogue::Stage for Stage {
     }
 }
 
-/// Formats the transcript: `ask` prints a request, `say` a response, `tell` a message, and `disk` a record.
+/// Formats the transcript.
 struct ChainFormat;
 
 impl Words for ChainFormat {

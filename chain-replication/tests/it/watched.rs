@@ -13,17 +13,19 @@ fn promote_too_early<W: Observer<Server> + Default>(
     check_states: fn(Nodes<'_, Server>) -> Result<(), Violation>,
 ) {
     let mut cluster = Cluster::<Server, W>::with(config(2), 3, check_states);
-    let mut detect = |alive: &[u32]| {
-        alive.iter().for_each(|id| cluster.fire(*id, Timer::Heartbeat));
-        cluster.deliver_if(|it| it.to == n(3));
+    for alive in [&[1, 2][..], &[1], &[1, 2]] {
+        for id in alive {
+            cluster.fire(*id, Timer::Heartbeat);
+        }
+        cluster.deliver_if(|envelope| envelope.to == n(3));
         cluster.fire(3, Timer::Detect);
-        cluster.deliver_if(|it| it.message.kind() == "Configured");
-    };
-    [&[1, 2][..], &[1], &[1, 2]].into_iter().for_each(&mut detect);
+        cluster.deliver_if(|envelope| envelope.message.kind() == "Configured");
+    }
     assert_eq!(cluster.node(1).configuration().joining, Some(n(2)));
+
     cluster.call(1, 1, 1, put(7, 42));
     cluster.hand(1, 3, ChainMessage { epoch: Epoch(3), body: Body::Joined });
-    cluster.deliver_if(|it| it.to == n(1));
+    cluster.deliver_if(|envelope| envelope.to == n(1));
 }
 
 #[test]

@@ -2,13 +2,6 @@
 //!
 //! Each public function checks one graded part of the student's code. Section numbers refer to van Renesse
 //! and Schneider (2004).
-//!
-//! `script(nodes, config, ..)` drives a cluster by single actions, such as `call(client, node, request)` and
-//! `deliver(from, to, kind)`. To *settle* is to deliver messages until none is in flight. `crash(node, 9)`
-//! loses up to 9 of the last records, except those that a delivered message waited for. `sweep(n)` simulates
-//! n seeds with faults. A `Scope` is a small cluster for the model checker. `RECORDED` compares results in
-//! generated states with the reference solution's: safety or progress depends on its *rules*, but not on its
-//! *details*.
 use std::collections::BTreeSet;
 
 use synod_chain_replication::{Body, ChainEvent, ChainMessage, Config, Index, RoleName, Timer, Watch};
@@ -310,9 +303,7 @@ impl Algorithm for Chain {
     }
 }
 
-/// Connects the lab to the simulator. `counted` also fails a run at the given number of messages.
-/// `is_favourite` selects the nodes that faults prefer. `holds` shows a node's state in the timeline. `typed`
-/// parses a request in the debugger, with examples as its error. `promise` checks the clients' history.
+/// Connects the lab to the simulator. A run also fails when it reaches a limit on the number of messages.
 impl Simulated for Chain {
     forward! {
         request: key_value::command,

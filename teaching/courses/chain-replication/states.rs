@@ -1,11 +1,8 @@
 //! Generated states for the lab `chain-replication`. The server under test is n3, and the nth update of the
 //! history is that of client n.
 //!
-//! Each function in `RECORDED` builds a random state, describes it with `case.given`, runs the student's
-//! code, and notes named facts. A fact is not an assertion: it must equal what the reference solution gave,
-//! as stored in `recorded.json`. Safety or progress depends on a `case.rule`, whereas a different
-//! `case.detail` harms no client. `durable_at` returns what is on the disk when a chosen output leaves. The
-//! feedback puts backticks around the names in `RECORDED`.
+//! Each function in `RECORDED` builds a random state, runs the student's code, and notes named facts. A fact
+//! is not an assertion: it must equal what the reference solution gave, as stored in `recorded.json`.
 use synod_chain_replication::{
     Body, ChainMessage, Config, Configuration, Entry, Epoch, Index, Persistent, Record, Timer,
 };
@@ -57,7 +54,6 @@ fn serving(draws: &mut Draws, case: &mut Case) {
     // up to `fits`, which arrived without a gap. Once one `was_early`, the exact indexes are not compared.
     let (mut fits, mut was_early, steps) = (last, false, 1 + draws.below(6));
     for step in 1..=steps {
-        // `repeats` becomes the index of the last update in the message, if the input is an `Update`.
         let (before, epoch, mut repeats) = ((*server.persistent).clone(), chain.epoch, None);
         let input = match (draws.below(8), chain.predecessor(N3), chain.successor(N3)) {
             (0, ..) if chain.chain.len() > 1 => {
@@ -93,7 +89,7 @@ fn serving(draws: &mut Draws, case: &mut Case) {
             Input::Timer(_) => "its timer fires".into(),
             Input::Request(caller, command) => format!("{} asks: {command}", caller.client),
         });
-        // A server that has heard of progress (`moved`) lets one timeout pass.
+        // A server that has heard of progress lets one timeout pass.
         let (has_moved, mut out) = (server.link.moved, Effects::default());
         out.step(Time::ZERO, &mut server, &input);
         let (mut answered, mut passed_on, mut told) = (Vec::new(), None, None);

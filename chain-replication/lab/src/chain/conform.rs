@@ -1,14 +1,6 @@
 //! Turns the steps of a chain into actions of its specs, as `ChainReplicationTrace.tla` and `CraqTrace.tla`
 //! read them. Only the spec of CRAQ has objects, so only there do actions name the object that a call is
 //! about.
-//!
-//! * `Done` is one step of a node. `actions` pairs each spec action with the index of the effect that reports
-//!   it.
-//! * `post` gives the part of a node's state that the spec compares after a step.
-//! * `on_disk` derives such fields from the durable state, as a cross-check.
-//! * `unknown` returns the reason why runs with a configuration cannot be validated, if there is one.
-//! * `judge` supplies a checker for the records and replies, whose contents the spec does not model.
-//! * `arranged` post-processes all actions of a run, each paired with its step number.
 use serde_json::{Value as Json, json};
 use synod_chain_replication::{Body, ChainEvent, ChainMessage, Config, Persistent, Reads, View};
 use synod_kv::{Command, Output, Store};
@@ -28,8 +20,10 @@ impl Conforms for Chain {
     }
 
     fn unsupported_reason(config: &Config, nodes: u32) -> Option<&'static str> {
-        let reads = (config.reads != Reads::Tail).then_some("reads are answered elsewhere than at the tail");
-        reads.or_else(|| unknown(config, nodes))
+        if config.reads != Reads::Tail {
+            return Some("reads are answered elsewhere than at the tail");
+        }
+        unsupported_layout(config, nodes)
     }
 
     fn constants(config: &Config, nodes: u32) -> Vec<(&'static str, Json)> {
@@ -80,7 +74,7 @@ impl Conforms for Craq {
     }
 
     fn unsupported_reason(config: &Config, nodes: u32) -> Option<&'static str> {
-        unknown(config, nodes)
+        unsupported_layout(config, nodes)
     }
 
     fn constants(config: &Config, nodes: u32) -> Vec<(&'static str, Json)> {
@@ -111,7 +105,7 @@ impl Conforms for Craq {
 }
 
 /// In the trace specs, the first nodes are the chain, in their order, and the last node is the master.
-fn unknown(config: &Config, nodes: u32) -> Option<&'static str> {
+fn unsupported_layout(config: &Config, nodes: u32) -> Option<&'static str> {
     let servers = config.servers.len() as u32;
     if servers > MAX_SERVERS {
         return Some("its chain has more than eight servers");
@@ -151,16 +145,17 @@ fn ack_action(step: &NodeStep<'_, ChainNode>) -> Option<Json> {
     let Some(Input::Message(_, ChainMessage { body: Body::Ack { has, .. }, .. })) = step.input else {
         return None;
     };
-    let is_ignored = |event: &ChainEvent| {
+    let was_ignored = step.effects.iter().any(|effect| {
         matches!(
-            event,
-            ChainEvent::IgnoredOldEpoch { .. }
-                | ChainEvent::FellBehind { .. }
-                | ChainEvent::IgnoredNonsense { .. }
+            effect,
+            Effect::Event(
+                ChainEvent::IgnoredOldEpoch { .. }
+                    | ChainEvent::FellBehind { .. }
+                    | ChainEvent::IgnoredNonsense { .. }
+            )
         )
-    };
-    let ignored = step.effects.iter().any(|effect| matches!(effect, Effect::Event(it) if is_ignored(it)));
-    (!ignored).then(|| json!({ "action": "LearnHas", "index": has.0 }))
+    });
+    (!was_ignored).then(|| json!({ "action": "LearnHas", "index": has.0 }))
 }
 
 /// Returns the action that sends this message.
@@ -211,11 +206,11 @@ fn action_of(name: &str, event: &ChainEvent, at: usize, step: &NodeStep<'_, Chai
         ChainEvent::Admitted { server, .. } | ChainEvent::Confirmed { server, .. } => {
             action["server"] = json!(server.to_string());
         }
-        ChainEvent::TookRead { caller } => action["id"] = json!(read(*caller, step)),
+        ChainEvent::TookRead { caller } => action["id"] = json!(read_name(*caller, step)),
         ChainEvent::AskedTail { reads, .. } => action["reads"] = json!(reads),
         ChainEvent::AnsweredReads { .. } => {
             let reads = step.results(at).filter(|(_, result)| matches!(result, Output::Value(_)));
-            let answered: Vec<String> = reads.map(|(caller, _)| read(caller, step)).collect();
+            let answered: Vec<String> = reads.map(|(caller, _)| read_name(caller, step)).collect();
             action["ids"] = json!({ "$set": answered });
         }
         _ => {}
@@ -225,7 +220,7 @@ fn action_of(name: &str, event: &ChainEvent, at: usize, step: &NodeStep<'_, Chai
 
 /// Names a read for the specs. The name includes the server, because the same call may also wait at another
 /// server.
-fn read(caller: Caller, step: &NodeStep<'_, ChainNode>) -> String {
+fn read_name(caller: Caller, step: &NodeStep<'_, ChainNode>) -> String {
     format!("{} at {}", read_id(caller), step.node)
 }
 

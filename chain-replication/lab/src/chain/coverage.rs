@@ -1,13 +1,8 @@
-//! The coverage goals of a chain. A sweep counts the seeds that reach each goal, and reports unreached goals
-//! as untested.
-//!
-//! `acked < last` means that a server has updates which the tail has not acknowledged. A tail has "handed
-//! over" when it answers only what the joining server has as well. `Named { was_known: true }` reports that a
-//! server has replaced its disk.
+//! The coverage goals of a chain, and the conditions that a scenario can wait for.
 use std::collections::{BTreeMap, BTreeSet};
 
 use synod_chain_replication::{ChainEvent, Reads, RoleName, View};
-use synod_protocol::{Effect, Node as _, NodeId, Nodes, Place, Step, StepKind};
+use synod_protocol::{Effect, NodeId, Nodes, Place, Step, StepKind};
 use synod_simulator::{Predicates, Sometimes, Tally};
 
 use super::ChainNode;
@@ -65,11 +60,14 @@ impl Sometimes<ChainNode> for ChainCoverage {
                         self.on_event(id, event, nodes, tally);
                     }
                 }
-                if nodes.get(id).is_some_and(|node| {
+
+                let waits_for_joining = |node: &ChainNode| {
                     node.is_tail_of_serving() && node.has_handed_over() && node.acked() < node.last()
-                }) {
+                };
+                if nodes.get(id).is_some_and(waits_for_joining) {
                     tally.reach("tail_waited_for_the_one_that_joins");
                 }
+
                 self.views.insert(id, *view);
                 self.roles.insert(id, view.role);
             }
@@ -87,48 +85,21 @@ impl Sometimes<ChainNode> for ChainCoverage {
 impl ChainCoverage {
     fn on_event(&mut self, id: NodeId, event: &ChainEvent, nodes: Nodes<'_, ChainNode>, tally: &mut Tally) {
         match event {
-            ChainEvent::Excluded { chain, .. } => {
-                for (server, role) in self.roles.iter().filter(|(server, _)| !chain.contains(server)) {
-                    match role {
-                        RoleName::Head | RoleName::Alone => tally.reach("head_failed"),
-                        RoleName::Middle => tally.reach("middle_failed"),
-                        RoleName::Tail => tally.reach("tail_failed"),
-                        RoleName::Joining | RoleName::Outside => {}
-                    }
-                    // The excluded server is alive, and has not heard that it is no longer the tail.
-                    let is_still_tail =
-                        self.views.get(server).is_some_and(|view| view.role == RoleName::Tail);
-                    if is_still_tail && nodes.get(*server).is_some() {
-                        tally.reach("old_tail_lived_on");
-                    }
-                }
-            }
+            ChainEvent::Excluded { chain, .. } => self.on_excluded(chain, nodes, tally),
             ChainEvent::Configured { role, .. } => {
                 // `views` still has the view from before this step. A server that becomes the tail with
                 // unacknowledged updates must finish what the old tail left open.
-                let before = self.views.get(&id);
-                if matches!(role, RoleName::Tail | RoleName::Alone)
-                    && before.is_some_and(|view| {
-                        view.acked < view.last && matches!(view.role, RoleName::Head | RoleName::Middle)
-                    })
-                {
+                let had_open_updates = self.views.get(&id).is_some_and(|view| {
+                    view.acked < view.last && matches!(view.role, RoleName::Head | RoleName::Middle)
+                });
+                if matches!(role, RoleName::Tail | RoleName::Alone) && had_open_updates {
                     tally.reach("sent_updates_outlived_the_tail");
                 }
             }
             ChainEvent::Named { server, was_known: true, .. } => {
                 self.lost.insert(*server);
             }
-            ChainEvent::Promoted { chain, .. } => {
-                tally.reach("server_joined_again");
-                if chain.last().is_some_and(|tail| self.lost.remove(tail)) {
-                    tally.reach("server_that_lost_its_disk_joined_again");
-                }
-                let under_way =
-                    |server: &NodeId| self.views.get(server).is_some_and(|view| view.acked < view.last);
-                if chain.iter().any(under_way) {
-                    tally.reach("new_tail_joined_while_writes_were_under_way");
-                }
-            }
+            ChainEvent::Promoted { chain, .. } => self.on_promoted(chain, tally),
             ChainEvent::Committed { .. } => {
                 // An excluded tail may still consider itself the tail of a serving chain, in its old epoch.
                 let believers = nodes.iter().filter(|(_, node)| node.is_tail_of_serving()).count();
@@ -155,33 +126,65 @@ impl ChainCoverage {
             _ => {}
         }
     }
+
+    fn on_excluded(&self, chain: &[NodeId], nodes: Nodes<'_, ChainNode>, tally: &mut Tally) {
+        for (server, role) in self.roles.iter().filter(|(server, _)| !chain.contains(server)) {
+            match role {
+                RoleName::Head | RoleName::Alone => tally.reach("head_failed"),
+                RoleName::Middle => tally.reach("middle_failed"),
+                RoleName::Tail => tally.reach("tail_failed"),
+                RoleName::Joining | RoleName::Outside => {}
+            }
+
+            // The excluded server is alive, and has not heard that it is no longer the tail.
+            let is_still_tail = self.views.get(server).is_some_and(|view| view.role == RoleName::Tail);
+            if is_still_tail && nodes.get(*server).is_some() {
+                tally.reach("old_tail_lived_on");
+            }
+        }
+    }
+
+    fn on_promoted(&mut self, chain: &[NodeId], tally: &mut Tally) {
+        tally.reach("server_joined_again");
+        if chain.last().is_some_and(|tail| self.lost.remove(tail)) {
+            tally.reach("server_that_lost_its_disk_joined_again");
+        }
+
+        let has_open_updates =
+            |server: &NodeId| self.views.get(server).is_some_and(|view| view.acked < view.last);
+        if chain.iter().any(has_open_updates) {
+            tally.reach("new_tail_joined_while_writes_were_under_way");
+        }
+    }
 }
 
 /// Returns the conditions that a scenario can wait for.
 pub(super) fn predicates() -> Predicates<ChainNode> {
-    let role = |nodes: Nodes<'_, ChainNode>, role: RoleName| {
-        nodes.iter().find(|(_, node)| node.view().role == role).map(|(id, _)| id)
-    };
     Predicates::default()
         .with("head_has_unanswered_updates", |nodes: Nodes<'_, ChainNode>| {
-            let has = |node: &ChainNode| {
+            find(nodes, |node| {
                 matches!(node.role(), RoleName::Head | RoleName::Alone) && node.acked() < node.last()
-            };
-            nodes.iter().find(|(_, node)| has(node)).map(|(id, _)| id)
+            })
         })
-        .with("server_joins", move |nodes: Nodes<'_, ChainNode>| role(nodes, RoleName::Joining))
+        .with("server_joins", |nodes: Nodes<'_, ChainNode>| {
+            find(nodes, |node| node.role() == RoleName::Joining)
+        })
         .with("server_is_outside", |nodes: Nodes<'_, ChainNode>| {
-            let is_out = |node: &ChainNode| node.role() == RoleName::Outside && !node.is_master();
-            nodes.iter().find(|(_, node)| is_out(node)).map(|(id, _)| id)
+            find(nodes, |node| node.role() == RoleName::Outside && !node.is_master())
         })
-        .with("tail_handed_over", |nodes: Nodes<'_, ChainNode>| {
-            nodes.iter().find(|(_, node)| node.has_handed_over()).map(|(id, _)| id)
-        })
-        .with("two_tails", |nodes: Nodes<'_, ChainNode>| {
-            let tails = || nodes.iter().filter(|(_, node)| node.is_tail_of_serving());
-            (tails().count() > 1)
-                .then(|| tails().min_by_key(|(_, node)| node.epoch()))
-                .flatten()
-                .map(|(id, _)| id)
-        })
+        .with("tail_handed_over", |nodes: Nodes<'_, ChainNode>| find(nodes, ChainNode::has_handed_over))
+        .with("two_tails", older_of_two_tails)
+}
+
+fn find(nodes: Nodes<'_, ChainNode>, is_wanted: impl Fn(&ChainNode) -> bool) -> Option<NodeId> {
+    nodes.iter().find(|(_, node)| is_wanted(node)).map(|(id, _)| id)
+}
+
+/// Picks the tail of the earlier epoch, which has not learned that it was replaced.
+fn older_of_two_tails(nodes: Nodes<'_, ChainNode>) -> Option<NodeId> {
+    let tails = || nodes.iter().filter(|(_, node)| node.is_tail_of_serving());
+    if tails().count() < 2 {
+        return None;
+    }
+    tails().min_by_key(|(_, node)| node.epoch()).map(|(id, _)| id)
 }

@@ -47,10 +47,12 @@ impl Failovers {
                 self.chain.insert(if view.role == RoleName::Head { 0 } else { self.chain.len() }, node);
             }
             StepKind::Handled { input, .. } if let Input::Message(from, message) = &**input => {
-                match message.body {
-                    Body::Heartbeat { unanswered } if unanswered >= DEAF => _ = self.deaf.insert(*from),
-                    Body::Heartbeat { .. } => _ = self.deaf.remove(from),
-                    _ => {}
+                if let Body::Heartbeat { unanswered } = message.body {
+                    if unanswered >= DEAF {
+                        self.deaf.insert(*from);
+                    } else {
+                        self.deaf.remove(from);
+                    }
                 }
                 if !self.deaf.contains(from) {
                     self.contacts.insert((node, *from), step.at);
@@ -121,8 +123,9 @@ impl Failovers {
                 continue;
             }
 
-            spans
-                .extend(contact.map(|at| Summary::of(server, format!("last contact with {master}"), at, at)));
+            if let Some(at) = contact {
+                spans.push(Summary::of(server, format!("last contact with {master}"), at, at));
+            }
             spans.push(Summary::of(master, format!("hears nothing from {server}"), silent_since, now));
             if let Some(&(from, until)) = self.downtimes.get(&server)
                 && until.is_none_or(|until| until > silent_since)

@@ -16,16 +16,6 @@
 //! servers.
 //!
 //! Clients use the common workload of the store (`key_value.rs`).
-//!
-//! `Config::least` is the shortest chain that may serve. `forward!` implements members of `Simulated` by
-//! delegation.
-//!
-//! * `promise` is the consistency model that the clients' history is checked against, and `sometimes` the
-//!   coverage goals.
-//! * `typed` parses a request that a user types.
-//! * `holds` draws a node's state, and `narrator` groups steps into traces.
-//! * `is_favourite` picks the nodes that fault injection prefers.
-//! * `LECTURE` is the fault script of `synod run --lecture`.
 use std::{collections::BTreeSet, marker::PhantomData, time::Duration};
 
 use synod_chain_replication::{ChainEvent, Config, Reads, RoleName, Watch};
@@ -210,7 +200,7 @@ impl<R: Answered> Simulated for ChainReplication<R> {
             },
             // CRAQ opens at a dirty read. Otherwise, the head that crashed is back as the tail in epoch 4.
             opens_lecture: |step| {
-                step.what.effects().iter().any(|it| match it {
+                step.what.effects().iter().any(|effect| match effect {
                     Effect::Event(ChainEvent::AskedTail { .. }) => true,
                     Effect::Event(ChainEvent::Configured { epoch, role: RoleName::Tail, .. }) => epoch.0 > 3,
                     _ => false,

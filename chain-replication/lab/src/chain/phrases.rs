@@ -8,9 +8,10 @@ use crate::film::counted;
 
 pub(super) fn phrase(step: &Step<'_, ChainNode>, event: &ChainEvent) -> Option<String> {
     use ChainEvent::*;
-    let announces = |it: &Effect<ChainNode>| {
-        matches!(it, Effect::Event(Excluded { .. } | Promoted { .. } | Admitted { .. }))
+    let announces = |effect: &Effect<ChainNode>| {
+        matches!(effect, Effect::Event(Excluded { .. } | Promoted { .. } | Admitted { .. }))
     };
+
     Some(match event {
         Appended { index, .. } => format!("numbers the write as update {index}"),
         Updated { index, .. } => format!("stores update {index}"),

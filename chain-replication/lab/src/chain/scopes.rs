@@ -2,15 +2,6 @@
 //!
 //! The last node is the master, and the others are the chain: three servers in the scope `middle`, and two in
 //! the other scopes.
-//!
-//! * A scope is a small cluster that is explored exhaustively, within a `Budget` of faults, timeouts and
-//!   requests.
-//! * `scripts` lists the requests of each client.
-//! * `fires` selects the timers that may fire.
-//! * `opening` is a fixed sequence of steps before the search. `Call(i, node)` sends the next request of
-//!   script `i`.
-//! * `Settle` delivers messages until none is in flight.
-//! * `ALWAYS` names the invariants, and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
 use synod_chain_replication::{ChainEvent, Config, Timer, invariants};
 use synod_kv::{Command, Value};
 use synod_model_check::{Budget, Moment, Opening, Scope, Seen, Watch};
@@ -31,6 +22,7 @@ impl<R: Answered> Explored for ChainReplication<R> {
         // The master has received one heartbeat from every server. From now on, it suspects any server that
         // stays silent.
         let opening = || vec![Opening::Settle, Opening::Fire(master, Timer::Detect)];
+
         // The master hears only n1 at first, and suspects n2. Then it hears both, and lets n2 join.
         let joins = [
             opening(),
@@ -40,6 +32,7 @@ impl<R: Answered> Explored for ChainReplication<R> {
             opening(),
         ]
         .concat();
+
         // The tail n2 has asked the master to confirm a read, and the response is in flight. Then n2 is
         // declared dead, and only n1 learns that.
         let confirmed_late = vec![
@@ -53,6 +46,7 @@ impl<R: Answered> Explored for ChainReplication<R> {
             Opening::Fire(master, Timer::Detect),
             Opening::Deliver("Configured", NodeId(1)),
         ];
+
         vec![
             middle(Self::config(4)),
             Scope {

@@ -1,7 +1,5 @@
 //! Assigns the steps and messages of a chain to Jaeger traces. There is a trace for each call of a client,
 //! for each server that joins, and for the heartbeats of each server.
-//!
-//! A `Milestone` records an event on a trace's root span. `question` names the span of a request message.
 use std::collections::BTreeMap;
 
 use synod_chain_replication::{Body, ChainEvent, ChainMessage, Timer, View};
@@ -22,11 +20,34 @@ pub struct ChainNarrator {
 impl ChainNarrator {
     /// Ends the trace of the server that is joining, if there is one.
     fn end(&mut self, master: NodeId, outcome: &'static str) -> Vec<Milestone> {
-        self.joining
-            .remove(&master)
-            .map(|(_, trace_key)| Milestone::end(trace_key, outcome))
-            .into_iter()
-            .collect()
+        match self.joining.remove(&master) {
+            Some((_, trace_key)) => vec![Milestone::end(trace_key, outcome)],
+            None => Vec::new(),
+        }
+    }
+
+    /// Returns the trace of a check by the failure detector: that of the join which the check begins or
+    /// continues, or else one in the background.
+    fn detection_trace(&mut self, master: NodeId, effects: &[Effect<ChainNode>], view: &View) -> TraceKey {
+        let admitted = effects.iter().find_map(|effect| match effect {
+            Effect::Event(ChainEvent::Admitted { epoch, server }) => Some((*epoch, *server)),
+            _ => None,
+        });
+        if let Some((epoch, server)) = admitted {
+            let trace_key = TraceKey::attempt(master, format!("join epoch={epoch} {server}"));
+            self.joining.insert(master, (server, trace_key.clone()));
+            return trace_key;
+        }
+
+        // If other servers are excluded while one joins, the join goes on in the next epoch.
+        let join_continues = effects
+            .iter()
+            .any(|effect| matches!(effect, Effect::Event(ChainEvent::Excluded { joining: Some(_), .. })));
+        if join_continues && let Some((_, trace_key)) = self.joining.get(&master) {
+            return trace_key.clone();
+        }
+
+        TraceKey::background(master, format!("detection epoch={} {master}", view.epoch))
     }
 }
 
@@ -44,24 +65,7 @@ impl Narrator<ChainNode> for ChainNarrator {
         match timer {
             Timer::Heartbeat => Some(TraceKey::heartbeats(node, "epoch", &view.epoch)),
             Timer::Resend => Some(TraceKey::background(node, format!("resends epoch={} {node}", view.epoch))),
-            Timer::Detect => {
-                let admitted = effects.iter().find_map(|effect| match effect {
-                    Effect::Event(ChainEvent::Admitted { epoch, server }) => Some((*epoch, *server)),
-                    _ => None,
-                });
-                if let Some((epoch, server)) = admitted {
-                    let trace_key = TraceKey::attempt(node, format!("join epoch={epoch} {server}"));
-                    self.joining.insert(node, (server, trace_key));
-                }
-                // If other servers are excluded while one joins, the join goes on in the next epoch.
-                let should_continue = effects.iter().any(|effect| {
-                    matches!(effect, Effect::Event(ChainEvent::Excluded { joining: Some(_), .. }))
-                });
-                let join = self.joining.get(&node).filter(|_| admitted.is_some() || should_continue);
-                let otherwise =
-                    || TraceKey::background(node, format!("detection epoch={} {node}", view.epoch));
-                Some(join.map_or_else(otherwise, |(_, trace_key)| trace_key.clone()))
-            }
+            Timer::Detect => Some(self.detection_trace(node, effects, view)),
         }
     }
 

@@ -2,8 +2,7 @@
 //! than the tail answer reads.
 //!
 //! A read is dirty if the server has an unacknowledged write of its object, and must ask the tail. Otherwise
-//! it is clean. `tell` turns an event into a line: a `major` one is always printed, and a `detail` only with
-//! `--verbose`.
+//! it is clean.
 use std::{
     collections::{BTreeMap, BTreeSet},
     mem,
@@ -77,6 +76,7 @@ impl Summary<ChainNode> for ChainSummary {
         let (Place::Node(id), StepKind::Handled { input, effects, .. }) = (step.place, &step.what) else {
             return None;
         };
+
         let mut is_dirty = false;
         let mut answered = None;
         for effect in effects.iter() {
@@ -93,6 +93,7 @@ impl Summary<ChainNode> for ChainSummary {
                 _ => {}
             }
         }
+
         let (read, output) = answered?;
         let node = nodes.get(id)?;
         if is_dirty {
@@ -103,7 +104,10 @@ impl Summary<ChainNode> for ChainSummary {
     }
 
     fn summary(&self) -> Map<String, Value> {
-        let describe = |(at, epoch, chain): &(Time, Epoch, Vec<NodeId>)| json!({ "at": at, "epoch": epoch, "chain": chain.iter().map(NodeId::to_string).collect::<Vec<_>>() });
+        let describe = |(at, epoch, chain): &(Time, Epoch, Vec<NodeId>)| {
+            let chain: Vec<String> = chain.iter().map(NodeId::to_string).collect();
+            json!({ "at": at, "epoch": epoch, "chain": chain })
+        };
         let chain = json!({
             "excluded": self.excluded,
             "lost_disks": self.lost_disks,
@@ -128,11 +132,9 @@ impl ChainSummary {
     fn answered_dirty(&mut self, node: &ChainNode, read: &Command, output: &Output) -> Line {
         let id = node.id();
         let acked = node.acked();
-        // `sent` yields the server's uncommitted updates, from index `acked + 1`. Keep those that affect this
-        // read.
-        let later =
-            node.sent().zip(acked.0 + 1..).filter(|(entry, _)| Store::interferes(&entry.command, read));
-        let why = match later.last() {
+        let uncommitted = node.sent().zip(acked.0 + 1..);
+        let later_writes = uncommitted.filter(|(entry, _)| Store::interferes(&entry.command, read));
+        let why = match later_writes.last() {
             Some((entry, at)) => {
                 format!("and not with its own update {at}, \"{}\", which may still be lost", *entry.command)
             }
@@ -149,13 +151,14 @@ impl ChainSummary {
             RoleName::Middle => "in the middle",
             _ => return None,
         };
-        let is_first = !mem::replace(&mut self.answered_alone, true);
+        if mem::replace(&mut self.answered_alone, true) {
+            return None;
+        }
+
         let id = node.id();
-        is_first.then(|| {
-            Line::new(format!(
-                "{id}, {role}, answers \"{read}\" by itself: no write is pending (a clean read)"
-            ))
-        })
+        Some(Line::new(format!(
+            "{id}, {role}, answers \"{read}\" by itself: no write is pending (a clean read)"
+        )))
     }
 }
 

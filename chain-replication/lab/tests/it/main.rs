@@ -1,8 +1,4 @@
 //! Chain replication and CRAQ under the simulator and the model checker.
-//!
-//! A sweep simulates many seeds with random faults. Its goals are rare situations that some seed must reach.
-//! A scope is a small cluster that the model checker explores exhaustively. The files in `scopes/` pin the
-//! expected state counts. stateright is an independent model checker, which must agree.
 use synod_chain_replication_lab::chain::{Chain, Craq};
 use synod_lab_checks as checks;
 

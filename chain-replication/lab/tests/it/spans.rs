@@ -1,7 +1,5 @@
 //! The spans of a write match van Renesse & Schneider (2004): one trace that goes from the head to the tail,
 //! server by server.
-//!
-//! `spans(seed, &size(nodes, calls, seconds), faults)` simulates a run.
 use synod_chain_replication::ChainEvent;
 use synod_chain_replication_lab::chain::Chain;
 use synod_lab_checks::{run_size, spans, traced_runs};
@@ -17,6 +15,7 @@ fn a_write_is_one_trace_from_the_head_to_the_tail() {
     let is_write = |trace: &&Trace| {
         trace.is_summary() && ["put", "append", "delete", "cas"].contains(&trace.spans[0].name.as_str())
     };
+
     let mut writes = 0;
     let mut through_whole_chain = 0;
     for trace in spans.traces.iter().filter(is_write) {
@@ -33,6 +32,7 @@ fn a_write_is_one_trace_from_the_head_to_the_tail() {
             through_whole_chain += 1;
         }
     }
+
     // At the end, one server is cut off to show that the chain works without it.
     assert!(
         writes >= 20 && through_whole_chain >= 10,

@@ -1,5 +1,4 @@
-//! Coverage goals for the cases in which the chain needs a replicated master. A sweep counts the seeds that
-//! reach each goal, and reports unreached goals as untested.
+//! Coverage goals for the cases in which the chain needs a replicated master.
 use std::collections::BTreeSet;
 
 use synod_chain_replication::ChainEvent;
@@ -35,6 +34,7 @@ impl Sometimes<ChainRaftNode> for ChainRaftCoverage {
 
     fn watch(&mut self, step: &Step<'_, ChainRaftNode>, nodes: Nodes<'_, ChainRaftNode>, tally: &mut Tally) {
         let Place::Node(_) = step.place else { return };
+
         for effect in step.what.effects() {
             let Effect::Event(event) = effect else { continue };
             match event {

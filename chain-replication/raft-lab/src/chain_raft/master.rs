@@ -89,13 +89,11 @@ impl Master {
 
     /// Returns the server that a client should ask instead of a master.
     pub(super) fn whom_to_ask(&self, command: &Command) -> Option<NodeId> {
-        let Configuration { serves, .. } = self.decided().current;
         let current = &self.decided().current;
-        match Store::is_read_only(command) {
-            true => current.tail(),
-            false => current.head(),
+        if !current.serves {
+            return None;
         }
-        .filter(|_| serves)
+        if Store::is_read_only(command) { current.tail() } else { current.head() }
     }
 
     pub(super) fn on_raft(
@@ -167,12 +165,14 @@ impl Master {
         let mut answers = Vec::new();
         let raft = &mut self.raft;
         out.nest(|inner| step(raft, inner), |effect, out| answers.extend(forward_raft_effect(effect, out)));
+
         for (caller, answer) in answers {
             match caller.client {
                 READER => self.on_read(caller.number, answer, out),
                 _ => self.on_change(caller.number, answer, out),
             }
         }
+
         if !self.raft.is_leader() {
             // Drop the leader's state. The servers repeat their requests, and a later leader collects its own
             // heartbeats.
@@ -186,9 +186,10 @@ impl Master {
     /// Handles Raft's response to a read. If the read was not executed, this master no longer leads, and the
     /// servers will retry.
     fn on_read(&mut self, number: u64, answer: Answer<Configuration>, out: &mut Effects<ChainRaftNode>) {
-        let asked = self.asked.iter().find(|(_, (of, ..))| *of == number).map(|(server, _)| *server);
+        let asked = self.asked.iter().find(|(_, (read, ..))| *read == number).map(|(server, _)| *server);
         let question = asked.and_then(|server| Some((server, self.asked.remove(&server)?)));
-        let unnamed = self.unnamed.extract_if(.., |_, (of, _)| *of == number).next();
+        let unnamed = self.unnamed.extract_if(.., |_, (read, _)| *read == number).next();
+
         let Answer::Done(latest) = answer else { return };
         if let Some((server, (_, clock))) = unnamed {
             // The read has shown that this master's state is current, so it can send the server its next disk
@@ -209,7 +210,7 @@ impl Master {
     fn on_change(&mut self, number: u64, answer: Answer<Configuration>, out: &mut Effects<ChainRaftNode>) {
         // Announce the change only if it led to the expected configuration, because another change may have
         // been decided first.
-        let change = self.proposed.take_if(|(of, ..)| *of == number);
+        let change = self.proposed.take_if(|(call, ..)| *call == number);
         if let Some((_, change, next)) = change
             && let Answer::Done(latest) = answer
             && next == latest
@@ -234,7 +235,11 @@ impl chain::Master<Store> for Master {
     }
 
     fn decide(&mut self, change: Change, out: &mut Effects<ChainRaftNode>) {
-        let Some(next) = self.decided().after(&change).filter(|_| self.raft.is_leader()) else { return };
+        if !self.raft.is_leader() {
+            return;
+        }
+        let Some(next) = self.decided().after(&change) else { return };
+
         let number = self.next_change();
         self.proposed = Some((number, change.clone(), next));
         self.ask(ClientId(self.id.0), number, &Ask::Decide(change), out);
@@ -250,7 +255,7 @@ impl chain::Master<Store> for Master {
     }
 
     fn on_unnamed(&mut self, server: NodeId, clock: Time, out: &mut Effects<ChainRaftNode>) {
-        let waits = self.unnamed.get(&server).is_some_and(|(_, of)| *of == clock);
+        let waits = self.unnamed.get(&server).is_some_and(|(_, asked_at)| *asked_at == clock);
         if self.raft.is_leader() && !waits {
             let number = self.next_read();
             self.unnamed.insert(server, (number, clock));

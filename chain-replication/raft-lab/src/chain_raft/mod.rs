@@ -17,16 +17,6 @@
 //! | `spans.rs` | the grouping of messages into Jaeger traces |
 //!
 //! Clients use the common workload of the store (`key_value.rs`).
-//!
-//! `forward!` implements members of `Simulated` by delegation.
-//!
-//! * `promise` is the consistency model that the clients' history is checked against, and `sometimes` the
-//!   coverage goals.
-//! * `typed` parses a request that a user types.
-//! * `holds` draws a node's state, and `narrator` groups steps into traces.
-//! * `is_favourite` picks the nodes that fault injection prefers.
-//! * `LECTURE` is the fault script of `synod run --lecture`.
-//! * In `deployment`, `free` settings may change when a real node restarts, and `fixed` ones may not.
 use synod_chain_replication::{self as chain, RoleName};
 use synod_protocol::{
     Algorithm, Effect, Input, NodeId, Note, StepKind,
@@ -233,7 +223,7 @@ impl Simulated for ChainRaft {
             },
             // The head that crashed is back as the tail in epoch 4.
             opens_lecture: |step| {
-                step.what.effects().iter().any(|it| match it {
+                step.what.effects().iter().any(|effect| match effect {
                     Effect::Event(Event::Chain(chain::ChainEvent::Configured {
                         epoch,
                         role: RoleName::Tail,
@@ -256,18 +246,23 @@ impl Simulated for ChainRaft {
                 let chains = config.chain.alternatives().into_iter();
                 chains.map(|chain| Config { chain, ..config.clone() }).collect()
             })
-            .report(|node, config| match (node.master(), node.chain()) {
-                (Some(master), _) => {
-                    let role = if master.is_leader() { "leading master" } else { "master" };
-                    let report = synod_raft_lab::raft::report(master).role(role);
-                    master.state_machine().note_other_least(&config.chain, report)
-                }
-                (_, Some(server)) => {
-                    synod_chain_replication_lab::chain::report(server, &config.chain, &config.masters.members)
-                        .role(server.role())
-                }
-                (None, None) => Report::new(),
-            })
+            .report(report)
+    }
+}
+
+/// Describes a master or a server for real nodes.
+fn report(node: &ChainRaftNode, config: &Config) -> Report {
+    match (node.master(), node.chain()) {
+        (Some(master), _) => {
+            let role = if master.is_leader() { "leading master" } else { "master" };
+            let report = synod_raft_lab::raft::report(master).role(role);
+            master.state_machine().note_other_least(&config.chain, report)
+        }
+        (_, Some(server)) => {
+            synod_chain_replication_lab::chain::report(server, &config.chain, &config.masters.members)
+                .role(server.role())
+        }
+        (None, None) => Report::new(),
     }
 }
 

@@ -132,7 +132,7 @@ impl Node for ChainRaftNode {
         match (self, message) {
             (ChainRaftNode::Master(master), Message::Raft(message)) => master.on_raft(from, message, out),
             (ChainRaftNode::Master(master), Message::Chain(message)) => master.on_chain(from, message, out),
-            // `MASTER` is no node's name, so this sender cannot be real.
+            // No real node has this id, and the server must not take the sender for its master.
             (ChainRaftNode::Link(_), Message::Chain(_)) if from == MASTER => {
                 out.note(Event::Chain(ChainEvent::IgnoredNonsense { from }));
             }

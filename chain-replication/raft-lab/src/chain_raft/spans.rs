@@ -1,7 +1,5 @@
 //! Assigns steps and messages to Jaeger traces. There is a trace for each call of a client, as for any chain,
 //! and one for each timer of each node in a term or epoch.
-//!
-//! A `Milestone` records an event on a trace's root span. `question` names the span of a request message.
 use synod_protocol::{Effect, NodeId, Note};
 use synod_telemetry::{Milestone, Narrator, TraceKey, first_word};
 
@@ -28,7 +26,7 @@ impl Narrator<ChainRaftNode> for ChainRaftNarrator {
         _: &[Effect<ChainRaftNode>],
         view: &View,
     ) -> Option<TraceKey> {
-        let of = match view {
+        let period = match view {
             View::Master(view, _) => format!("term={}", view.current_term),
             View::Link(view) => format!("epoch={}", view.epoch),
         };
@@ -36,7 +34,7 @@ impl Narrator<ChainRaftNode> for ChainRaftNarrator {
             Timer::Raft(timer) => format!("{timer:?}"),
             Timer::Chain(timer) => format!("{timer:?}"),
         };
-        Some(TraceKey::background(node, format!("{} {of} {node}", what.to_lowercase())))
+        Some(TraceKey::background(node, format!("{} {period} {node}", what.to_lowercase())))
     }
 
     fn message_traces(&mut self, from: NodeId, to: NodeId, message: &Message) -> Vec<TraceKey> {

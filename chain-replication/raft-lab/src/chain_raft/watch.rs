@@ -70,17 +70,20 @@ impl Observer<ChainRaftNode> for Watch {
             }
             _ => return Ok(()),
         }
+
         match nodes.get(id) {
             Some(ChainRaftNode::Master(master)) => self.decided(&master.latest(), master.is_alone())?,
             Some(server) => check_servers(id, server, nodes)?,
             None => return Ok(()),
         }
+
         let chain_server = |id| nodes.get(id).and_then(ChainRaftNode::chain);
         if let (StepKind::Booted { durable, records, .. }, Some(chain)) = (&step.what, chain_server(id)) {
             // The server may have adopted an epoch that had not reached its disk before the crash.
             self.epochs.insert(id, chain.epoch());
             self.chain.booted(chain, durable.map_or(chain.persistent(), |disk| &disk.chain), *records);
         }
+
         // Only a tail emits `Committed`, right before the record of its commit.
         let mut is_tail = false;
         for effect in step.what.effects() {
@@ -93,17 +96,19 @@ impl Observer<ChainRaftNode> for Watch {
                     if let ChainRecord::Configured(configuration) = record {
                         self.check_adoption(id, configuration)?;
                     }
-                    chain_server(id)
-                        .map_or(Ok(()), |chain| self.chain.wrote(chain, record, is_tail, chain_server))?;
+                    if let Some(chain) = chain_server(id) {
+                        self.chain.wrote(chain, record, is_tail, chain_server)?;
+                    }
                 }
                 _ => {}
             }
         }
+
         self.steps += 1;
-        match self.steps < FULLY_CHECKED_STEPS || self.steps.is_multiple_of(CHECK_INTERVAL) {
-            true => masters(nodes),
-            false => Ok(()),
+        if self.steps < FULLY_CHECKED_STEPS || self.steps.is_multiple_of(CHECK_INTERVAL) {
+            check_masters(nodes)?;
         }
+        Ok(())
     }
 }
 
@@ -147,6 +152,7 @@ impl Watch {
             let message = format!("{id} goes from epoch {before} to epoch {}", configuration.epoch);
             return Err(Violation::new(EPOCHS_GROW, message));
         }
+
         if let Some((decided, was_adopted)) = self.decided.get_mut(&configuration.epoch)
             && decided == configuration
         {
@@ -173,7 +179,7 @@ fn check_servers(
 }
 
 /// Checks Raft's pairwise invariants among the masters.
-fn masters(nodes: Nodes<'_, ChainRaftNode>) -> Result<(), Violation> {
+fn check_masters(nodes: Nodes<'_, ChainRaftNode>) -> Result<(), Violation> {
     let masters: Vec<_> = nodes.iter().filter_map(|(_, node)| node.master()).collect();
     for (position, one) in masters.iter().enumerate() {
         for other in &masters[position + 1..] {

@@ -1,8 +1,7 @@
 //! A node of chain-raft, which composes two algorithms, must answer, ignore or refuse any input.
 //!
 //! With five nodes, n1 to n3 are masters that run Raft, and n4 and n5 form the chain. With two, n1 is the
-//! master. `Whatever` is an arbitrary input or a restart. `survives` feeds such inputs to one node, and calls
-//! a check after each step.
+//! master.
 use std::{
     panic::{AssertUnwindSafe, catch_unwind},
     sync::Arc,
@@ -43,9 +42,8 @@ fn round() -> impl Strategy<Value = Round> {
 }
 
 fn command() -> impl Strategy<Value = Command> {
-    (0..2u64, any::<bool>(), 0..3i64).prop_map(|(key, reads, value)| match reads {
-        true => Command::Get { key },
-        false => Command::Put { key, value: Value::Number(value) },
+    (0..2u64, any::<bool>(), 0..3i64).prop_map(|(key, reads, value)| {
+        if reads { Command::Get { key } } else { Command::Put { key, value: Value::Number(value) } }
     })
 }
 
@@ -106,6 +104,7 @@ fn raft_message() -> impl Strategy<Value = RaftMessage<Ask>> {
         (number(), index())
             .prop_map(|(term, last_log_index)| LastLog { last_log_term: Term(term), last_log_index })
     };
+
     let command = (1..4u32, number(), ask()).prop_map(|(client, number, ask)| Payload::Command {
         client: ClientId(client),
         number,
@@ -114,6 +113,7 @@ fn raft_message() -> impl Strategy<Value = RaftMessage<Ask>> {
     let payload = prop_oneof![1 => Just(Payload::NoOp), 3 => command];
     let entry = (number(), payload).prop_map(|(term, payload)| raft::Entry { term: Term(term), payload });
     let append = (index(), number(), vec(entry, 0..3), index(), number());
+
     let conflict = (index(), prop::option::of(number()), index());
     let outcome = prop_oneof![
         3 => index().prop_map(|index| Outcome::Matched { index }),
@@ -124,6 +124,7 @@ fn raft_message() -> impl Strategy<Value = RaftMessage<Ask>> {
         }),
         1 => Just(Outcome::StaleTerm),
     ];
+
     let body = prop_oneof![
         1 => last_log().prop_map(raft::Body::PreVote),
         3 => any::<bool>().prop_map(|granted| raft::Body::PreVoteReply { granted }),
@@ -167,20 +168,24 @@ proptest! {
         inputs in vec(any_input(), 0..60),
     ) {
         let config = ChainRaft::config(nodes);
-        let (mut checked, mut latest) = (Ok(()), (Term(0), Epoch(0)));
+        let mut checked = Ok(());
+        let (mut last_term, mut last_epoch) = (Term(0), Epoch(0));
         let unwound = catch_unwind(AssertUnwindSafe(|| {
             checked = survives::<ChainRaftNode>(&config, NodeId(id), &inputs, |node, disk| {
                 let (raft, chain) = halves(disk);
-                let (now, same) = match (node.master(), node.chain()) {
-                    (Some(master), _) => ((master.current_term(), latest.1), *master.log() == raft.log),
-                    (None, Some(link)) => ((latest.0, link.epoch()), *link.persistent() == chain),
+                let (term, epoch, matches_disk) = match (node.master(), node.chain()) {
+                    (Some(master), _) => (master.current_term(), last_epoch, *master.log() == raft.log),
+                    (None, Some(link)) => (last_term, link.epoch(), *link.persistent() == chain),
                     (None, None) => return Err("it is neither".into()),
                 };
-                let grew = now.0 >= latest.0 && now.1 >= latest.1;
-                latest = now;
-                (grew && same).then_some(()).ok_or_else(|| format!("{latest:?}: {node:?}, disk {disk:?}"))
+                if term < last_term || epoch < last_epoch || !matches_disk {
+                    return Err(format!("{:?}: {node:?}, disk {disk:?}", (term, epoch)));
+                }
+                (last_term, last_epoch) = (term, epoch);
+                Ok(())
             });
         }));
+
         checked.map_err(TestCaseError::fail)?;
         if let Err(panic) = unwound {
             let text = panic.downcast_ref::<String>().cloned().unwrap_or_default();
@@ -212,11 +217,13 @@ fn nobody_takes_the_masters_name() {
     let mut server: ChainRaftNode = out.boot(Time::ZERO, NodeId(4), &config, Default::default());
     let forged = Configuration { epoch: Epoch(9), chain: vec![NodeId(4)], joining: None, serves: true };
     let message = || Message::Chain(ChainMessage { epoch: Epoch(9), body: Body::Configured(forged.clone()) });
+
     for from in [MASTER.0, 4, 5, 9] {
         let ignored = Effect::Event(Event::Chain(ChainEvent::IgnoredNonsense { from: NodeId(from) }));
         assert_eq!(effects(&mut server, from, message()), [ignored], "n{from}");
     }
     assert_eq!(server.chain().map(|chain| chain.epoch()), Some(Epoch(1)));
+
     effects(&mut server, 2, message());
     assert_eq!(server.chain().map(|chain| chain.epoch()), Some(Epoch(9)), "a master's word counts");
 }
@@ -231,15 +238,17 @@ fn a_master_decides_in_whatever_term_it_leads() {
         synod_protocol::Durable::apply(&mut disk, &chain_raft::Record::Raft(vote));
         let mut out = Effects::default();
         let mut master: ChainRaftNode = out.boot(Time::ZERO, NodeId(1), &config, disk);
+
         let mut fire = |timer| {
             out.step(Time::ZERO, &mut master, &Input::Timer(timer));
             out.as_slice().to_vec()
         };
+
         fire(chain_raft::Timer::Raft(raft::Timer::Election));
-        let done = fire(chain_raft::Timer::Chain(chain::Timer::Detect));
-        let decided = |it: &Effect<ChainRaftNode>| {
-            matches!(it, Effect::Event(Event::Chain(ChainEvent::Excluded { .. })))
+        let effects = fire(chain_raft::Timer::Chain(chain::Timer::Detect));
+        let decided = |effect: &Effect<ChainRaftNode>| {
+            matches!(effect, Effect::Event(Event::Chain(ChainEvent::Excluded { .. })))
         };
-        assert!(done.iter().any(decided), "term {term}: {done:?}");
+        assert!(effects.iter().any(decided), "term {term}: {effects:?}");
     }
 }

@@ -2,9 +2,6 @@
 //! to the chain.
 //!
 //! n1 to n3 are the masters, and n4 to n6 the chain.
-//!
-//! `call(node, client, number, command)` submits a call, and `hand(from, to, message)` delivers a message
-//! that was held back.
 use synod_chain_replication::{self as chain, RoleName};
 use synod_chain_replication_raft_lab::chain_raft::{ChainRaft, ChainRaftNode, Config, Message, Timer};
 use synod_kv::{Command, Output, Store, Value};
@@ -22,7 +19,7 @@ fn put(value: i64) -> Command {
 
 /// Delivers all messages between these nodes.
 fn deliver_among(cluster: &mut Cluster, reachable: &[u32]) {
-    cluster.deliver_if(|it| reachable.contains(&it.from.0) && reachable.contains(&it.to.0));
+    cluster.deliver_if(|envelope| reachable.contains(&envelope.from.0) && reachable.contains(&envelope.to.0));
 }
 
 /// Takes a message between two masters off the network. The test delivers it later.
@@ -31,9 +28,11 @@ fn hold_back(
     (from, to): (u32, u32),
     which: impl Fn(&RaftMessage<chain::Ask>) -> bool,
 ) -> Message {
-    let on_link = |it: &by_hand::Envelope<Message>| (it.from, it.to) == (NodeId(from), NodeId(to));
-    let is_it = |it: &by_hand::Envelope<Message>| matches!(&it.message, Message::Raft(raft) if which(raft));
-    let position = cluster.network.iter().position(|it| on_link(it) && is_it(it)).expect("it is on its way");
+    let is_wanted = |envelope: &by_hand::Envelope<Message>| {
+        (envelope.from, envelope.to) == (NodeId(from), NodeId(to))
+            && matches!(&envelope.message, Message::Raft(raft) if which(raft))
+    };
+    let position = cluster.network.iter().position(is_wanted).expect("it is on its way");
     cluster.network.remove(position).message
 }
 
@@ -88,8 +87,10 @@ fn a_tail_of_the_past_is_confirmed_by_no_master_of_the_past() {
     let mut cluster = begun(|config| config);
     let write = ask(&mut cluster, (4, 1, 1), put(1), &ALL);
     assert_eq!(cluster.answers_to(write), [&Answer::Done(Output::Done)]);
+
     let read = cluster.call(6, 2, 1, GET);
-    cluster.deliver_one(|it| it.to == NodeId(1) && matches!(&it.message, Message::Chain(_)));
+    cluster
+        .deliver_one(|envelope| envelope.to == NodeId(1) && matches!(&envelope.message, Message::Chain(_)));
     let is_question = |message: &RaftMessage<_>| matches!(message.body, Body::AppendEntries(_));
     let question = hold_back(&mut cluster, (1, 2), is_question);
     deliver_among(&mut cluster, &ALL);
@@ -109,10 +110,13 @@ fn a_tail_of_the_past_is_confirmed_by_no_master_of_the_past() {
     // From here on n1 and n6 hear only each other, and the others go on without them.
     let majority_side = [2, 3, 4, 5];
     elect(&mut cluster, 3, &majority_side);
-    (0..3).for_each(|_| detect_failures(&mut cluster, 3, &majority_side));
+    for _ in 0..3 {
+        detect_failures(&mut cluster, 3, &majority_side);
+    }
     assert_eq!(cluster.node(5).chain().map(|server| server.role()), Some(RoleName::Tail));
     let write = ask(&mut cluster, (4, 1, 2), put(2), &majority_side);
     assert_eq!(cluster.answers_to(write), [&Answer::Done(Output::Done)]);
+
     let read = ask(&mut cluster, (6, 2, 2), GET, &[1, 6]);
     cluster.hand(2, 1, refusal);
     deliver_among(&mut cluster, &[1, 6]);
@@ -134,8 +138,12 @@ fn reads_take_no_numbers_of_changes() {
             let read = ask(&mut cluster, (6, 1, number), GET, &ALL);
             assert_eq!(cluster.answers_to(read).len(), 1);
         }
+
         // n6 is silent, and is taken out of the chain.
-        (0..3).for_each(|_| detect_failures(&mut cluster, 1, &[1, 2, 3, 4, 5]));
+        for _ in 0..3 {
+            detect_failures(&mut cluster, 1, &[1, 2, 3, 4, 5]);
+        }
+
         let log = cluster.node(1).master().expect("n1 is a master").log();
         let numbers =
             log.slice(raft::Index(0), log.last_index()).iter().filter_map(|entry| match entry.payload {
@@ -162,14 +170,19 @@ fn a_master_of_the_past_names_no_disk() {
     };
     let first = name(&cluster, 6);
     assert!(first.is_some());
+
     cluster.crash(6);
     cluster.wipe(6);
     cluster.restart(6);
     deliver_among(&mut cluster, &[1, 6]);
     assert_eq!(name(&cluster, 6), None, "n1 may lead no more");
+
     deliver_among(&mut cluster, &ALL);
     assert!(name(&cluster, 6) > first);
-    (0..3).for_each(|_| detect_failures(&mut cluster, 1, &ALL));
+
+    for _ in 0..3 {
+        detect_failures(&mut cluster, 1, &ALL);
+    }
     assert_eq!(
         cluster.node(6).chain().map(|server| server.role()),
         Some(RoleName::Tail),

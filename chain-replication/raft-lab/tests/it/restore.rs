@@ -22,8 +22,10 @@ fn a_state_that_has_arrived_in_part_is_refused() {
         let record = Record::Piece(Arc::new(piece));
         plain_disk.apply(&record);
         disk.apply(&chain_raft::Record::Chain(record));
-        [read_chain(plain_disk.clone()), read_chain_raft(disk.clone())].map(|read| read.map(|it| it.keys))
+        [read_chain(plain_disk.clone()), read_chain_raft(disk.clone())]
+            .map(|read| read.map(|salvaged| salvaged.keys))
     };
+
     let load = Command::Load { key: 1, value: Arc::new(Value::Number(7)), name: None };
     let first = StatePiece::<Store> {
         index: Index(9),
@@ -33,6 +35,7 @@ fn a_state_that_has_arrived_in_part_is_refused() {
         entries: None,
     };
     let last = StatePiece { number: 1, commands: Vec::new(), entries: Some(Arc::from([])), ..first.clone() };
+
     let errors = keys_after(first).map(|read| read.expect_err("a piece is missing"));
     assert_snapshot!(errors.join("\n"), @"
     its server was joining the chain, and has only some of the keys; take another folder
