@@ -47,7 +47,7 @@ pub trait Algorithm: Sized + 'static {
     /// Returns the default configuration for a cluster of `nodes` nodes, which are numbered from 1.
     fn config(nodes: u32) -> ConfigOf<Self>;
 
-    /// Adapts settings to a cluster of another size. By default, that cluster gets the usual settings, so a
+    /// Adapts settings to a cluster of another size. By default, that cluster gets the default settings, so a
     /// failure that comes from other settings is not shrunk to fewer nodes.
     fn resized(config: &ConfigOf<Self>, nodes: u32) -> ConfigOf<Self> {
         let _ = config;

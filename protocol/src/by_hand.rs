@@ -46,12 +46,20 @@ pub struct Done<N: Node> {
     pub effects: Vec<Effect<N>>,
 }
 
+/// An effect that waits for a sync.
+struct Pending<N: Node> {
+    /// The number of the step that produced the effect.
+    cause: u64,
+    /// The position among that step's effects.
+    index: u32,
+    effect: Effect<N>,
+}
+
 struct Disk<N: Node> {
     synced: N::Durable,
     records: u64,
-    /// Pending records and outputs in order, each with its step and effect index. Outputs wait for the
-    /// records before them.
-    queue: Vec<(u64, u32, Effect<N>)>,
+    /// Pending records and outputs in order. Outputs wait for the records before them.
+    queue: Vec<Pending<N>>,
     slow: bool,
     /// How many disks the node had before this one.
     wipes: u64,
@@ -77,8 +85,7 @@ pub struct Cluster<N: Node, W> {
     clock_was_read: bool,
     armed: BTreeMap<NodeId, BTreeSet<N::Timer>>,
     isolated: BTreeSet<NodeId>,
-    /// The source of each node's random choices. `effects_for` passes it to a step, and `chose` reports what
-    /// the step drew.
+    /// The source of each node's random choices.
     choices: BTreeMap<NodeId, choices::Source>,
     watch: W,
     /// The check of all nodes after each step.
@@ -117,6 +124,7 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
             steps: Vec::new(),
             told: Vec::new(),
         };
+
         for id in 1..=nodes {
             cluster.restart(id);
         }
@@ -214,7 +222,7 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
 
     /// Returns the sender, receiver and kind of each message in flight.
     pub fn kinds_on_the_way(&self) -> Vec<(u32, u32, &'static str)> {
-        self.network.iter().map(|it| (it.from.0, it.to.0, it.message.kind())).collect()
+        self.network.iter().map(|Envelope { from, to, message }| (from.0, to.0, message.kind())).collect()
     }
 
     /// Drops all future messages between this node and others. Its messages to itself still arrive.
@@ -247,10 +255,12 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
     /// Boots the node from its durable state.
     pub fn restart(&mut self, id: u32) {
         assert!(!self.is_up(id), "n{id} is up");
+
         let mut out = self.effects_for(NodeId(id));
         out.set_disk(self.disks[id as usize - 1].wipes);
         let node: N = out.boot(self.now, NodeId(id), &self.config, self.disk(id).clone());
         self.chose(NodeId(id), &out);
+
         let what = StepKind::Booted {
             clock: self.now,
             records: self.disks[id as usize - 1].records,
@@ -288,8 +298,9 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
         let was_slow = mem::replace(&mut self.disks[id as usize - 1].slow, true);
         self.deliver_one(|_| true);
         self.disks[id as usize - 1].slow = was_slow;
+
         let queue = &mut self.disks[id as usize - 1].queue;
-        let mut writes = (0..queue.len()).filter(|&at| matches!(queue[at].2, Effect::Persist(_)));
+        let mut writes = (0..queue.len()).filter(|&at| matches!(queue[at].effect, Effect::Persist(_)));
         let first_lost = writes.nth(records).unwrap_or(queue.len());
         queue.truncate(first_lost);
         self.sync(id);
@@ -310,8 +321,8 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
 
     /// Makes all of the node's records durable, and sends the outputs that waited for them.
     pub fn sync(&mut self, id: u32) {
-        for (cause, effect_index, effect) in mem::take(&mut self.disks[id as usize - 1].queue) {
-            self.flush_effect(id, cause, effect_index, effect);
+        for pending in mem::take(&mut self.disks[id as usize - 1].queue) {
+            self.flush_effect(id, pending);
         }
     }
 }
@@ -329,6 +340,7 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
             out.as_slice()
         );
         self.clock_was_read |= out.clock_was_read();
+
         let what = StepKind::Handled {
             clock: self.now,
             packet: None,
@@ -342,7 +354,7 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
     }
 
     /// Makes a record durable, or sends an output.
-    fn flush_effect(&mut self, id: u32, cause: u64, effect_index: u32, effect: Effect<N>) {
+    fn flush_effect(&mut self, id: u32, Pending { cause, index, effect }: Pending<N>) {
         let disk = &mut self.disks[id as usize - 1];
         let to = match effect {
             Effect::Persist(record) => {
@@ -362,7 +374,7 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
             }
             _ => return,
         };
-        self.watch_step(NodeId(id), StepKind::Sent { packet: PacketId(0), to, cause, effect: effect_index });
+        self.watch_step(NodeId(id), StepKind::Sent { packet: PacketId(0), to, cause, effect: index });
     }
 
     /// Records a step, checks it with the observer and the invariants, and returns its number.
@@ -379,9 +391,10 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
     /// Applies a step's timers at once, and queues its records and outputs until the next sync.
     fn apply_step_effects(&mut self, number: u64, id: NodeId, input: Option<Input<N>>, mut out: Effects<N>) {
         self.told.push(Done { node: id, input, effects: out.as_slice().to_vec() });
+
         let is_slow = self.disks[id.0 as usize - 1].slow;
         let (effects, is_early) = out.drain_with_early();
-        for (effect, effect_index) in effects.zip(0..) {
+        for (effect, index) in effects.zip(0..) {
             let armed = self.armed.entry(id).or_default();
             match effect {
                 Effect::SetTimer(timer, _) => {
@@ -391,12 +404,17 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
                     armed.remove(&timer);
                 }
                 Effect::Event(_) => {}
-                effect if is_slow && is_early(effect_index) => {
-                    self.flush_effect(id.0, number, effect_index, effect)
+                effect => {
+                    let pending = Pending { cause: number, index, effect };
+                    if is_slow && is_early(index) {
+                        self.flush_effect(id.0, pending);
+                    } else {
+                        self.disks[id.0 as usize - 1].queue.push(pending);
+                    }
                 }
-                effect => self.disks[id.0 as usize - 1].queue.push((number, effect_index, effect)),
             }
         }
+
         if !is_slow {
             self.sync(id.0);
         }
@@ -409,20 +427,20 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
 
     /// Returns the events of all steps so far, with their nodes.
     pub fn events(&self) -> Vec<(u32, N::Event)> {
-        let of = |done: &Done<N>| {
-            let node = done.node.0;
-            let events = done.effects.iter().filter_map(|effect| match effect {
-                Effect::Event(event) => Some(event.clone()),
-                _ => None,
-            });
-            events.map(move |event| (node, event)).collect::<Vec<_>>()
-        };
-        self.told.iter().flat_map(of).collect()
+        let mut events = Vec::new();
+        for step in &self.told {
+            for effect in &step.effects {
+                if let Effect::Event(event) = effect {
+                    events.push((step.node.0, event.clone()));
+                }
+            }
+        }
+        events
     }
 
     /// Returns the records that the node wrote so far.
     pub fn records(&self, id: u32) -> Vec<N::Record> {
-        let effects = self.told.iter().filter(|done| done.node == NodeId(id)).flat_map(|done| &done.effects);
+        let effects = self.told.iter().filter(|step| step.node == NodeId(id)).flat_map(|step| &step.effects);
         effects
             .filter_map(|effect| match effect {
                 Effect::Persist(record) => Some(record.clone()),

@@ -55,10 +55,12 @@ impl Chooser {
         if among < 2 {
             return 0;
         }
+
         // A dictated choice advances the generator too, so that later draws do not depend on what was
         // dictated.
         self.seed = self.seed.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let drawn = ((u128::from(mix64(self.seed)) * u128::from(among)) >> 64) as u32;
+
         let lists = self.lists.get_or_insert_default();
         assert!(lists.made.len() < 1 << 20, "one step makes more than a million choices: does it loop?");
         let value = lists.dictated.pop().map_or(drawn, |value| value % among);

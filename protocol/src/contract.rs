@@ -4,9 +4,7 @@
 //! timer and packet. This also proves that the stream of steps is complete enough to reproduce the run. It
 //! costs about as much as the run itself, and the tests of every harness use it.
 //!
-//! A harness is what drives nodes: the simulator, the model checker or the runtime. The module `rule` below
-//! lists the rules. With links like TCP, the notice is the message that tells a node of a new connection, and
-//! it arrives without a packet.
+//! The simulator, the model checker and the runtime are such harnesses. The module `rule` lists the rules.
 use alloc::{collections::BTreeMap, format, string::String};
 
 use crate::{Input, Node, NodeId, Nodes, Observer, Place, Step, StepKind, Time, Violation};
@@ -25,7 +23,8 @@ pub struct Checker<N: Node> {
     servers: BTreeMap<NodeId, server::Server<N>>,
     packets: packets::Packets<N>,
     calls: calls::Calls<N>,
-    /// Present if the nodes ask for links like TCP: the notice, and the order of messages.
+    /// Present if the nodes ask for links like TCP: the notice, which is the message that tells a node of a
+    /// new connection, and the order of messages.
     connections: Option<(N::Message, connections::Connections)>,
 }
 
@@ -56,9 +55,11 @@ impl<N: Node> Observer<N> for Checker<N> {
         }
         self.next_step = step.number + 1;
         self.at = step.at;
+
         if let Some((_, connections)) = &mut self.connections {
             connections.observe(step)?;
         }
+
         match &step.what {
             StepKind::Booted { .. }
             | StepKind::Handled { .. }
@@ -96,8 +97,7 @@ impl<N: Node> Observer<N> for Checker<N> {
 }
 
 impl<N: Node> Checker<N> {
-    /// Repeats a node's step on its shadow, `server`. The `may_` methods check that the step is allowed, and
-    /// `compare` that the harness got the same effects and state.
+    /// Checks that a node's step is allowed, repeats it on the node's shadow, and compares the results.
     fn check_node_step(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Checked {
         let Place::Node(id) = step.place else {
             return breach(
@@ -105,6 +105,7 @@ impl<N: Node> Checker<N> {
                 format!("step {} must happen at a node, not at {}", step.number, step.place.name()),
             );
         };
+
         let server = self.servers.entry(id).or_insert_with(|| server::Server::new(id));
         match &step.what {
             StepKind::Booted { clock, records, durable, .. } => {

@@ -180,8 +180,15 @@ impl Settings {
 
     /// Returns whether a setting may change. Returns `None` if the algorithm has not classified it.
     pub fn may_change(&self, setting: &str) -> Option<bool> {
-        let covers = |name| setting.strip_prefix(name).is_some_and(|it| it.is_empty() || it.starts_with('.'));
-        if self.fixed().any(covers) { Some(false) } else { self.free().any(covers).then_some(true) }
+        let covers =
+            |name| setting.strip_prefix(name).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'));
+        if self.fixed().any(covers) {
+            Some(false)
+        } else if self.free().any(covers) {
+            Some(true)
+        } else {
+            None
+        }
     }
 }
 
@@ -304,7 +311,9 @@ impl Report {
 
     /// Makes the node unready for this reason if the condition holds.
     pub fn unready_if(mut self, condition: bool, reason: &'static str) -> Report {
-        self.needs.extend(condition.then_some(Need::Unmet(reason)));
+        if condition {
+            self.needs.push(Need::Unmet(reason));
+        }
         self
     }
 

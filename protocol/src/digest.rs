@@ -42,7 +42,9 @@ impl Hasher for Digest {
     #[inline]
     fn write(&mut self, bytes: &[u8]) {
         let (words, rest) = bytes.as_chunks::<8>();
-        words.iter().for_each(|word| self.word(u64::from_le_bytes(*word)));
+        for word in words {
+            self.word(u64::from_le_bytes(*word));
+        }
         if !rest.is_empty() {
             // The spare byte holds the length, so that "a" and "a\0" differ.
             let mut word = [0; 8];

@@ -30,7 +30,9 @@ pub struct DiskId {
 impl Hash for DiskId {
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.number.hash(state);
-        self.nonce.iter().for_each(|nonce| nonce.hash(state));
+        if let Some(nonce) = self.nonce {
+            nonce.hash(state);
+        }
     }
 }
 

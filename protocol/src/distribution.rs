@@ -41,8 +41,8 @@ fn pareto_time(quantile: u32, range: Range<Duration>, shape_tenths: u32) -> Dura
     if shape_tenths == 0 {
         return max;
     }
-    scaled(range.start, power_of_e(at_quantile(quantile) * 10.0 / f64::from(shape_tenths)))
-        .clamp(range.start, max)
+    let factor = power_of_e(at_quantile(quantile) * 10.0 / f64::from(shape_tenths));
+    scaled(range.start, factor).clamp(range.start, max)
 }
 
 /// Multiplies a time, and saturates at 584 years.

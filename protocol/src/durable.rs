@@ -65,7 +65,9 @@ impl Durable for () {
 /// # #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
 /// # struct Total(u64);
 /// # impl Durable for Total { type Record = u64; fn apply(&mut self, amount: &u64) { self.0 += amount } }
-/// # fn example<N: Node<Durable = Total, Record = u64, Response = u64>>(durable: Total, caller: Caller, out: &mut Effects<N>) {
+/// # fn example<N: Node<Durable = Total, Record = u64, Response = u64>>(
+/// #     durable: Total, caller: Caller, out: &mut Effects<N>,
+/// # ) {
 /// // In `boot`:
 /// let mut total = Stable::recovered(durable);
 /// // In `on_request`. The reply is sent only after the record's fsync.

@@ -93,7 +93,9 @@ impl<N: Node> Effect<N> {
 ///     // ...
 /// #   type Config = (); type Message = Never; type Timer = Never; type Event = Never; type View = ();
 /// #   type Request = u64; type Response = u64; type Record = u64; type Durable = Total;
-/// #   fn boot(_: NodeId, _: &(), total: Total, _: &mut Effects<Self>) -> Self { Counter { total: Stable::recovered(total) } }
+/// #   fn boot(_: NodeId, _: &(), total: Total, _: &mut Effects<Self>) -> Self {
+/// #       Counter { total: Stable::recovered(total) }
+/// #   }
 /// #   fn on_message(&mut self, _: NodeId, _: &Never, _: &mut Effects<Self>) {}
 /// #   fn on_timer(&mut self, _: Never, _: &mut Effects<Self>) {}
 /// #   fn view(&self) {}
@@ -293,12 +295,15 @@ impl<N: Node> Effects<N> {
         run: impl FnOnce(&mut Effects<M>) -> T,
         mut translate: impl FnMut(Effect<M>, &mut Effects<N>),
     ) -> T {
+        // The inner node borrows this node's generator, so that its choices count among those of this step.
         let mut inner = Effects { disk: self.disk, now: self.now, ..Effects::default() };
         core::mem::swap(&mut self.chooser, &mut inner.chooser);
         inner.place = self.identity(self.place);
         inner.keys = self.keys.clone();
         inner.thresholds.clone_from(&self.thresholds);
+
         let result = run(&mut inner);
+
         core::mem::swap(&mut self.chooser, &mut inner.chooser);
         self.clock_was_read |= inner.clock_was_read;
         self.garbage.0.append(&mut inner.garbage.0);
@@ -468,20 +473,18 @@ impl<N: Node> Effects<N> {
     pub fn is_cut_clean(&self) -> bool {
         let mut records = 0;
         let mut outputs = 0;
-        self.list.iter().all(|effect| match effect {
-            Effect::Event(event) if event.action().is_some() => {
-                records = 0;
-                outputs = 0;
-                true
+        for effect in &self.list {
+            match effect {
+                // The event of an action marks where that action begins.
+                Effect::Event(event) if event.action().is_some() => {
+                    records = 0;
+                    outputs = 0;
+                }
+                Effect::Persist(_) if records > 0 || outputs > 0 => return false,
+                Effect::Persist(_) => records += 1,
+                effect => outputs += u32::from(effect.is_output()),
             }
-            Effect::Persist(_) => {
-                records += 1;
-                records == 1 && outputs == 0
-            }
-            effect => {
-                outputs += u32::from(effect.is_output());
-                true
-            }
-        })
+        }
+        true
     }
 }

@@ -233,7 +233,9 @@ impl Partition {
         let exists = |id: &NodeId| id.0 <= size;
         match self {
             Partition::TwoWay { sides, bridge } => {
-                sides.iter_mut().for_each(|side| side.retain(exists));
+                for side in sides {
+                    side.retain(exists);
+                }
                 *bridge = bridge.filter(exists);
             }
             Partition::OneWay { from, to } => {

@@ -172,6 +172,7 @@ impl Liars {
         if self.is_empty() {
             return Ok(());
         }
+
         if self.nodes != nodes {
             return Err(format!("the liars are planned for {} nodes, and there are {nodes}", self.nodes));
         }
@@ -180,12 +181,14 @@ impl Liars {
                 "a cluster with liars has {MAX_PLACES} nodes and twins at most; use fewer nodes"
             ));
         }
+
         let sides = self.splits.iter().flat_map(|split| &split.side);
         let of_rules = self.mutations.iter().flat_map(|rule| rule.to.iter().chain([&rule.liar]));
         let mut named = self.twins.iter().chain(&self.both).chain(sides).chain(of_rules);
         if let Some(id) = named.find(|id| !(1..=nodes).contains(&id.0)) {
             return Err(format!("the plan of the liars names {id}, and the nodes are n1 to n{nodes}"));
         }
+
         match self.twins.iter().enumerate().find(|(nth, id)| self.twins[..*nth].contains(id)) {
             Some((_, id)) => Err(format!("{id} has two twins, and a node can have only one")),
             None => Ok(()),
@@ -209,19 +212,26 @@ impl Liars {
         if to == self.identity(from) {
             return [Some(from), None];
         }
+
         let twin = self.twins.iter().position(|id| *id == to).map(|nth| NodeId(self.nodes + 1 + nth as u32));
         let split = self.splits.iter().find(|split| split.until.is_none_or(|until| now < until));
-        let is_twinned = |place| self.twins.contains(&self.identity(place));
-        let is_heard = |to: &NodeId| {
-            let Some(split) = split.filter(|_| is_twinned(from) || is_twinned(*to)) else { return true };
-            // `true` is the twins' side. Their places come after those of the ordinary nodes.
-            let side = |place: NodeId| {
-                if is_twinned(place) { place.0 > self.nodes } else { split.side.contains(&place) }
-            };
-            self.both.contains(&from) || self.both.contains(to) || side(from) == side(*to)
-        };
+        let is_heard = |to: &NodeId| split.is_none_or(|split| self.are_connected(from, *to, split));
         // A twin's place is not an identity, so no message can be addressed to it.
         [Some(to).filter(|to| to.0 <= self.nodes).filter(is_heard), twin.filter(is_heard)]
+    }
+
+    /// Returns whether the nodes at two places hear each other during this period.
+    fn are_connected(&self, from: NodeId, to: NodeId, split: &Split) -> bool {
+        let is_twinned = |place| self.twins.contains(&self.identity(place));
+        if !is_twinned(from) && !is_twinned(to) {
+            return true;
+        }
+
+        // The places of the twins come after those of the ordinary nodes.
+        let is_with_twins = |place: NodeId| {
+            if is_twinned(place) { place.0 > self.nodes } else { split.side.contains(&place) }
+        };
+        self.both.contains(&from) || self.both.contains(&to) || is_with_twins(from) == is_with_twins(to)
     }
 
     /// Lists the parts of the plan: each twin, period and rule.

@@ -226,7 +226,8 @@ impl<M: Message> Link<M> {
 
     /// Returns whether the message with this sequence number from this sender has been delivered.
     pub fn has_taken(&self, from: NodeId, number: u64) -> bool {
-        self.ends.taken.get(&from).is_some_and(|it| number <= it.up_to || it.beyond.contains(&number))
+        let Some(taken) = self.ends.taken.get(&from) else { return false };
+        number <= taken.up_to || taken.beyond.contains(&number)
     }
 
     /// Returns the number of unacknowledged messages to all nodes.
@@ -243,6 +244,7 @@ impl<M: Message> Link<M> {
             // The first acknowledgement may be lost. This one waits for the same record.
             return out.send(from, Packet::Ack { number });
         }
+
         let is_here = |earlier| self.has_taken(from, earlier) || self.arrived.contains_key(&(from, earlier));
         if !is_here(number) && !(up_to + 1..number).all(is_here) {
             out.note(LinkEvent::Overtook { from, number });
@@ -256,10 +258,13 @@ impl<M: Message> Link<M> {
         if number >= end || number > self.sent(by) {
             return out.note(LinkEvent::OutsideWindow { from: by, number });
         }
-        if !self.ends.outgoing.get(&by).is_some_and(|it| it.unacknowledged.contains_key(&number)) {
+        let Some(outgoing) = self.ends.outgoing.get(&by) else { return };
+        if !outgoing.unacknowledged.contains_key(&number) {
             return;
         }
+
         self.ends.write(Record::Acknowledged { by, number }, out);
+        // Only the acknowledgement of the oldest message moves the window.
         if oldest == Some(number) {
             self.transmit(by, end, out);
             self.update_timer(by, out);
@@ -268,7 +273,8 @@ impl<M: Message> Link<M> {
 
     /// Sends the messages in the window from this number on, and returns their count.
     fn transmit(&self, to: NodeId, first: u64, out: &mut Effects<Self>) -> u64 {
-        let (Some(outgoing), end) = (self.ends.outgoing.get(&to), self.window_end(to)) else { return 0 };
+        let Some(outgoing) = self.ends.outgoing.get(&to) else { return 0 };
+        let end = self.window_end(to);
         let mut messages = 0;
         for (&number, body) in outgoing.unacknowledged.range(first.min(end)..end) {
             out.send(to, Packet::Data { number, body: body.clone() });
@@ -317,6 +323,7 @@ pub fn atomically<N: Node, M: Message, T>(
         Effect::Persist(record) => records.push(record),
         effect => others.push(effect),
     });
+
     if let Some(record) = record(records) {
         out.persist(record);
     }

@@ -38,6 +38,7 @@ impl Kinds {
             }
             known = rest;
         }
+
         assert!(
             self.len < MAX_KINDS,
             "the derive supports 128 kinds of message; implement `Message` by hand"

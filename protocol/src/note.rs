@@ -195,7 +195,9 @@ impl Note {
     pub fn refuses(self, why: impl Into<Text>) -> Note {
         let why = why.into();
         let has_reason = self.text.as_ref().is_some_and(|text| text.contains(':'));
-        Note { reply: Some(Reply::No(why.clone())), ..if has_reason { self } else { self.because(why) } }
+        let reply = Some(Reply::No(why.clone()));
+        let note = if has_reason { self } else { self.because(why) };
+        Note { reply, ..note }
     }
 
     /// Says that the node answers neither yes nor no: `stored`. After a timer, this is what the node does by
@@ -247,7 +249,10 @@ impl Note {
 
     /// Returns the caption for a diagram.
     pub fn caption(self) -> Option<String> {
-        self.text.filter(|_| self.shown != Shown::Nowhere).map(Cow::into_owned)
+        if self.shown == Shown::Nowhere {
+            return None;
+        }
+        self.text.map(Cow::into_owned)
     }
 
     /// Returns the text with its reason.

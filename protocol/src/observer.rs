@@ -262,7 +262,8 @@ impl<'a, N> Nodes<'a, N> {
 
     /// Returns a node; `None` if the node is down or does not exist.
     pub fn get(&self, id: NodeId) -> Option<&'a N> {
-        self.all.get((id.0 as usize).checked_sub(1)?)?.as_ref().filter(|_| !has_bit(self.hidden, id))
+        let node = self.all.get((id.0 as usize).checked_sub(1)?)?.as_ref()?;
+        if has_bit(self.hidden, id) { None } else { Some(node) }
     }
 
     /// Returns the nodes that are up, in the order of their ids.

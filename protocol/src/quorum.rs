@@ -78,6 +78,7 @@ impl Quorum {
             many.resize_with(count, || None);
             &mut many[..]
         };
+
         for (slot, &member) in values.iter_mut().zip(self.members.iter()) {
             *slot = Some(value(member));
         }

@@ -8,15 +8,17 @@ use core::fmt::Debug;
 /// Serde's output would not do, because it writes the ids of nodes and clients as plain numbers.
 pub fn readable(value: &dyn Debug) -> String {
     let debug = format!("{value:?}");
-    // The stack has the text that closes each open bracket.
     let mut rest = debug.as_str();
     let mut text = String::new();
+    // This stack has the text that closes each open bracket.
     let mut closers = Vec::new();
+
     while !rest.is_empty() {
         let token;
         (token, rest) = rest.split_at(token_length(rest));
-        let mut skip = |prefix: &str| rest.strip_prefix(prefix).map(|after| rest = after).is_some();
+        let mut skip = |prefix: &str| strip_in_place(&mut rest, prefix);
         let is_word = token.starts_with(char::is_alphabetic);
+
         let (written, closer) = match token {
             // `Some(None)` must not look like `None`.
             "Some" if skip("(None)") => ("some(none)", None),
@@ -35,10 +37,18 @@ pub fn readable(value: &dyn Debug) -> String {
             ")" | "}" => (closers.pop().unwrap_or(token), None),
             _ => (token, None),
         };
+
         text += written;
         closers.extend(closer);
     }
     text
+}
+
+/// Removes the prefix from the text, and returns whether it was there.
+fn strip_in_place(text: &mut &str, prefix: &str) -> bool {
+    let Some(rest) = text.strip_prefix(prefix) else { return false };
+    *text = rest;
+    true
 }
 
 /// Returns the length of the word, quoted literal or single character at the start.

@@ -91,6 +91,7 @@ impl<S: StateMachine> Replicated<S> {
                 return first.insert(Session { number, output }).output.clone();
             }
         };
+
         match number.cmp(&session.number) {
             Ordering::Less => None,
             Ordering::Equal => session.output.clone(),

@@ -43,13 +43,16 @@ impl Signature {
     /// Returns the plain signature, and the proof if one is attached.
     #[doc(hidden)]
     pub fn split(&self) -> (&Signature, Option<&[u8]>) {
-        if let Bytes::WithProof(both) = &self.0 { (&both.0, Some(&both.1)) } else { (self, None) }
+        let Bytes::WithProof(both) = &self.0 else { return (self, None) };
+        let (plain, proof) = &**both;
+        (plain, Some(proof))
     }
 
     pub(crate) fn new(keys: Option<&dyn Keys>, signer: NodeId, statement: &[u8]) -> Signature {
         if let Some(keys) = keys {
             return Signature(Bytes::Real(Arc::new(keys.sign(statement))));
         }
+
         let mut digest = Digest::new(signer.0.into());
         digest.write_usize(statement.len());
         // `Digest` alone lets a change in one word cancel a change in a later one.
@@ -69,35 +72,50 @@ impl Signature {
     }
 
     fn hex(&self) -> String {
-        let hex = |bytes: &[u8]| {
-            let digits =
-                |byte: &u8| [byte >> 4, byte & 15].map(|half| b"0123456789abcdef"[usize::from(half)]);
-            String::from_utf8(bytes.iter().map(digits).collect::<Vec<_>>().into_flattened())
-                .unwrap_or_default()
-        };
         match &self.0 {
-            Bytes::Simulated(bytes) => hex(bytes),
-            Bytes::Real(bytes) => hex(&**bytes),
-            Bytes::WithProof(both) => [both.0.hex(), hex(&both.1)].join("+"),
+            Bytes::Simulated(bytes) => encode_hex(bytes),
+            Bytes::Real(bytes) => encode_hex(&**bytes),
+            Bytes::WithProof(both) => {
+                let (plain, proof) = &**both;
+                [plain.hex(), encode_hex(proof)].join("+")
+            }
         }
     }
 
     fn from_hex(text: &str) -> Option<Signature> {
-        let bytes = |text: &str| {
-            let mut bytes = alloc::vec![0; text.len() / 2];
-            let digit = |it: u8| char::from(it).to_digit(16);
-            for (byte, [high, low]) in bytes.iter_mut().zip(text.as_bytes().as_chunks().0) {
-                *byte = (digit(*high)? << 4 | digit(*low)?) as u8;
-            }
-            text.len().is_multiple_of(2).then_some(bytes)
+        let (plain, proof) = match text.split_once('+') {
+            Some((plain, proof)) => (plain, Some(proof)),
+            None => (text, None),
         };
-        let (plain, proof) = text.split_once('+').map_or((text, None), |(it, proof)| (it, Some(proof)));
-        let plain = Signature(match bytes(plain)?.try_into() {
+
+        // The length tells a simulated signature from a real one.
+        let plain = Signature(match decode_hex(plain)?.try_into() {
             Ok(bytes) => Bytes::Simulated(bytes),
             Err(bytes) => Bytes::Real(Arc::new(bytes.try_into().ok()?)),
         });
-        proof.map_or(Some(plain.clone()), |proof| Some(plain.with_proof(bytes(proof)?)))
+        match proof {
+            Some(proof) => Some(plain.with_proof(decode_hex(proof)?)),
+            None => Some(plain),
+        }
     }
+}
+
+fn encode_hex(bytes: &[u8]) -> String {
+    let digits = |byte: &u8| [byte >> 4, byte & 15].map(|half| b"0123456789abcdef"[usize::from(half)]);
+    String::from_utf8(bytes.iter().map(digits).collect::<Vec<_>>().into_flattened()).unwrap_or_default()
+}
+
+fn decode_hex(text: &str) -> Option<Vec<u8>> {
+    if !text.len().is_multiple_of(2) {
+        return None;
+    }
+
+    let mut bytes = alloc::vec![0; text.len() / 2];
+    let digit = |character: u8| char::from(character).to_digit(16);
+    for (byte, [high, low]) in bytes.iter_mut().zip(text.as_bytes().as_chunks().0) {
+        *byte = (digit(*high)? << 4 | digit(*low)?) as u8;
+    }
+    Some(bytes)
 }
 
 impl fmt::Debug for Signature {

@@ -208,6 +208,7 @@ impl<N: Node> StepKind<'_, N> {
         fn own<B: alloc::borrow::ToOwned + ?Sized + 'static>(cow: Cow<'_, B>) -> Cow<'static, B> {
             Cow::Owned(cow.into_owned())
         }
+
         match self {
             StepKind::Booted { clock, records, effects, view, durable: _ } => {
                 StepKind::Booted { clock, records, effects: own(effects), view, durable: None }

@@ -27,15 +27,16 @@ impl Names {
     pub fn all(nodes: u32) -> Vec<Names> {
         let mut all = Vec::from([Names(Vec::new())]);
         for id in (1..=nodes).map(NodeId) {
-            // Insert the new node at each position, starting with the last.
-            let inserted = |names: Names| {
-                (0..=names.0.len()).rev().map(move |place| {
+            let mut longer = Vec::new();
+            for names in &all {
+                // Inserting at the last position first keeps the identity in front.
+                for position in (0..=names.0.len()).rev() {
                     let mut names = names.clone();
-                    names.0.insert(place, id);
-                    names
-                })
-            };
-            all = all.into_iter().flat_map(inserted).collect();
+                    names.0.insert(position, id);
+                    longer.push(names);
+                }
+            }
+            all = longer;
         }
         all
     }

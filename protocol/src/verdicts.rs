@@ -53,7 +53,7 @@ impl Verdicts {
 
     /// Sets the verdict on the property that this violation names.
     pub fn violate(&mut self, violation: &Violation) {
-        self.set(&violation.property, Verdict::Violated(violation.story.clone()));
+        self.set(&violation.property, Verdict::Violated(violation.message().to_owned()));
     }
 
     /// Returns the verdict on a property, if it has one.
@@ -101,6 +101,7 @@ impl Serialize for Verdicts {
             #[serde(skip_serializing_if = "Option::is_none")]
             reason: Option<&'a String>,
         }
+
         serializer.collect_seq(self.iter().map(|(property, verdict)| {
             let (verdict, reason) = match verdict {
                 Verdict::Holds => ("holds", None),

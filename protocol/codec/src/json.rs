@@ -56,22 +56,31 @@ fn find_unknown(text: &[u8], again: &[u8], rewrite: &dyn Fn(&[u8]) -> Option<Vec
     if text == again {
         return None;
     }
+
     let stored: Value = serde_json::from_slice(text).ok()?;
     let mut suspects = BTreeMap::new();
     find_suspects(&stored, &serde_json::from_slice(again).ok()?, &mut String::new(), &mut suspects);
+
+    // The type ignores a place if nonsense there decodes to the same value.
     let means_the_same = |pointer: &str, nonsense: Value| {
         let mut probe = stored.clone();
-        probe.pointer_mut(pointer).into_iter().for_each(|place| *place = nonsense.clone());
+        if let Some(place) = probe.pointer_mut(pointer) {
+            *place = nonsense;
+        }
         rewrite(probe.to_string().as_bytes()).is_some_and(|rewritten| rewritten == again)
     };
-    suspects.into_iter().find_map(|(suspect, pointer)| {
+    for (suspect, pointer) in suspects {
         let is_ignored = means_the_same(&pointer, json!([{ "": [[]] }]));
         match suspect {
-            Suspect::Field(name) => is_ignored.then(|| unknown_field(name)),
-            Suspect::Variant(name) => (!is_ignored && means_the_same(&pointer, json!("\0")))
-                .then(|| format!("unknown variant `{name}`")),
+            Suspect::Field(name) if is_ignored => return Some(unknown_field(name)),
+            // A swallowed variant is read, but any other unknown name has the same result.
+            Suspect::Variant(name) if !is_ignored && means_the_same(&pointer, json!("\0")) => {
+                return Some(format!("unknown variant `{name}`"));
+            }
+            _ => {}
         }
-    })
+    }
+    None
 }
 
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -139,7 +148,7 @@ fn sorted_text(value: &Value) -> String {
     let mut parts: Vec<_> = match value {
         Value::Array(elements) => elements.iter().map(sorted_text).collect(),
         Value::Object(fields) => {
-            fields.iter().map(|(name, it)| format!("{name:?}:{}", sorted_text(it))).collect()
+            fields.iter().map(|(name, field)| format!("{name:?}:{}", sorted_text(field))).collect()
         }
         _ => return value.to_string(),
     };

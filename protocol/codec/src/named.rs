@@ -65,6 +65,7 @@ pub(crate) fn write_first<T: Serialize>(
             Some(form) => write_as(bytes, form, value),
             None => write_json(bytes, value),
         };
+
         match written.and_then(|()| read(&bytes[start..])) {
             Ok(read) if is_same(&read) => return Ok(()),
             Ok(_) => failure = DIFFERS.into(),
@@ -97,6 +98,7 @@ pub fn read_strictly<T: Serialize + DeserializeOwned>(bytes: &[u8]) -> Result<T,
     if ignored.is_empty() || is_compact(bytes) {
         return Ok(value);
     }
+
     // A type may ignore a field that it writes itself, as with `skip_deserializing`.
     let mut again = Vec::new();
     write_as(&mut again, Form::Named { is_human_readable: bytes[0] == NAMED }, &value)?;

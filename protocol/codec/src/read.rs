@@ -2,8 +2,7 @@
 //! because every other case would be compiled for every type.
 //!
 //! Each value is a tag byte and its content. Numbers and lengths are LEB128, except that a tag from `SMALL`
-//! on is itself the number `tag
-//! - SMALL`. An *open* list or map has no length, and ends with `END`.
+//! on is itself the number `tag - SMALL`. An *open* list or map has no length, and ends with `END`.
 use alloc::{
     collections::BTreeSet,
     format,
@@ -196,7 +195,11 @@ impl<'de> Reader<'de> {
 
     fn name(&mut self) -> Result<Name<'de>, CodecError> {
         match self.byte()? {
-            TEXT => self.text().inspect(|name| self.latest = Some(name)).map(Name::Text),
+            TEXT => {
+                let name = self.text()?;
+                self.latest = Some(name);
+                Ok(Name::Text(name))
+            }
             BYTES => self.take().map(Name::Bytes),
             tag => match self.number(tag)? {
                 Number::Positive(index) => Ok(Name::Index(index)),
@@ -206,7 +209,8 @@ impl<'de> Reader<'de> {
     }
 
     fn deeper(&mut self) -> Result<(), CodecError> {
-        if self.depth == if let Source::Named { .. } = self.source { MAX_NAMED_DEPTH } else { MAX_DEPTH } {
+        let max_depth = if let Source::Named { .. } = self.source { MAX_NAMED_DEPTH } else { MAX_DEPTH };
+        if self.depth == max_depth {
             return Err(CodecError::new("values are nested too deep"));
         }
         self.depth += 1;
@@ -442,7 +446,7 @@ impl<'de> Deserializer<'de> for &mut Reader<'de> {
         _: &'static [&'static str],
         visitor: V,
     ) -> Result<V::Value, CodecError> {
-        let (name, content) = match self.byte()? {
+        let (name, has_content) = match self.byte()? {
             VARIANT => (Name::Index(self.length()? as u64), true),
             // A type that writes its variants as texts.
             TEXT => (Name::Text(self.text()?), false),
@@ -452,8 +456,9 @@ impl<'de> Deserializer<'de> for &mut Reader<'de> {
             },
             tag => return unexpected(tag),
         };
+
         self.deeper()?;
-        let value = visitor.visit_enum(Choice { name, content: content.then_some(&mut *self) })?;
+        let value = visitor.visit_enum(Choice { name, content: has_content.then_some(&mut *self) })?;
         self.depth -= 1;
         Ok(value)
     }

@@ -261,16 +261,20 @@ impl<'w, 'a> ser::Serializer for &'w mut Writer<'a> {
         self.serialize_i64(value.into())
     }
     fn serialize_i64(self, value: i64) -> Written {
+        if value >= 0 {
+            return self.serialize_u64(value as u64);
+        }
         match self.form {
-            _ if value >= 0 => return self.serialize_u64(value as u64),
             Form::JsonLength => self.json_length += "-".len() + digits(value.unsigned_abs()),
             _ => self.tagged(NEGATIVE, !value as u64),
         }
         Ok(())
     }
     fn serialize_i128(self, value: i128) -> Written {
+        if value >= 0 {
+            return self.serialize_u128(value as u128);
+        }
         match self.form {
-            _ if value >= 0 => return self.serialize_u128(value as u128),
             Form::JsonLength => self.json_length += "-".len() + digits_of_wide(value.unsigned_abs()),
             _ => self.tagged_wide(NEGATIVE, !value as u128),
         }

@@ -38,8 +38,8 @@ fn field_checks(input: &DeriveInput) -> Code {
     }
 
     let fields: Vec<_> = match &input.data {
-        Data::Struct(it) => it.fields.iter().collect(),
-        Data::Enum(it) => it.variants.iter().flat_map(|variant| &variant.fields).collect(),
+        Data::Struct(data) => data.fields.iter().collect(),
+        Data::Enum(data) => data.variants.iter().flat_map(|variant| &variant.fields).collect(),
         Data::Union(_) => Vec::new(),
     };
     let types = fields.into_iter().map(|field| &field.ty);
@@ -90,27 +90,39 @@ fn expand(
     name: &str,
     members: fn(&[Case<'_>], &Code) -> Code,
 ) -> TokenStream {
-    let implement = |input: DeriveInput| {
-        let members = members(&cases(&input, &name.to_lowercase())?, protocol);
-        let name = quote::format_ident!("{name}");
-        let target = &input.ident;
-        let (_, arguments, clause) = input.generics.split_for_impl();
-        // Type parameters must be `Data`, unless the type tells serde that its declared bounds are enough.
-        let is_bounded =
-            input.attrs.iter().any(|it| quote!(#it).to_string().replace(' ', "").contains("bound=\"\""));
-        let parameters = input.generics.params.iter().map(|parameter| match parameter {
-            syn::GenericParam::Type(syn::TypeParam { ident, bounds, .. }) if is_bounded => {
-                quote!(#ident: #bounds)
-            }
-            syn::GenericParam::Type(syn::TypeParam { ident, bounds, .. }) => {
-                quote!(#ident: #protocol::Data + #bounds)
-            }
-            syn::GenericParam::Const(syn::ConstParam { ident, ty, .. }) => quote!(const #ident: #ty),
-            lifetime => quote!(#lifetime),
-        });
-        Ok(quote!(impl<#(#parameters),*> #protocol::#name for #target #arguments #clause { #members }))
-    };
-    syn::parse(input).and_then(implement).unwrap_or_else(Error::into_compile_error).into()
+    let implementation = syn::parse(input).and_then(|input| implement(&input, protocol, name, members));
+    implementation.unwrap_or_else(Error::into_compile_error).into()
+}
+
+/// Builds the `impl` of the trait `name`, whose body `members` generates.
+fn implement(
+    input: &DeriveInput,
+    protocol: &Code,
+    name: &str,
+    members: fn(&[Case<'_>], &Code) -> Code,
+) -> Result<Code> {
+    let members = members(&cases(input, &name.to_lowercase())?, protocol);
+    let name = quote::format_ident!("{name}");
+    let target = &input.ident;
+    let (_, arguments, clause) = input.generics.split_for_impl();
+
+    // Type parameters must be `Data`, unless the type tells serde that its declared bounds are enough.
+    let is_bounded = input
+        .attrs
+        .iter()
+        .any(|attribute| quote!(#attribute).to_string().replace(' ', "").contains("bound=\"\""));
+    let parameters = input.generics.params.iter().map(|parameter| match parameter {
+        syn::GenericParam::Type(syn::TypeParam { ident, bounds, .. }) if is_bounded => {
+            quote!(#ident: #bounds)
+        }
+        syn::GenericParam::Type(syn::TypeParam { ident, bounds, .. }) => {
+            quote!(#ident: #protocol::Data + #bounds)
+        }
+        syn::GenericParam::Const(syn::ConstParam { ident, ty, .. }) => quote!(const #ident: #ty),
+        lifetime => quote!(#lifetime),
+    });
+
+    Ok(quote!(impl<#(#parameters),*> #protocol::#name for #target #arguments #clause { #members }))
 }
 
 fn message(cases: &[Case<'_>], protocol: &Code) -> Code {
@@ -123,6 +135,7 @@ fn message(cases: &[Case<'_>], protocol: &Code) -> Code {
         (None, kind) => quote!(&[#kind]),
     });
     let kind = dispatch(cases, &quote!(#protocol::Message::kind), own_kind);
+
     quote! {
         const KINDS: &'static [&'static str] = const { &#protocol::macros::Kinds::join(&[#(#lists),*]) }.as_slice();
         fn kind(&self) -> &'static str { #kind }
@@ -138,6 +151,7 @@ fn event(cases: &[Case<'_>], protocol: &Code) -> Code {
         Some(action) => quote!(::core::option::Option::Some(#action)),
         None => quote!(::core::option::Option::None),
     });
+
     quote! {
         fn name(&self) -> &'static str { #name }
         fn action(&self) -> ::core::option::Option<&'static str> { #action }
@@ -155,13 +169,15 @@ fn dispatch(cases: &[Case<'_>], method: &Code, value: impl Fn(&Case<'_>) -> Code
 
 fn cases<'a>(input: &'a DeriveInput, attribute: &str) -> Result<Vec<Case<'a>>> {
     match &input.data {
-        Data::Struct(it) => Ok(vec![case(quote!(Self), &input.ident, &input.attrs, &it.fields, attribute)?]),
-        Data::Enum(it) => {
+        Data::Struct(data) => {
+            Ok(vec![case(quote!(Self), &input.ident, &input.attrs, &data.fields, attribute)?])
+        }
+        Data::Enum(data) => {
             read_keys(&input.attrs, attribute, |key| Err(key.error("put this attribute on a variant")))?;
             let of_variant = |syn::Variant { ident, attrs, fields, .. }: &'a syn::Variant| {
                 case(quote!(Self::#ident), ident, attrs, fields, attribute)
             };
-            it.variants.iter().map(of_variant).collect()
+            data.variants.iter().map(of_variant).collect()
         }
         Data::Union(_) => Err(Error::new_spanned(&input.ident, "use an enum or a struct")),
     }
@@ -175,6 +191,8 @@ fn case<'a>(
     attribute: &str,
 ) -> Result<Case<'a>> {
     let mut case = Case { path, identifier: identifier.to_string(), name: None, action: None, nested: None };
+
+    // The attributes of the variant or struct itself give its names.
     read_keys(attributes, attribute, |key| {
         let value = match (attribute, key.path.require_ident()?.to_string().as_str()) {
             ("message", "kind") | ("event", "name") => &mut case.name,
@@ -189,6 +207,8 @@ fn case<'a>(
         *value = Some(key.value()?.parse::<LitStr>()?.value());
         Ok(())
     })?;
+
+    // Alternatively, one nested field supplies them all.
     for (field, member) in fields.iter().zip(fields.members()) {
         read_keys(&field.attrs, attribute, |key| {
             if !key.path.is_ident("nested") {
@@ -211,7 +231,12 @@ fn read_keys(
     name: &str,
     mut read: impl FnMut(ParseNestedMeta<'_>) -> Result<()>,
 ) -> Result<()> {
-    attributes.iter().filter(|it| it.path().is_ident(name)).try_for_each(|it| it.parse_nested_meta(&mut read))
+    for attribute in attributes {
+        if attribute.path().is_ident(name) {
+            attribute.parse_nested_meta(&mut read)?;
+        }
+    }
+    Ok(())
 }
 
 /// Follows serde's rule for `snake_case`, which starts a word at each capital.

@@ -35,6 +35,7 @@ pub fn survives<N: Node>(
     let mut node: N = out.boot(Time::ZERO, id, config, disk.clone());
     let mut armed = Vec::new();
     apply_effects(&mut out, &mut disk, &mut armed);
+
     for input in inputs {
         let input = match input {
             Whatever::Message(from, message) => Input::Message(*from, message.clone()),
@@ -48,6 +49,7 @@ pub fn survives<N: Node>(
                 continue;
             }
         };
+
         out.step(Time::ZERO, &mut node, &input);
         if !out.is_cut_clean() {
             return Err(format!(
@@ -55,7 +57,9 @@ pub fn survives<N: Node>(
                 out.as_slice()
             ));
         }
+
         apply_effects(&mut out, &mut disk, &mut armed);
+        // The view must not panic either.
         let _ = node.view();
         check(&node, &disk).map_err(|why| format!("{input:?}: {why}"))?;
     }

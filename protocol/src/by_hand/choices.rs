@@ -38,6 +38,7 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
         if choices.is_empty() {
             return;
         }
+
         let source = self.choices.entry(id).or_default();
         source.seed = Some(out.choice_seed());
         let used = choices.len().min(source.named.len());
@@ -48,6 +49,7 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
                 choice.among
             );
         }
+
         self.watch_step(id, StepKind::Chose { choices: choices.into() });
     }
 }

@@ -25,6 +25,7 @@ pub trait Stage: Sized {
 /// If a command comes before the one that opens the stage.
 pub fn play<S: Stage>(script: &str) -> (S, String) {
     const NO_STAGE: &str = "a dialogue begins with `> cluster N`";
+
     let mut stage: Option<S> = None;
     let mut text = String::new();
     for line in script.lines() {
@@ -157,21 +158,40 @@ pub fn act<W: Words, O: Observer<W::Node> + Default>(
             let (client, number) = caller(call);
             cluster.call(node(via), client, number, W::request(request));
         }
+
         ["deliver"] => drop(cluster.deliver()),
         ["deliver", "but", kinds @ ..] => {
-            cluster.deliver_if(|it| !kinds.contains(&it.message.kind()));
+            cluster.deliver_if(|envelope| !kinds.contains(&envelope.message.kind()));
         }
         ["deliver", from, to] => drop(cluster.deliver_link(node(from), node(to))),
         ["deliver", from, to, kind] => {
             let link = (NodeId(node(from)), NodeId(node(to)));
-            cluster.deliver_if(|it| (it.from, it.to) == link && it.message.kind() == *kind);
+            cluster.deliver_if(|envelope| {
+                (envelope.from, envelope.to) == link && envelope.message.kind() == *kind
+            });
         }
+
         ["lose"] => cluster.drop_if(|_| true),
-        ["lose", "to", id] => cluster.drop_if(|it| it.to.0 == node(id)),
-        ["lose", from, to] => cluster.drop_if(|it| (it.from.0, it.to.0) == (node(from), node(to))),
-        ["crash", ids @ ..] => ids.iter().for_each(|id| cluster.crash(node(id))),
-        ["restart", ids @ ..] => ids.iter().for_each(|id| cluster.restart(node(id))),
-        ["isolate", ids @ ..] => ids.iter().for_each(|id| cluster.isolate(node(id))),
+        ["lose", "to", id] => cluster.drop_if(|envelope| envelope.to.0 == node(id)),
+        ["lose", from, to] => {
+            cluster.drop_if(|envelope| (envelope.from.0, envelope.to.0) == (node(from), node(to)))
+        }
+
+        ["crash", ids @ ..] => {
+            for id in ids {
+                cluster.crash(node(id));
+            }
+        }
+        ["restart", ids @ ..] => {
+            for id in ids {
+                cluster.restart(node(id));
+            }
+        }
+        ["isolate", ids @ ..] => {
+            for id in ids {
+                cluster.isolate(node(id));
+            }
+        }
         ["heal"] => cluster.heal(),
         ["slow", "disk", id] => cluster.slow_disk(node(id)),
         ["sync", id] => cluster.sync(node(id)),
@@ -199,17 +219,17 @@ pub fn caller(call: &str) -> (u32, u64) {
 
 /// Returns the transcript of the steps since the last call.
 pub fn tell<W: Words, O>(cluster: &mut Cluster<W::Node, O>) -> String {
-    let done: String = cluster.told.drain(..).map(|done| tell_step::<W>(&done)).collect();
-    let answer = |(caller, answer): (crate::Caller, _)| {
-        format!("{} → {}: {}\n", caller.via, caller.client, said::<W>(&answer))
-    };
-    done + &cluster.answers.drain(..).map(answer).collect::<String>()
+    let mut text: String = cluster.told.drain(..).map(|step| tell_step::<W>(&step)).collect();
+    for (caller, answer) in cluster.answers.drain(..) {
+        text += &format!("{} → {}: {}\n", caller.via, caller.client, said::<W>(&answer));
+    }
+    text
 }
 
 /// Formats one step of a node. Sends and replies appear only when they arrive.
-pub fn tell_step<W: Words>(done: &Done<W::Node>) -> String {
-    let node = done.node;
-    let mut text = match &done.input {
+pub fn tell_step<W: Words>(step: &Done<W::Node>) -> String {
+    let node = step.node;
+    let mut text = match &step.input {
         Some(input) if W::is_routine(input) => return String::new(),
         None => format!("{node} boots\n"),
         Some(Input::Timer(timer)) => format!("{node}: {timer:?} fires\n"),
@@ -218,13 +238,16 @@ pub fn tell_step<W: Words>(done: &Done<W::Node>) -> String {
         }
         Some(Input::Message(from, message)) => format!("{from} → {node}: {}\n", W::format_message(message)),
     };
-    for effect in &done.effects {
+
+    for effect in &step.effects {
         let line = match effect {
             Effect::Event(event) => Some(format!("{}{}", event.name(), W::fields(event))),
             Effect::Persist(record) => W::disk(record).map(|record| format!("disk: {record}")),
             Effect::Send(..) | Effect::Reply(..) | Effect::SetTimer(..) | Effect::CancelTimer(..) => None,
         };
-        text += &line.map_or(String::new(), |line| format!("        {line}\n"));
+        if let Some(line) = line {
+            text += &format!("        {line}\n");
+        }
     }
     text
 }

@@ -39,7 +39,7 @@ impl From<Violation> for Failure {
             ViolationKind::Stalled { healed } => Cause::Stalled { healed },
             ViolationKind::Check => Cause::Check,
         };
-        Failure { cause, location: panic_location(&violation.story).map(ToOwned::to_owned), violation }
+        Failure { cause, location: panic_location(violation.message()).map(ToOwned::to_owned), violation }
     }
 }
 

@@ -65,10 +65,12 @@ fn injected_text(fault: &InjectedFault) -> String {
         let prefix = if fault.kind == FaultKind::Flapping { FLAPPING } else { "" };
         return format!("{prefix}{}", partition_text(partition));
     }
+
     let victims = names(&fault.nodes, " ");
     if let Some(message) = &fault.message_kind {
         return format!("no {message} from or to {victims}");
     }
+
     let amount = fault.amount_ms.map(|amount| format!(" by {amount} ms")).unwrap_or_default();
     match AROUND_VICTIMS.iter().find(|(kind, ..)| *kind == fault.kind) {
         Some((_, before, after)) => format!("{before}{victims}{after}{amount}"),
@@ -158,9 +160,12 @@ fn parse_phase(text: &str, members: Members<'_>) -> Option<Phase> {
     if let Some(healed) = text.strip_suffix(CONVERGENCE) {
         return members.nodes(healed).map(Phase::convergence);
     }
+
     let byzantine_active = text.ends_with(LIVENESS_WITH_BYZANTINE);
     let suffix = if byzantine_active { LIVENESS_WITH_BYZANTINE } else { LIVENESS };
     let healed = members.nodes(text.strip_suffix(suffix)?)?;
+
+    // The text does not name the nodes that are cut off: they are all the others.
     let is_connected = |id: &NodeId| {
         healed.contains(id) || (byzantine_active && crate::observer::has_bit(members.byzantine, *id))
     };
@@ -175,12 +180,14 @@ fn parse_injected(text: &str, members: Members<'_>) -> Option<InjectedFault> {
     if let Some(partition) = parse_partition(text, members) {
         return Some(partition.into());
     }
+
     if let Some((message, victims)) =
         text.strip_prefix("no ").and_then(|rest| rest.rsplit_once(" from or to "))
     {
         let filter = InjectedFault::new(FaultKind::Filter, &members.nodes(victims)?);
         return Some(InjectedFault { message_kind: Some(message.to_owned()), ..filter });
     }
+
     match text.strip_suffix(" ms").and_then(|rest| rest.rsplit_once(" by ")) {
         Some((fault, amount)) => Some(parse_victims(fault, members)?.with_amount_ms(amount.parse().ok()?)),
         None => parse_victims(text, members),
@@ -207,6 +214,7 @@ pub fn parse_partition(text: &str, members: Members<'_>) -> Option<Partition> {
         let (from, to) = groups.split_once("->")?;
         return Some(Partition::OneWay { from: members.nodes(from)?, to: members.nodes(to)? });
     }
+
     let text = text.strip_prefix(TWO_WAY)?;
     let (sides, bridge) = match text.split_once(BRIDGE) {
         Some((sides, bridge)) => (sides, Some(members.node(bridge)?)),

@@ -28,7 +28,11 @@ impl Round {
     /// Returns the `round` of a message. A grant is rounded down, to at most 104 s, and a number that is too
     /// large leaves no room for a lease. Both are safe, because they only shorten a lease.
     pub fn encode(self) -> u64 {
-        let (tag, value) = match self.lease.filter(|_| self.number <= MAX_NUMBER) {
+        if self.number > MAX_NUMBER {
+            return self.number;
+        }
+
+        let (tag, value) = match self.lease {
             None => return self.number,
             Some(Terms::Asked { drift_ppm }) => (ASKED, drift_ppm.into()),
             Some(Terms::Granted(length)) => (GRANTED, length.as_nanos() / UNIT.as_nanos()),

@@ -25,6 +25,7 @@ pub(super) fn activity_text(input: Option<&str>) -> String {
 /// Decodes what [`panic_text`] wrote.
 pub fn parse_panic(text: &str) -> Option<NodePanic<'_>> {
     let (text, location) = split_location(text);
+
     // The panic's own message may name nodes too. The oldest replay files begin with the node, and say
     // "handed".
     let mut starts = text.match_indices("; n").map(|(start, _)| start + 2).chain([0]);
@@ -105,6 +106,7 @@ pub fn without_line_and_times(text: &str) -> String {
         Some((line, rest)) if is_number(line) => rest,
         _ => text,
     };
+
     let Some((before, after)) = rest.split_once(" [") else { return rest.to_owned() };
     match after.split_once(']') {
         Some((times, after)) if times.split(", ").all(is_number) => format!("{before}{after}"),

@@ -1,7 +1,7 @@
 //! Checks rule 6: the requests that clients may send, and the responses that they may get.
 //!
 //! That rule of the `Node` contract lets a client retry a call at any node, with the same call number. A
-//! redirect (`Answer::Elsewhere`) leaves the call open. `breach` returns the violation of a rule.
+//! redirect (`Answer::Elsewhere`) leaves the call open.
 use alloc::{collections::BTreeMap, format};
 
 use super::{Checked, breach, rule};
@@ -31,6 +31,8 @@ impl<N: Node> Calls<N> {
     pub(super) fn called(&mut self, caller: Caller, request: &N::Request) -> Checked {
         let Caller { client, number, via: _ } = caller;
         let newest = self.0.get(&client);
+
+        // A call with the newest number is a retry.
         if let Some(call) = newest.filter(|call| call.number == number) {
             if call.request != *request {
                 return breach(
@@ -40,6 +42,7 @@ impl<N: Node> Calls<N> {
             }
             return self.open(caller).map(drop);
         }
+
         let expected = newest.map_or(1, |call| call.number + 1);
         if number != expected {
             return breach(rule::CALLS, format!("{client} made call {number}, expected call {expected}"));
@@ -47,6 +50,7 @@ impl<N: Node> Calls<N> {
         if newest.is_some_and(|call| call.open) {
             return breach(rule::CALLS, format!("{client} made call {number} before its last one was over"));
         }
+
         self.0.insert(client, Call { number, request: request.clone(), open: true });
         Ok(())
     }

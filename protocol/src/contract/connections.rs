@@ -12,8 +12,14 @@ use alloc::{
 use super::{Checked, breach, rule};
 use crate::{Effect, Input, Node, NodeId, PacketId, Place, Step, StepKind};
 
-/// The number of a connection as its sender counts them, and of a message within it.
-type Number = (u64, u64);
+/// The position of a message in what one node sends to another.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+struct Number {
+    /// The connection, as the sender counts them.
+    connection: u64,
+    /// The message within that connection.
+    message: u64,
+}
 
 /// Numbers all messages between nodes, and checks the order in which they are handled.
 #[derive(Debug, Default)]
@@ -37,7 +43,7 @@ struct End {
 
 impl End {
     fn reconnect(&mut self) {
-        self.sends_next = (self.sends_next.0 + 1, 0);
+        self.sends_next = Number { connection: self.sends_next.connection + 1, message: 0 };
         self.has_reconnected = true;
     }
 }
@@ -54,21 +60,29 @@ impl Connections {
                 }
             }
             (StepKind::Sent { packet, cause, effect, .. }, _) => {
-                self.packets.extend(self.waiting.remove(&(*cause, *effect)).map(|number| (*packet, number)));
+                if let Some(number) = self.waiting.remove(&(*cause, *effect)) {
+                    self.packets.insert(*packet, number);
+                }
             }
             (StepKind::Duplicated { packet, twin }, _) => {
-                self.packets.extend(self.packets.get(packet).copied().map(|number| (*twin, number)));
+                if let Some(&number) = self.packets.get(packet) {
+                    self.packets.insert(*twin, number);
+                }
             }
-            (StepKind::Dropped { packet, .. }, _) => drop(self.packets.remove(packet)),
+            (StepKind::Dropped { packet, .. }, _) => {
+                self.packets.remove(packet);
+            }
             _ => {}
         }
+
+        // A message gets its number in the step that produces it, although it may leave later.
         for (effect, index) in step.what.effects().iter().zip(0..) {
             if let (Effect::Send(to, _), Place::Node(id)) = (effect, step.place)
                 && *to != id
             {
                 let next = &mut self.ends.entry((id, *to)).or_default().sends_next;
                 self.waiting.insert((step.number, index), *next);
-                next.1 += 1;
+                next.message += 1;
             }
         }
         Ok(())
@@ -77,7 +91,9 @@ impl Connections {
     fn boot(&mut self, id: NodeId) {
         // Only a restart replaces the node's connections. Its first boot uses connection 0.
         if !self.booted.insert(id) {
-            self.booted.iter().for_each(|peer| self.ends.entry((id, *peer)).or_default().reconnect());
+            for peer in &self.booted {
+                self.ends.entry((id, *peer)).or_default().reconnect();
+            }
         }
     }
 
@@ -88,21 +104,25 @@ impl Connections {
             end.reconnect();
             return Ok(());
         };
-        let Some((connection, message)) = self.packets.remove(&packet) else { return Ok(()) };
-        let (current, next) = end.expects;
-        let expected = match end.has_reconnected {
-            true if connection > current && message == 0 => None,
-            true => Some(format!("message 0 of a connection after {current}")),
-            false if (connection, message) == end.expects => None,
-            false => Some(format!("message {next} of connection {current}, or a notice")),
-        };
-        if let Some(expected) = expected {
+        let Some(number) = self.packets.remove(&packet) else { return Ok(()) };
+        let Number { connection, message } = number;
+
+        let Number { connection: current, message: next } = end.expects;
+        let is_in_order =
+            if end.has_reconnected { connection > current && message == 0 } else { number == end.expects };
+        if !is_in_order {
+            let expected = if end.has_reconnected {
+                format!("message 0 of a connection after {current}")
+            } else {
+                format!("message {next} of connection {current}, or a notice")
+            };
             let explanation = format!(
                 "{id} received message {message} of connection {connection} of {from}, expected {expected}"
             );
             return breach(rule::CONNECTIONS, explanation);
         }
-        end.expects = (connection, message + 1);
+
+        end.expects = Number { connection, message: message + 1 };
         end.has_reconnected = false;
         Ok(())
     }

@@ -1,8 +1,7 @@
 //! Checks rule 5: which packets are in flight, and where they may arrive.
 //!
 //! That rule of the `Node` contract lets links lose, duplicate, delay and reorder packets, but not invent,
-//! alter or misroute them. A `Place` is the destination node or client, and `breach` returns the violation of
-//! a rule.
+//! alter or misroute them.
 use alloc::{collections::BTreeMap, format};
 
 use super::{Checked, breach, rule};
@@ -58,8 +57,8 @@ impl<N: Node> Packets<N> {
 
     /// Checks that a message or request matches its packet, and that a timer has none.
     pub(super) fn take_input(&mut self, id: Option<PacketId>, at: NodeId, input: &Input<N>) -> Checked {
-        let brought = id.map(|id| self.take(id, Place::Node(at))).transpose()?;
-        match (input, &brought) {
+        let content = id.map(|id| self.take(id, Place::Node(at))).transpose()?;
+        match (input, &content) {
             (Input::Timer(_), None) => Ok(()),
             (Input::Message(from, message), Some(Content::Message(sender, sent)))
                 if from == sender && message == sent =>
@@ -71,7 +70,7 @@ impl<N: Node> Packets<N> {
             {
                 Ok(())
             }
-            _ => breach(rule::LINKS, format!("{at} received {input:?}, but the packet held {brought:?}")),
+            _ => breach(rule::LINKS, format!("{at} received {input:?}, but the packet held {content:?}")),
         }
     }
 

@@ -99,6 +99,7 @@ impl<N: Node> Server<N> {
         if self.ended {
             return breach(rule::RECOVERY, format!("{id} booted although its disk had failed"));
         }
+
         if records != kept {
             return breach(
                 rule::RECOVERY,
@@ -133,6 +134,7 @@ impl<N: Node> Server<N> {
         if clock < self.clock {
             return breach(rule::TIMERS, format!("the clock of {id} went back to {clock}"));
         }
+
         let Input::Timer(timer) = input else { return Ok(()) };
         match self.armed.remove(timer) {
             Some(from) if clock >= from => Ok(()),
@@ -172,6 +174,7 @@ impl<N: Node> Server<N> {
                 }
                 Effect::Event(_) => continue,
             };
+
             let after_records = self.written();
             let is_early = effects.is_early(number as usize);
             self.outputs.push_back(Output {
@@ -194,6 +197,7 @@ impl<N: Node> Server<N> {
         };
         let id = self.id;
         let number = step.number;
+
         let choices = core::mem::take(&mut self.choices);
         if choices != ours.choices() {
             return breach(
@@ -201,6 +205,7 @@ impl<N: Node> Server<N> {
                 format!("step {number} of {id} had the choices {choices:?}; on replay: {:?}", ours.choices()),
             );
         }
+
         if **effects != *ours.as_slice() {
             return breach(
                 rule::DETERMINISTIC,
@@ -210,6 +215,7 @@ impl<N: Node> Server<N> {
                 ),
             );
         }
+
         if nodes.get(id) != self.node.as_ref() {
             return breach(
                 rule::DETERMINISTIC,
@@ -222,6 +228,7 @@ impl<N: Node> Server<N> {
                 format!("step {number} of {id} shows {view:?}, which is not its view"),
             );
         }
+
         if !ours.is_cut_clean() {
             return breach(rule::CUT_CLEAN, format!("step {number} of {id} had the effects {effects:?}"));
         }
@@ -234,11 +241,14 @@ impl<N: Node> Server<N> {
         let id = self.id;
         let synced = self.synced;
         let what = format!("effect {effect} of step {cause}");
-        let position = self.outputs.iter().position(|o| (o.cause, o.effect) == (cause, effect));
+
+        let position =
+            self.outputs.iter().position(|output| (output.cause, output.effect) == (cause, effect));
         let Some((index, output)) = position.and_then(|index| Some((index, self.outputs.remove(index)?)))
         else {
             return breach(rule::LINKS, format!("{what} is not a pending output of {id}"));
         };
+
         if !output.is_early
             && let Some(first) = self.outputs.range(..index).find(|other| !other.is_early)
         {
@@ -252,6 +262,7 @@ impl<N: Node> Server<N> {
                 format!("{id} sent {what} when {synced} of the {required} records before it were durable"),
             );
         }
+
         if output.to != to {
             return breach(
                 rule::LINKS,
@@ -282,6 +293,7 @@ impl<N: Node> Server<N> {
         let id = self.id;
         let synced = self.synced;
         let written = self.written();
+
         if self.node.is_none() {
             return breach(rule::STREAM, format!("{id} crashed while it was down"));
         }
@@ -291,6 +303,7 @@ impl<N: Node> Server<N> {
                 format!("{id} kept {records} records; {synced} were durable and {written} written"),
             );
         }
+
         self.make_durable(records);
         self.go_down();
         Ok(())

@@ -2,13 +2,9 @@
 //!
 //! A liar is a Byzantine node. It runs the correct code, and the plan's rules then change or withhold its
 //! messages. It may also have a twin: a second copy with the same identity. The harness addresses each copy
-//! by an id of its own, called its place, and `identity` maps that to the id which nodes see. `early` has the
-//! indices of the sends that need not wait for an fsync.
+//! by an id of its own, called its place, while nodes see only identities.
 use alloc::{boxed::Box, sync::Arc, vec::Vec};
-use core::{
-    hash::{Hash, Hasher},
-    mem,
-};
+use core::{hash::Hasher, mem};
 
 use super::{Effect, Effects, Input};
 use crate::{
@@ -80,15 +76,20 @@ impl<N: Node> Effects<N> {
         let Some(Lying { plan, seen }) = self.lying.as_deref_mut() else { return };
         let own_place = self.place;
         let me = plan.identity(self.place);
+
+        // Keep as many messages of earlier steps as this node's rules need, and add the one that it received.
         if seen.len() <= own_place.0 as usize {
             seen.resize(own_place.0 as usize + 1, Vec::new());
         }
         let seen = &mut seen[own_place.0 as usize];
-        let remembers = remembers(plan, me);
-        seen.drain(..seen.len().saturating_sub(remembers.unwrap_or(0)));
-        if let (Some(Input::Message(_, message)), Some(_)) = (input, remembers) {
+        let history_length = history_length(plan, me);
+        seen.drain(..seen.len().saturating_sub(history_length.unwrap_or(0)));
+        if history_length.is_some()
+            && let Some(Input::Message(_, message)) = input
+        {
             seen.push(message.clone());
         }
+
         let early = mem::take(&mut self.early);
         for (number, effect) in mem::take(&mut self.list).into_iter().enumerate() {
             let (to, message) = match effect {
@@ -104,19 +105,12 @@ impl<N: Node> Effects<N> {
                     continue;
                 }
             };
-            if remembers.is_some() && seen.last() != Some(&message) {
+
+            if history_length.is_some() && seen.last() != Some(&message) {
                 seen.push(message.clone());
             }
-            let message = match rule(plan, me, to, message.kind(), &|digest| message.hash(digest)) {
-                None => message,
-                Some(rule) if rule.change == Change::Silence => continue,
-                Some(rule) => {
-                    // The mutator is a type-erased function that edits a message. If it finds nothing to
-                    // change, the original is sent.
-                    let mutated = plan.mutator.0.and_then(|mutate| mutate(rule, &message, &*seen));
-                    mutated.and_then(|mutated| mutated.downcast().ok()).map_or(message, |mutated| *mutated)
-                }
-            };
+            let Some(message) = apply_rule(plan, me, to, message, seen) else { continue };
+
             // A receiver with a twin has two places, and the plan says which of them hear this sender now.
             for place in plan.receivers(own_place, to, self.now).into_iter().flatten() {
                 if early.contains(&number) {
@@ -128,9 +122,24 @@ impl<N: Node> Effects<N> {
     }
 }
 
+/// Returns the message as the plan changes it, or `None` if the plan withholds it.
+#[expect(clippy::ptr_arg, reason = "the mutator downcasts the earlier messages to a `Vec`")]
+fn apply_rule<M: Message>(plan: &Liars, from: NodeId, to: NodeId, message: M, seen: &Vec<M>) -> Option<M> {
+    let Some(rule) = find_rule(plan, from, to, message.kind(), &|digest| message.hash(digest)) else {
+        return Some(message);
+    };
+    if rule.change == Change::Silence {
+        return None;
+    }
+
+    // If the mutator finds nothing to change, the original is sent.
+    let mutated = plan.mutator.0.and_then(|mutate| mutate(rule, &message, seen));
+    Some(mutated.and_then(|mutated| mutated.downcast().ok()).map_or(message, |mutated| *mutated))
+}
+
 /// Returns how many messages of earlier steps the rules of this node need; `None` if no rule looks at other
 /// messages.
-fn remembers(plan: &Liars, me: NodeId) -> Option<usize> {
+fn history_length(plan: &Liars, me: NodeId) -> Option<usize> {
     let needs = |rule: &Mutation| match rule.change {
         Change::COMPOSE if rule.liar == me => Some(usize::MAX),
         Change::Earlier { remembers } if rule.liar == me => Some(remembers.into()),
@@ -141,7 +150,7 @@ fn remembers(plan: &Liars, me: NodeId) -> Option<usize> {
 
 /// Finds the rule that applies to a message. The choice depends on content and not on a count, so that it
 /// stays the same when a run is shrunk, and adds nothing to the states of the model checker.
-fn rule<'a>(
+fn find_rule<'a>(
     plan: &'a Liars,
     from: NodeId,
     to: NodeId,

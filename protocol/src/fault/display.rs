@@ -51,7 +51,11 @@ impl Display for InjectedFault {
             }
             (kind, _) => write!(f, "{kind} {nodes}"),
         }?;
-        self.amount_ms.map_or(Ok(()), |amount| write!(f, " by {amount} ms"))
+
+        if let Some(amount) = self.amount_ms {
+            write!(f, " by {amount} ms")?;
+        }
+        Ok(())
     }
 }
 
@@ -60,7 +64,10 @@ impl Display for Partition {
         match self {
             Partition::TwoWay { sides: [one, other], bridge } => {
                 write!(f, "cut {} | {}", names(one, " "), names(other, " "))?;
-                bridge.map_or(Ok(()), |bridge| write!(f, ", bridged by {bridge}"))
+                if let Some(bridge) = bridge {
+                    write!(f, ", bridged by {bridge}")?;
+                }
+                Ok(())
             }
             Partition::OneWay { from, to } => {
                 write!(f, "one-way cut {} -> {}", names(from, " "), names(to, " "))

@@ -68,8 +68,14 @@ impl<S: StateMachine> Serialize for Frozen<S> {
 impl<'de, S: StateMachine> Deserialize<'de> for Frozen<S> {
     fn deserialize<D: Deserializer<'de>>(reader: D) -> Result<Self, D::Error> {
         let snapshot = S::Snapshot::deserialize(reader)?;
+
         // A state machine that reports no size is never large, so it need not be restored to find out.
-        let large = S::default().size().map(|_| S::restore(&snapshot)).filter(is_large);
-        Ok(large.map_or(Frozen::Snapshot(snapshot), Frozen::Clone))
+        if S::default().size().is_some() {
+            let state = S::restore(&snapshot);
+            if is_large(&state) {
+                return Ok(Frozen::Clone(state));
+            }
+        }
+        Ok(Frozen::Snapshot(snapshot))
     }
 }

@@ -119,6 +119,8 @@ impl Parts<'_> {
         self.count += 1;
 
         let content = value.serialize(Digester { summary: self.summary, path })?;
+
+        // A field that is `None` counts as absent, so that an upgrade may add one.
         if self.kind != Kind::Struct || content != Content::default() {
             let part = content.under(key);
             self.sum.unordered = self.sum.unordered.wrapping_add(part.unordered);

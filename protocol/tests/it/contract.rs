@@ -2,9 +2,8 @@
 //! caught.
 //!
 //! The rules say what a harness, which drives nodes, must guarantee about disks, timers, links and clients.
-//! `Harness` takes random turns with `Toy` nodes, which use every kind of effect. Each `Wrong` is one bug
-//! planted in it, and `breaks` names the rule that the contract checker should report. `Harness::new` takes
-//! the seed, the bug, the configuration and an observer.
+//! The harness takes random turns with toy nodes, which use every kind of effect. For each bug that is
+//! planted in it, the contract checker must name the broken rule.
 use std::collections::BTreeSet;
 
 use synod_protocol::*;
@@ -68,6 +67,7 @@ impl Observer<Toy> for Seen {
                 _ => continue,
             });
         }
+
         let kind = match &step.what {
             StepKind::Booted { .. } => "booted",
             StepKind::Handled { input, .. } => match **input {

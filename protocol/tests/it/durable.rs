@@ -8,7 +8,7 @@ proptest! {
     #[test]
     fn memory_is_the_fold_of_the_records(before in any::<Vec<u64>>(), written in any::<Vec<u64>>()) {
         let (mut out, mut disk) = (Effects::<Toy>::default(), Tally::default());
-        before.into_iter().for_each(|value| disk.apply(&Record::Value(value)));
+        for value in before { disk.apply(&Record::Value(value)); }
         let mut memory = Stable::recovered(disk.clone());
         for value in written {
             memory.write(Record::Value(value), &mut out);

@@ -1,9 +1,6 @@
 //! Tests `Effects`: nested nodes, the order of records and outputs, and clock reads.
 //!
-//! `Effects` lists what a node asks for in one step. `Toy` is a test node with a `Metronome` node nested
-//! inside, whose disk record is `Beaten`. The event `Put` begins a spec action, and `Heard` does not.
-//! `is_cut_clean` holds if each action writes at most one record, and does so before its outputs (messages
-//! and replies).
+//! The toy node has a metronome nested inside it. Its event `Put` begins a spec action, and `Heard` does not.
 use std::time::Duration;
 
 use synod_protocol::*;
@@ -56,6 +53,7 @@ fn nested_effects_stand_where_the_inner_node_ran() {
         assert_eq!(result, 7);
         action(out);
     });
+
     assert_eq!(
         out.as_slice(),
         [
@@ -84,7 +82,15 @@ fn a_nested_node_reads_the_same_clock_and_is_seen_to_read_it() {
 
 #[test]
 fn an_action_writes_one_record_before_its_outputs() {
-    let clean = |fill: &[fn(&mut Out)]| effects(|out| fill.iter().for_each(|f| f(out))).is_cut_clean();
+    fn clean(calls: &[fn(&mut Out)]) -> bool {
+        let out = effects(|out| {
+            for call in calls {
+                call(out);
+            }
+        });
+        out.is_cut_clean()
+    }
+
     assert!(clean(&[]));
     assert!(clean(&[record, send, send]), "before the first action there is one without a name");
     assert!(clean(&[action, record, send, action, record, send]), "each action has a record of its own");

@@ -20,7 +20,7 @@ mod links;
 mod nodes;
 mod timers;
 
-pub(crate) type Done<T = ()> = Result<T, Violation>;
+pub(crate) type Checked<T = ()> = Result<T, Violation>;
 
 const NODES: u64 = 3;
 const CLIENTS: u64 = 2;
@@ -81,7 +81,7 @@ struct Client {
 
 impl Harness<Checker<Toy>> {
     /// Runs this many turns under the contract checker.
-    pub(crate) fn run_checked(seed: u64, wrong: Option<Wrong>, turns: u32) -> Done {
+    pub(crate) fn run_checked(seed: u64, wrong: Option<Wrong>, turns: u32) -> Checked {
         let defect = match wrong {
             Some(Wrong::NodeReadsAGlobal) => Some(Defect::ReadsAGlobal),
             Some(Wrong::NodeWritesTwoRecords) => Some(Defect::TwoRecordsInAnAction),
@@ -113,7 +113,7 @@ impl<O: Observer<Toy>> Harness<O> {
 
     /// Takes this many random actions, with fixed weights. Stops at the first violation that the observer
     /// reports.
-    pub(crate) fn run(&mut self, turns: u32) -> Done {
+    pub(crate) fn run(&mut self, turns: u32) -> Checked {
         for _ in 0..turns {
             self.at = self.at.after(Duration::from_micros(self.random_below(400)));
             let server = self.random_below(NODES) as usize;
@@ -133,7 +133,7 @@ impl<O: Observer<Toy>> Harness<O> {
     }
 
     /// Numbers a step, and reports it to the observer.
-    fn emit(&mut self, place: Place, what: StepKind<'_, Toy>) -> Done {
+    fn emit(&mut self, place: Place, what: StepKind<'_, Toy>) -> Checked {
         let mut step = Step { number: self.number, at: self.at, place, what };
         if self.has_bug_once_in(9, Wrong::SkipsStepNumber) {
             step.number += 1;
@@ -163,6 +163,7 @@ impl<O: Observer<Toy>> Harness<O> {
     }
 }
 
+/// Converts a node's index, which counts from 0, to its id.
 fn node_id(i: usize) -> NodeId {
     NodeId(i as u32 + 1)
 }

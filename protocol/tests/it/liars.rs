@@ -40,7 +40,9 @@ impl Node for Gossip {
     }
     fn on_message(&mut self, from: NodeId, _: &Heard, out: &mut Effects<Self>) {
         let heard = Heard { me: self.0.0, from: from.0 };
-        (1..=3).for_each(|to| out.send(NodeId(to), heard.clone()));
+        for to in 1..=3 {
+            out.send(NodeId(to), heard.clone());
+        }
         out.send_early(NodeId(4), heard);
     }
     fn on_timer(&mut self, _: Never, _: &mut Effects<Self>) {}

@@ -1,9 +1,7 @@
 //! The ordered link keeps its promises, whatever the network and the disks do.
 //!
-//! `Link` provides reliable FIFO channels by retransmission. A receiver acknowledges a message only when it
-//! takes (durably consumes) it. The test drives each step of the `Cluster`:
-//! `call(node, client, call number, request)` makes a request, `hand(from, to, message)` injects a message,
-//! and after `slow_disk` a node's writes become durable only at `sync`.
+//! The channels are reliable and FIFO, and a receiver acknowledges a message only when it has durably taken
+//! it. The tests drive each step of the nodes by hand.
 use proptest::{prelude::*, test_runner::RngSeed};
 use serde::{Deserialize, Serialize};
 use synod_protocol::{
@@ -52,8 +50,10 @@ fn taken(pair: &mut Pair) -> Vec<u64> {
 #[test]
 fn a_message_that_overtakes_waits_for_the_earlier_one() {
     let mut pair = pair();
-    (1..=2).for_each(|letter| send(&mut pair, letter));
-    pair.deliver_one(|it| matches!(it.message, Packet::Data { number: 2, .. }));
+    for letter in 1..=2 {
+        send(&mut pair, letter);
+    }
+    pair.deliver_one(|envelope| matches!(envelope.message, Packet::Data { number: 2, .. }));
     assert!(taken(&mut pair).is_empty());
     assert_eq!(pair.events(), [(2, LinkEvent::Overtook { from: NodeId(1), number: 2 })]);
     pair.deliver();
@@ -97,7 +97,9 @@ fn a_crash_of_the_receiver_loses_nothing_that_was_acknowledged() {
 #[test]
 fn a_receiver_that_takes_nothing_stops_its_sender() {
     let mut pair = pair();
-    (1..=10).for_each(|letter| send(&mut pair, letter));
+    for letter in 1..=10 {
+        send(&mut pair, letter);
+    }
     assert_eq!(pair.deliver(), WINDOW as usize);
     taken(&mut pair);
     pair.deliver();
@@ -107,7 +109,9 @@ fn a_receiver_that_takes_nothing_stops_its_sender() {
 #[test]
 fn packets_outside_the_window_are_ignored() {
     let mut pair = pair();
-    (1..=5).for_each(|letter| send(&mut pair, letter));
+    for letter in 1..=5 {
+        send(&mut pair, letter);
+    }
     pair.hand(2, 1, Packet::Ack { number: 5 });
     pair.hand(1, 2, Packet::Data { number: 4, body: Letter(4) });
     assert_eq!((pair.node(1).unacknowledged(), pair.node(2).arrived(NodeId(1)).count()), (5, 0));
@@ -130,7 +134,7 @@ fn apply_action(pair: &mut Pair, what: u8, which: usize) {
     match (what, pair.network.get(index).cloned()) {
         // A letter whose record a crash took back was never sent, and its number is given again.
         (0 | 1, _) => send(pair, pair.node(1).sent(NodeId(2)) + 1),
-        (2..=4, Some(envelope)) => pair.deliver_one(|it| *it == envelope),
+        (2..=4, Some(envelope)) => pair.deliver_one(|other| *other == envelope),
         (5, Some(envelope)) => pair.network.push(envelope),
         (6, Some(_)) => drop(pair.network.remove(index)),
         (7, _) if pair.is_armed(1, RESEND) => pair.fire(1, RESEND),

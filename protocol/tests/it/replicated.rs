@@ -1,8 +1,5 @@
 //! Each call takes effect once, and a snapshot holds the whole state.
-//!
-//! `Replicated` wraps a state machine with a session table that has each client's latest call.
-//! `apply(client, call number, command)` executes a call unless it is a duplicate, `seen` looks a call up,
-//! and `image` takes the snapshot.
+//! A session table with each client's latest call detects the duplicates.
 use serde::{Deserialize, Serialize};
 use synod_protocol::{ClientId, Replicated, Seen, StateMachine};
 

@@ -1,8 +1,5 @@
 //! One line of a trace file for each thing that can happen, read back as it was written; and what
 //! observers see.
-//!
-//! `Toy` is a test node that uses every kind of effect.
-//! `Harness::new(seed, planted bug, config, observer).run(turns)` drives three of them at random.
 use std::{borrow::Cow, time::Duration};
 
 use synod_protocol::*;
@@ -31,6 +28,7 @@ fn each_step_is_one_line_and_can_be_read_back() {
     let clock = Time(9);
     let packet = PacketId(7);
     let tally = Tally::default();
+
     let boot = StepKind::Booted {
         clock,
         records: 0,
@@ -42,6 +40,7 @@ fn each_step_is_one_line_and_can_be_read_back() {
         boot,
         r#"{"booted":{"clock":9,"records":0,"effects":[{"Send":[2,{"Copy":3}]},{"Reply":[{"client":4,"number":5,"via":1},{"Done":6}]},{"Reply":[{"client":4,"number":5,"via":1},{"Elsewhere":3}]},{"Persist":{"Value":3}},{"SetTimer":["Beat",{"start":{"secs":0,"nanos":1000000},"end":{"secs":0,"nanos":2000000}}]},{"CancelTimer":"Nudge"},{"Event":"Put"}],"view":{"count":1,"digest":2}}}"#,
     );
+
     let handled = |packet, input| StepKind::Handled {
         clock,
         packet,
@@ -61,6 +60,7 @@ fn each_step_is_one_line_and_can_be_read_back() {
         handled(Some(packet), Input::Request(CALLER, Request::Put(3))),
         r#"{"handled":{"clock":9,"packet":7,"input":{"Request":[{"client":4,"number":5,"via":1},{"Put":3}]},"effects":[],"view":{"count":1,"digest":2}}}"#,
     );
+
     is_written_as(
         StepKind::Sent { packet, to: Place::Node(NodeId(2)), cause: 3, effect: 1 },
         r#"{"sent":{"packet":7,"to":{"node":2},"cause":3,"effect":1}}"#,

@@ -120,7 +120,7 @@ fn untagged_without_bytes() -> impl Strategy<Value = Untagged> {
 
 fn untagged() -> impl Strategy<Value = Untagged> {
     // A list of one number would be a `Credit`, also in JSON.
-    prop_oneof![4 => untagged_without_bytes(), 1 => "[a-z]{2,5}".prop_map(|it| Untagged::Bytes(it.into()))]
+    prop_oneof![4 => untagged_without_bytes(), 1 => "[a-z]{2,5}".prop_map(|text| Untagged::Bytes(text.into()))]
 }
 
 fn flattened() -> impl Strategy<Value = Flattened> {

@@ -1,13 +1,12 @@
 //! Links between nodes and clients.
 //!
 //! This is part of the harness that tests the contract checker. Each `Wrong` is a deliberate bug that the
-//! checker must catch, and at most one is enabled. `emit` reports a step to the checker. The numbers 77,
-//! 77,777 and 1000 are arbitrary corruptions.
+//! checker must catch, and at most one is enabled. The numbers 77, 77,777 and 1000 are arbitrary corruptions.
 use std::borrow::Cow;
 
 use synod_protocol::*;
 
-use super::{Done, Harness, NODES, Payload};
+use super::{Checked, Harness, NODES, Payload};
 use crate::{
     toy::{Request, Toy, ToyMessage},
     wrong::Wrong,
@@ -25,17 +24,20 @@ impl<O: Observer<Toy>> Harness<O> {
     }
 
     /// Delivers a random packet, or drops it if its receiver is down or no longer waits for it.
-    pub(super) fn deliver(&mut self) -> Done {
+    pub(super) fn deliver(&mut self) -> Checked {
         if self.has_bug_once_in(9, Wrong::InventsMessage) {
             let invented = Input::Message(NodeId(1), ToyMessage::Probe);
             let packet = PacketId(self.newest_packet + 1);
             return if self.nodes[1].is_some() { self.step(1, Some(packet), invented) } else { Ok(()) };
         }
+
         let Some(nth) = self.pick() else { return Ok(()) };
         let (packet, mut to, mut payload) = self.in_flight[nth].clone();
         if !self.has_bug(Wrong::DeliversTwice) {
             self.in_flight.swap_remove(nth);
         }
+
+        // Some bugs alter or misroute the packet on its way.
         match (&mut payload, self.wrong) {
             (Payload::Input(Input::Message(_, message)), Some(Wrong::AltersMessage)) => {
                 *message = ToyMessage::Copy(77);
@@ -50,6 +52,7 @@ impl<O: Observer<Toy>> Harness<O> {
         if let (Place::Node(NodeId(id)), Some(Wrong::MisroutesPacket)) = (to, self.wrong) {
             to = Place::Node(NodeId(id % NODES as u32 + 1));
         }
+
         match (to, payload) {
             (Place::Node(NodeId(id)), Payload::Input(input)) => {
                 let i = id as usize - 1;
@@ -76,7 +79,7 @@ impl<O: Observer<Toy>> Harness<O> {
         self.emit(Place::Network, StepKind::Dropped { packet, why: Loss::Down })
     }
 
-    pub(super) fn lose(&mut self) -> Done {
+    pub(super) fn lose(&mut self) -> Checked {
         let Some(nth) = self.pick() else { return Ok(()) };
         let mut packet = self.in_flight.swap_remove(nth).0;
         if self.has_bug(Wrong::DropsWhatArrived) {
@@ -86,7 +89,7 @@ impl<O: Observer<Toy>> Harness<O> {
         self.emit(place, StepKind::Dropped { packet, why: Loss::Lost })
     }
 
-    pub(super) fn repeat(&mut self) -> Done {
+    pub(super) fn repeat(&mut self) -> Checked {
         let Some(nth) = self.pick() else { return Ok(()) };
         let (mut packet, to, payload) = self.in_flight[nth].clone();
         if self.has_bug(Wrong::DuplicatesWhatArrived) {

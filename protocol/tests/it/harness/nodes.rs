@@ -1,24 +1,24 @@
 //! Boots, steps, fsyncs and crashes of nodes, and the outputs that wait for an fsync.
 //!
 //! This is part of the harness that tests the contract checker. Each `Wrong` is a deliberate bug that the
-//! checker must catch, and at most one is enabled. `emit` reports a step to the checker, and `i` is a node's
-//! index from 0. `keep_stale_timer` lets a disarmed timer fire later, if the given bug is enabled.
+//! checker must catch, and at most one is enabled.
 use std::{borrow::Cow, time::Duration};
 
 use synod_protocol::*;
 
-use super::{Done, Harness, Output, Payload, Server, node_id};
+use super::{Checked, Harness, Output, Payload, Server, node_id};
 use crate::{
     toy::{Tally, Toy, ToyMessage},
     wrong::Wrong,
 };
 
 impl<O: Observer<Toy>> Harness<O> {
-    pub(super) fn boot(&mut self, i: usize) -> Done {
+    pub(super) fn boot(&mut self, i: usize) -> Checked {
         let may = self.nodes[i].is_none() || self.has_bug_once_in(9, Wrong::BootsWhileUp);
         if !may || self.servers[i].ended && !self.has_bug(Wrong::BootsAfterDiskFailed) {
             return Ok(());
         }
+
         let server = &self.servers[i];
         let mut loaded = server.durable;
         let mut config = self.config;
@@ -28,8 +28,11 @@ impl<O: Observer<Toy>> Harness<O> {
         if self.has_bug(Wrong::BootsWithAnotherConfig) {
             config.nodes += 1;
         }
+
         let mut durable = Tally::default();
-        server.records[..loaded].iter().for_each(|record| durable.apply(record));
+        for record in &server.records[..loaded] {
+            durable.apply(record);
+        }
         let records = match self.wrong {
             Some(Wrong::HidesOlderBoot) => server.durable,
             Some(Wrong::MiscountsAtBoot) => loaded + 1,
@@ -41,6 +44,7 @@ impl<O: Observer<Toy>> Harness<O> {
         let node: Toy = out.boot(clock, node_id(i), &config, durable.clone());
         let view = node.view();
         let effects = out.drain().collect::<Vec<_>>();
+
         self.servers[i].clock = clock;
         self.nodes[i] = Some(node);
         self.apply_effects(i, &effects);
@@ -49,14 +53,14 @@ impl<O: Observer<Toy>> Harness<O> {
         self.emit(Place::Node(node_id(i)), what)
     }
 
-    pub(super) fn step(&mut self, i: usize, packet: Option<PacketId>, input: Input<Toy>) -> Done {
+    pub(super) fn step(&mut self, i: usize, packet: Option<PacketId>, input: Input<Toy>) -> Checked {
         let clock = self.clock(i);
-        if self.has_bug_once_in(9, Wrong::TouchesMemory) {
-            let value = ToyMessage::Copy(7);
-            self.nodes[i]
-                .iter_mut()
-                .for_each(|node| node.on_message(node_id(i), &value, &mut Effects::default()));
+        if self.has_bug_once_in(9, Wrong::TouchesMemory)
+            && let Some(node) = &mut self.nodes[i]
+        {
+            node.on_message(node_id(i), &ToyMessage::Copy(7), &mut Effects::default());
         }
+
         let mut out = Effects::default();
         let Some(node) = &mut self.nodes[i] else {
             // The node is down, so only a faulty harness reports this step.
@@ -66,6 +70,7 @@ impl<O: Observer<Toy>> Harness<O> {
             return self
                 .emit(Place::Node(node_id(i)), StepKind::Handled { clock, packet, input, effects, view });
         };
+
         let mut view = node.view();
         out.step(clock, node, &input);
         if self.wrong != Some(Wrong::ShowsOldView) {
@@ -78,6 +83,7 @@ impl<O: Observer<Toy>> Harness<O> {
         if self.has_bug_once_in(9, Wrong::ReordersEffects) {
             effects.reverse();
         }
+
         self.servers[i].clock = clock;
         self.apply_effects(i, &effects);
         let input = Cow::Owned(input);
@@ -116,6 +122,7 @@ impl<O: Observer<Toy>> Harness<O> {
                 }
                 Effect::Event(_) => continue,
             };
+
             let waits = match self.wrong {
                 Some(Wrong::OutputsDoNotWait) => false,
                 Some(Wrong::WaitsForOwnStepOnly) => own_records,
@@ -133,9 +140,10 @@ impl<O: Observer<Toy>> Harness<O> {
         }
     }
 
-    pub(super) fn sync(&mut self, i: usize) -> Done {
+    pub(super) fn sync(&mut self, i: usize) -> Checked {
         let durable = self.servers[i].durable;
         let written = self.servers[i].records.len();
+
         // A failed fsync stops a node for good, so only the first node's disk fails.
         let fails = i == 0 && !self.servers[i].ended && self.random_below(15) == 0;
         if fails || self.servers[i].ended && self.has_bug(Wrong::EndsTwice) {
@@ -143,6 +151,7 @@ impl<O: Observer<Toy>> Harness<O> {
             self.go_down(i);
             return self.emit(Place::Node(node_id(i)), StepKind::Ended { why: "sync failed".into() });
         }
+
         let mut records = durable + self.random_below((written - durable) as u64 + 1) as usize;
         if self.has_bug(Wrong::SyncsUnwritten) {
             records = written + 1;
@@ -155,7 +164,7 @@ impl<O: Observer<Toy>> Harness<O> {
     }
 
     /// Sends the outputs that no longer wait for a record.
-    pub(super) fn release_outputs(&mut self, i: usize) -> Done {
+    pub(super) fn release_outputs(&mut self, i: usize) -> Checked {
         let may_go = |server: &Server| {
             server.outputs.front().is_some_and(|output| output.after_records <= server.durable)
         };
@@ -165,7 +174,7 @@ impl<O: Observer<Toy>> Harness<O> {
         Ok(())
     }
 
-    fn release_first_output(&mut self, i: usize) -> Done {
+    fn release_first_output(&mut self, i: usize) -> Checked {
         let last = self.servers[i].outputs.len().saturating_sub(1);
         if self.has_bug(Wrong::ReordersOutputs) {
             self.servers[i].outputs.swap(0, last);
@@ -174,12 +183,14 @@ impl<O: Observer<Toy>> Harness<O> {
         else {
             return Ok(());
         };
+
         if self.has_bug(Wrong::MisroutesOutput) {
             to = Place::Node(NodeId(9));
         }
         if self.has_bug(Wrong::InventsOutput) {
             effect += 100;
         }
+
         for _ in 0..if self.has_bug(Wrong::LetsOutTwice) { 2 } else { 1 } {
             let packet = self.post(to, payload.clone());
             self.emit(Place::Node(node_id(i)), StepKind::Sent { packet, to, cause, effect })?;
@@ -189,10 +200,11 @@ impl<O: Observer<Toy>> Harness<O> {
 
     /// Crashes a node. Some unsynced records survive, and the outputs before the first lost one may still be
     /// sent.
-    pub(super) fn crash(&mut self, i: usize) -> Done {
+    pub(super) fn crash(&mut self, i: usize) -> Checked {
         if self.nodes[i].is_none() && !self.has_bug(Wrong::CrashesWhileDown) {
             return Ok(());
         }
+
         let durable = self.servers[i].durable;
         let written = self.servers[i].records.len();
         let mut kept = durable + self.random_below((written - durable) as u64 + 1) as usize;
@@ -201,6 +213,7 @@ impl<O: Observer<Toy>> Harness<O> {
                 self.release_first_output(i)?;
             }
         }
+
         match self.wrong {
             Some(Wrong::CrashLosesSynced) => kept = durable.saturating_sub(1),
             Some(Wrong::CrashKeepsUnwritten) => kept = written + 1,
@@ -212,6 +225,7 @@ impl<O: Observer<Toy>> Harness<O> {
             }
             _ => {}
         }
+
         self.servers[i].records.truncate(kept);
         self.servers[i].durable = kept;
         self.go_down(i);

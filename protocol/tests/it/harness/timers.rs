@@ -1,11 +1,10 @@
 //! Timers and clocks.
 //!
 //! This is part of the harness that tests the contract checker. Each `Wrong` is a deliberate bug that the
-//! checker must catch, and at most one is enabled. `i` is a node's index from 0. A timer's setting is the
-//! earliest time allowed, and the time chosen for it to fire.
+//! checker must catch, and at most one is enabled.
 use synod_protocol::*;
 
-use super::{Done, Harness};
+use super::{Checked, Harness};
 use crate::{
     toy::{Timer, Toy},
     wrong::Wrong,
@@ -13,7 +12,7 @@ use crate::{
 
 impl<O: Observer<Toy>> Harness<O> {
     /// Fires one due timer of the node, if there is one. Stale timers go first.
-    pub(super) fn fire(&mut self, i: usize) -> Done {
+    pub(super) fn fire(&mut self, i: usize) -> Checked {
         let clock = self.clock(i);
         let up = self.nodes[i].is_some();
         if up != self.has_bug(Wrong::FiresWhileDown) {
