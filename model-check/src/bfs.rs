@@ -128,6 +128,7 @@ impl<N: Node, W: Watch<N>> Level for Frontier<'_, N, W> {
             if chunk.is_empty() {
                 break;
             }
+
             let mut generated = 0;
             for (parent, state) in chunk {
                 self.cluster.enabled(&state, &mut actions);
@@ -139,6 +140,7 @@ impl<N: Node, W: Watch<N>> Level for Frontier<'_, N, W> {
             }
             self.visited.count(generated, level);
         }
+
         let mut all = lock(&self.next);
         // A single thread's states are not copied, because a level may be larger than the free memory.
         if all.is_empty() {
@@ -184,17 +186,20 @@ impl<'a> Visited<'a> {
             if let Some(violating) = violating {
                 break (Some(self.path_to(violating)), false);
             }
+
             let is_too_deep = self.limits.depth.is_some_and(|deepest| u64::from(level) >= deepest);
             let is_over = is_too_deep || self.stop.load(Ordering::Relaxed) || level == u16::MAX;
             if waiting == 0 || is_over {
                 break (None, waiting == 0);
             }
+
             level += 1;
             if !after_level(self.counts(level.into())) {
                 break (None, false);
             }
             on_threads(threads, &|| frontier.expand(level));
         };
+
         let goal_paths = mem::take(&mut *lock(&self.goal_paths)).into_iter();
         let mut goal_paths: Vec<GoalPath> = goal_paths
             .map(|(bit, origin)| GoalPath {
@@ -204,6 +209,7 @@ impl<'a> Visited<'a> {
             })
             .collect();
         goal_paths.sort_unstable_by_key(|first| first.bit);
+
         // The last level of a complete search is empty.
         let depth = u64::from(level.saturating_sub(u16::from(is_exhausted)));
         SearchResult { counts: self.counts(depth), path: violating_path, is_exhausted, goal_paths }
@@ -243,6 +249,7 @@ impl<'a> Visited<'a> {
         if reached_goals != 0 {
             self.record_goals(reached_goals, origin);
         }
+
         match lock(&self.origins[fingerprint as usize % SHARDS]).entry(fingerprint) {
             Entry::Vacant(entry) => {
                 entry.insert(origin);
@@ -255,6 +262,7 @@ impl<'a> Visited<'a> {
                 return false;
             }
         }
+
         self.unique.fetch_add(1, Ordering::Relaxed);
         if has_violation {
             lock(&self.violating).push(fingerprint);
@@ -280,7 +288,9 @@ impl<'a> Visited<'a> {
     fn path_through(&self, step: Origin) -> Vec<usize> {
         let mut action_indices = self.path_to(step.parent);
         // The first state has no step that leads to it.
-        action_indices.extend((step.level > 0).then_some(usize::from(step.action)));
+        if step.level > 0 {
+            action_indices.push(usize::from(step.action));
+        }
         action_indices
     }
 

@@ -30,6 +30,9 @@ pub(crate) enum Choosing {
     Open(NodeId, Vec<Vec<u32>>),
 }
 
+/// The choices of the nodes that have booted so far, and the state after those boots.
+type BootOutcome<N, W> = (Vec<(NodeId, Vec<u32>)>, State<N, W>);
+
 /// Lists the combinations of a step's choices in ascending order; `None` if there are too many. `step` takes
 /// the step with its first choices dictated, and returns all that it made. Later choices may depend on
 /// earlier ones.
@@ -41,6 +44,7 @@ pub(crate) fn combinations(step: &dyn Fn(&[u32]) -> Vec<Choice>) -> Option<Vec<V
             complete.push(values);
             continue;
         };
+
         // A choice has the values `0..among`, and a random duration is a choice among exactly `QUANTILES`
         // values. Trying only the shortest and the longest duration covers both sides of one threshold, but
         // not the range between two.
@@ -62,32 +66,12 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     /// successors, with an [`Action::Start`] for each combination.
     pub(crate) fn build_initial_states(&mut self) {
         let unbooted = self.start.clone();
-        // Each entry has the choices of the nodes that have booted so far, and the state after those boots.
+
         let mut boot_outcomes = vec![(Vec::new(), unbooted.clone())];
         for id in (1..=self.scope.nodes).map(NodeId) {
-            let earlier = std::mem::take(&mut boot_outcomes);
-            let is_within_limit = |alternatives: &[Vec<u32>], earlier_count: usize| {
-                alternatives.len() * earlier_count <= MAX_COMBINATIONS
-            };
-            let earlier_count = earlier.len();
-            for (chosen, before) in earlier {
-                let mut after = before.clone();
-                self.boot(&mut after, id);
-                match after.choosing.take().as_deref() {
-                    Some(Choosing::Open(_, alternatives)) if is_within_limit(alternatives, earlier_count) => {
-                        for values in alternatives {
-                            let mut chosen = Vec::clone(&chosen);
-                            let mut after = before.clone();
-                            after.choosing = Some(Arc::new(Choosing::Dictated(values.clone())));
-                            self.boot(&mut after, id);
-                            chosen.push((id, values.clone()));
-                            boot_outcomes.push((chosen, after));
-                        }
-                    }
-                    _ => boot_outcomes.push((chosen, after)),
-                }
-            }
+            boot_outcomes = self.boot_in_each(boot_outcomes, id);
         }
+
         for (chosen, mut booted) in boot_outcomes {
             self.check_invariants(&mut booted);
             self.start = booted;
@@ -96,11 +80,39 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             if chosen.is_empty() {
                 return;
             }
+
             let index = self.starts.len();
             let opening = std::mem::take(&mut self.opening);
             let opened = std::mem::replace(&mut self.start, unbooted.clone());
             self.starts.push((Action::Start { place: index, chosen, opening }, opened));
         }
+    }
+
+    /// Boots one more node in each of the earlier outcomes, once for each combination of its choices.
+    fn boot_in_each(&self, earlier: Vec<BootOutcome<N, W>>, id: NodeId) -> Vec<BootOutcome<N, W>> {
+        let earlier_count = earlier.len();
+        let mut outcomes = Vec::new();
+        for (chosen, before) in earlier {
+            let mut after = before.clone();
+            self.boot(&mut after, id);
+
+            match after.choosing.take().as_deref() {
+                Some(Choosing::Open(_, alternatives))
+                    if alternatives.len() * earlier_count <= MAX_COMBINATIONS =>
+                {
+                    for values in alternatives {
+                        let mut chosen = Vec::clone(&chosen);
+                        let mut after = before.clone();
+                        after.choosing = Some(Arc::new(Choosing::Dictated(values.clone())));
+                        self.boot(&mut after, id);
+                        chosen.push((id, values.clone()));
+                        outcomes.push((chosen, after));
+                    }
+                }
+                _ => outcomes.push((chosen, after)),
+            }
+        }
+        outcomes
     }
 
     /// Returns whether the state comes before the first boots.
@@ -118,6 +130,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         if !self.branches_on_choices.load(Ordering::Relaxed) {
             return;
         }
+
         for action in actions.split_off(from) {
             let has_step = !matches!(action, Action::Drop { .. } | Action::Crash { .. });
             let after = if has_step { self.apply(state, action.clone()) } else { None };

@@ -1,8 +1,7 @@
 //! [`Cluster`] is the model: the enabled actions of each state, and their successors.
 //!
-//! A [`Scope`] bounds the model. The [`Watch`] `W` checks invariants after each step, and the [`Promise`]
-//! checks the clients' history. A `Server` is a node with its disk and timers. Numbered rules are those of
-//! the contract in [`synod_protocol`].
+//! This module has the actions of the network and of the clients; `step` and `crash` have those of the nodes.
+//! Numbered rules are those of the contract in [`synod_protocol`].
 use std::{
     any::TypeId,
     hash::{Hash, Hasher},
@@ -108,14 +107,15 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         silence_node_panics();
         let placeholder_disk = Shared::new(N::Durable::default());
         let start = State::unbooted(&scope, &placeholder_disk);
+
         let has_clients = !scope.scripts.is_empty();
-        // The properties are the consistency guarantee, if there are clients, the invariants, and the
-        // coverage goals (`W::SOMETIMES`).
-        let guarantee = promise.filter(|_| has_clients).map(|promise| promise.name);
+        // Without clients there is no history, and so no consistency guarantee to list.
+        let guarantee = if has_clients { promise.map(|promise| promise.name) } else { None };
         let invariant_names = W::always(&scope.config);
         let has_clocks = N::clock_bound(&scope.config).is_some();
         let properties =
             Properties::new(scope.budget, has_clients, guarantee, &invariant_names, W::SOMETIMES, has_clocks);
+
         let mut cluster = Cluster {
             coverage: Arc::new(Coverage::new(scope.scripts.len())),
             conditions: Conditions::default(),
@@ -171,12 +171,16 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             Place::Node(to) => state.node(to).is_some(),
             _ => false,
         });
+
         let rank = |action: &Action<N>| match action {
             Action::Fire { node, timer } => Some(timer_rank(*node, timer)),
             _ => None,
         };
-        let first = actions.iter().filter_map(rank).min();
-        actions.retain(|action| rank(action).is_none_or(|it| !has_deliverable_packet && Some(it) == first));
+        let min_rank = actions.iter().filter_map(rank).min();
+        actions.retain(|action| match rank(action) {
+            Some(rank) => !has_deliverable_packet && Some(rank) == min_rank,
+            None => true,
+        });
     }
 }
 
@@ -189,11 +193,29 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             return;
         }
         if self.is_unbooted(state) {
-            return actions.extend(self.starts.iter().map(|(action, _)| action.clone()));
+            actions.extend(self.starts.iter().map(|(action, _)| action.clone()));
+            return;
         }
-        let budget_left = state.budget_left;
+
         let first_new = actions.len();
-        let up = || (1..).map(NodeId).zip(&state.servers).filter(|(_, server)| server.is_up());
+        self.push_packet_actions(state, actions);
+        self.push_timer_actions(state, actions);
+        self.push_client_actions(state, actions);
+        for (node, server) in (1..).map(NodeId).zip(&state.servers) {
+            if !server.is_up() {
+                actions.push(Action::Boot { node });
+            } else if state.budget_left.crashes > 0 && self.may_crash(state, node) {
+                self.push_crash_actions(state, node, server, actions);
+            }
+        }
+
+        // An action in which a node makes random choices becomes one action for each combination.
+        self.branch(state, actions, first_new);
+    }
+
+    /// Lists the delivery, the duplication and the loss of each packet in flight.
+    fn push_packet_actions(&self, state: &State<N, W>, actions: &mut Vec<Action<N>>) {
+        let budget_left = state.budget_left;
         for flight in state.network.distinct() {
             let packet = &flight.packet;
             let (arrives, is_for_node) = match packet.to {
@@ -206,6 +228,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             if arrives && is_for_node && budget_left.duplicates > 0 {
                 actions.push(Action::Deliver { packet: packet.clone(), again: true });
             }
+
             // Responses need no drop action: one may simply never arrive, and a client may retry at any time.
             // A node need not recover from the loss of a message to itself, which no network drops.
             let is_reliable = || packet.from == packet.to && self.conditions.has_recovery();
@@ -213,41 +236,40 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
                 actions.push(Action::Drop { packet: packet.clone() });
             }
         }
-        if budget_left.timers > 0 {
-            let may_fire = self.scope.fires;
-            for (node, server) in up() {
-                for &timer in &server.timers {
-                    if may_fire(&timer) {
-                        actions.push(Action::Fire { node, timer });
-                    }
+    }
+
+    /// Lists the armed timers that may fire.
+    fn push_timer_actions(&self, state: &State<N, W>, actions: &mut Vec<Action<N>>) {
+        if state.budget_left.timers == 0 {
+            return;
+        }
+
+        let may_fire = self.scope.fires;
+        for (node, server) in state.running_servers() {
+            for &timer in &server.timers {
+                if may_fire(&timer) {
+                    actions.push(Action::Fire { node, timer });
                 }
             }
-            self.retain_due_timers(state, actions);
         }
+        self.retain_due_timers(state, actions);
+    }
+
+    /// Lists each client's retry or next call, at each running node.
+    fn push_client_actions(&self, state: &State<N, W>, actions: &mut Vec<Action<N>>) {
         for (client, script) in state.clients.iter().zip(0_u8..) {
-            let length = self.scope.scripts[usize::from(script)].len();
-            let may_ask = match client.is_open {
-                true => budget_left.retries > 0,
-                false => budget_left.requests > 0 && usize::from(client.calls_made) < length,
-            };
-            if may_ask {
-                for (via, _) in up() {
-                    actions.push(match client.is_open {
-                        true => Action::Retry { script, via },
-                        false => Action::Call { script, via },
-                    });
+            let has_next_call =
+                usize::from(client.calls_made) < self.scope.scripts[usize::from(script)].len();
+            if client.is_open && state.budget_left.retries > 0 {
+                for (via, _) in state.running_servers() {
+                    actions.push(Action::Retry { script, via });
+                }
+            } else if !client.is_open && state.budget_left.requests > 0 && has_next_call {
+                for (via, _) in state.running_servers() {
+                    actions.push(Action::Call { script, via });
                 }
             }
         }
-        for (node, server) in (1..).map(NodeId).zip(&state.servers) {
-            if !server.is_up() {
-                actions.push(Action::Boot { node });
-            } else if budget_left.crashes > 0 && self.may_crash(state, node) {
-                self.push_crash_actions(state, node, server, actions);
-            }
-        }
-        // An action in which a node makes random choices becomes one action for each combination.
-        self.branch(state, actions, first_new);
     }
 
     /// Returns the state after this action, or `None` if the action changes nothing.
@@ -265,8 +287,11 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     pub(crate) fn apply(&self, before: &State<N, W>, action: Action<N>) -> Option<State<N, W>> {
         let mut state = before.clone();
         state.reached_goals = 0;
+
         let has_effect = match action {
-            Action::Start { place: index, .. } => return self.starts.get(index).map(|(_, it)| it.clone()),
+            Action::Start { place: index, .. } => {
+                return self.starts.get(index).map(|(_, start)| start.clone());
+            }
             Action::Choosing { action, values, .. } => {
                 // The inner action runs with these results for its node's random choices.
                 state.choosing = Some(Arc::new(Choosing::Dictated(values)));
@@ -288,7 +313,6 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
                 state.reached_goals |= goal::RETRIED;
                 self.send_current_request(&mut state, script, via)
             }
-            // `lose` counts the disk records that are lost, and `unsent` the outputs that never leave.
             Action::Crash { node, lose, unsent } => self.crash(&mut state, node, lose, unsent),
             Action::Boot { node } => {
                 state.reached_goals |= goal::RESTARTED;
@@ -299,6 +323,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         if !has_effect {
             return None;
         }
+
         self.check_quiescent(&mut state);
         Some(state)
     }
@@ -329,6 +354,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     /// Both fields are 0 for a packet that has already left.
     fn take_packet(&self, state: &mut State<N, W>, packet: &Packet<N>) -> Option<InFlight<N>> {
         let flight = state.network.take(packet)?;
+
         if let Place::Node(sender) = packet.from {
             state.network.mark_sent(sender, flight.awaited_records, flight.send_order);
             if flight.awaited_records > 0 {
@@ -356,6 +382,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             state.reached_goals |= goal::DUPLICATED;
             state.network.add(InFlight { awaited_records: 0, send_order: 0, copies: 1, ..flight });
         }
+
         match (&packet.content, packet.to) {
             (Content::Input(input), Place::Node(to)) => {
                 // A delivery counts even if the node stays the same: the packet is gone, and the records that
@@ -376,6 +403,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         client.id.get_or_insert(ClientId(assigned_ids as u32 + 1));
         client.calls_made += 1;
         client.is_open = true;
+
         self.coverage.note_call(script, client.calls_made);
         state.budget_left.requests -= 1;
         state.history = Shared::new(state.history.called(script));
@@ -389,6 +417,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         };
         let caller = Caller { client: id, number: u64::from(client.calls_made), via };
         let input = Input::Request(caller, request.clone());
+
         // Unless the scope sends requests through the network, the node handles this one at once.
         if !self.scope.requests_travel {
             return self.handle(state, via, &input);
@@ -412,8 +441,10 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         state.clients[script].is_open = false;
         state.history = Shared::new(state.history.returned(script as u8, response.clone()));
         state.reached_goals |= goal::RETURNED;
+
         // The client ignores further responses.
         state.network.retain(|flight| flight.packet.to != Place::Client(caller.client));
+
         let Some(promise) = &self.promise else { return };
         let mut key = Digest::new(0);
         (&state.history, &state.clients).hash(&mut key);
@@ -439,21 +470,24 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     fn check_quiescent(&self, state: &mut State<N, W>) {
         let has_lost_message = state.budget_left.drops != self.scope.budget.drops;
         let is_quiet = state.network.is_empty() && (!has_lost_message || W::JUDGES_QUIET_STATES);
-        if state.violation.is_none() && is_quiet && state.servers.iter().all(|server| server.is_up()) {
-            let correct =
-                (1..).map(NodeId).zip(&state.servers).filter(|(id, _)| !self.scope.liars.is_liar(*id));
-            let mut nodes = correct.filter_map(|(_, server)| server.node());
-            if !has_lost_message {
-                self.has_settled.store(true, Ordering::Relaxed);
-            }
-            let mut verdict = if has_lost_message { Ok(()) } else { state.watch.settled(&mut nodes.clone()) };
-            if W::JUDGES_QUIET_STATES && verdict.is_ok() {
-                verdict =
-                    state.watch.quiet(&mut nodes, &state.history.calls(&self.scope.scripts, &state.clients));
-            }
-            if let Err(violation) = verdict {
-                state.violation = Some(Arc::new(violation));
-            }
+        if state.violation.is_some() || !is_quiet || !state.servers.iter().all(|server| server.is_up()) {
+            return;
+        }
+
+        let correct = (1..).map(NodeId).zip(&state.servers).filter(|(id, _)| !self.scope.liars.is_liar(*id));
+        let mut nodes = correct.filter_map(|(_, server)| server.node());
+        let mut verdict = Ok(());
+        if !has_lost_message {
+            self.has_settled.store(true, Ordering::Relaxed);
+            verdict = state.watch.settled(&mut nodes.clone());
+        }
+        if W::JUDGES_QUIET_STATES && verdict.is_ok() {
+            let calls = state.history.calls(&self.scope.scripts, &state.clients);
+            verdict = state.watch.quiet(&mut nodes, &calls);
+        }
+
+        if let Err(violation) = verdict {
+            state.violation = Some(Arc::new(violation));
         }
     }
 }

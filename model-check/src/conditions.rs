@@ -254,6 +254,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         if self.conditions.invariants.is_empty() || state.violation.is_some() {
             return;
         }
+
         let mut key = Digest::new(0);
         for server in &state.servers {
             key.word(server.digest());
@@ -293,6 +294,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             if state.violation.is_some() {
                 return;
             }
+
             let view = ClusterView::new(&self.scope, state);
             match catch_node_panic(|| property.predicate.0(&view)) {
                 Ok(true) => state.reached_goals |= bit,

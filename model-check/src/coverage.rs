@@ -24,10 +24,10 @@ impl Coverage {
     }
 
     pub(crate) fn note_call(&self, client: u8, number: u8) {
-        let most = &self.calls_made[usize::from(client)];
+        let max_calls = &self.calls_made[usize::from(client)];
         // Reading first keeps the threads from contending for the cache line.
-        if most.load(Relaxed) < number {
-            most.fetch_max(number, Relaxed);
+        if max_calls.load(Relaxed) < number {
+            max_calls.fetch_max(number, Relaxed);
         }
     }
 

@@ -27,6 +27,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         if self.may_wipe(state, node) {
             actions.push(Action::Crash { node, lose: WHOLE_DISK, unsent: 0 });
         }
+
         let unsynced_records = server.unsynced.len() as u32;
         if self.scope.cursors == CrashModel::Records {
             for lose in 0..=unsynced_records {
@@ -52,21 +53,36 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             self.wipe(state, node);
             return has_crashed;
         }
+
         let index = node.0 as usize - 1;
         let server = &state.servers[index];
-        let unsynced_records = server.unsynced.len() as u32;
-        let Some(kept_records) = unsynced_records.checked_sub(lose).filter(|_| server.is_up()) else {
+        if !server.is_up() {
             return false;
-        };
+        }
+        let Some(kept_records) = (server.unsynced.len() as u32).checked_sub(lose) else { return false };
         let Some(crashes_left) = state.budget_left.crashes.checked_sub(1) else { return false };
-        let disks_lost_so_far = server.wipes;
-        let mut crashed = Server::down(server.disk.clone(), disks_lost_so_far);
+
+        // The records that survive the crash are durable from now on.
+        let mut crashed = Server::down(server.disk.clone(), server.wipes);
         crashed.unsynced = server.unsynced[..kept_records as usize].to_vec();
         crashed.sync(kept_records as usize);
         state.servers[index] = Shared::new(crashed);
-        // An output is in the network as soon as its step ends, so the crash removes those that never left.
-        // `awaited_records` counts the unsynced records before an output, and `send_order` is its position
-        // among the node's pending outputs, or 0 if it has left.
+        self.cut_off_outputs(state, node, kept_records, unsent);
+
+        state.budget_left.crashes = crashes_left;
+        state.reached_goals |= goal::CRASHED;
+        if lose > 0 {
+            state.reached_goals |= goal::LOST_A_RECORD;
+        }
+        if crashes_left == 0 {
+            self.discard_disks(state);
+        }
+        true
+    }
+
+    /// Removes the outputs that never left a crashed node. They are in the network from the end of their
+    /// step.
+    fn cut_off_outputs(&self, state: &mut State<N, W>, node: NodeId, kept_records: u32, unsent: u32) {
         let is_from_node = |flight: &InFlight<N>| flight.packet.from == Place::Node(node);
         if self.scope.cursors == CrashModel::Records {
             state.network.retain(|flight| !is_from_node(flight) || flight.awaited_records <= kept_records);
@@ -76,17 +92,11 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             let first_unsent = first_unsent.map_or(u32::MAX, |(send_order, _)| *send_order);
             state.network.retain(|flight| !is_from_node(flight) || flight.send_order < first_unsent);
         }
+
         // The node's surviving outputs count as sent, and wait for nothing.
         let all_records = u32::MAX;
         let all_outputs = u32::MAX;
         state.network.mark_sent(node, all_records, all_outputs);
-        state.budget_left.crashes = crashes_left;
-        // The bits record which coverage goals this step has reached.
-        state.reached_goals |= goal::CRASHED | if lose > 0 { goal::LOST_A_RECORD } else { 0 };
-        if crashes_left == 0 {
-            self.discard_disks(state);
-        }
-        true
     }
 
     /// Drops the disks of running nodes and releases all outputs, because durability does not matter after

@@ -1,8 +1,7 @@
 //! Runs a check with one of the search engines.
 //!
-//! A check looks for a violation of an invariant (`always`), and notes which coverage goals (`sometimes`) any
-//! path reaches. The opening is the scripted sequence of actions from the first boot to the initial state. A
-//! `Watch` checks invariants step by step, and is part of the state.
+//! A check looks for a violation of an invariant, and notes which coverage goals any path reaches. An engine
+//! returns its paths as indices of actions, which are replayed here to build the counterexample.
 use std::{
     sync::{Arc, atomic::Ordering},
     time::{Duration, Instant},
@@ -305,19 +304,12 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         progress: &Progress<'_>,
         mut path_checker: Option<&mut PathChecker<'_, N>>,
     ) -> Result<(Checked<N>, Option<ActionPath<N>>), CheckError> {
-        let needs_links_like_tcp = N::reconnected(&self.scope.config).is_some();
-        if needs_links_like_tcp {
-            return Err(CheckError::NeedsConnections);
-        }
-        // Byzantine nodes that are to corrupt messages need a function that does so.
-        self.scope.liars.check_mutator().map_err(CheckError::Liars)?;
-        if cfg!(feature = "stateright") && engine == (Engine::Dfs { symmetry: true }) {
-            self.require_symmetry()?;
-        }
+        self.require_checkable(engine)?;
         let cluster = Arc::new(self);
         let began = Instant::now();
         let should_continue =
             |counts| progress(counts) && limits.time.is_none_or(|max| began.elapsed() < max);
+
         // Branching over the nodes' random choices is slow, so it is off until a node makes one. That ends
         // the first attempt, and the second one branches.
         cluster.branches_on_choices.store(cluster.has_met_choice.load(Ordering::Relaxed), Ordering::Relaxed);
@@ -329,6 +321,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         {
             (found, path_violation) = attempt()?;
         }
+
         let with_opening = |path: Vec<Action<N>>| cluster.opening.iter().cloned().chain(path).collect();
         let goal_bit =
             cluster.properties.sometimes.iter().find(|(name, _)| *name == goal).map(|(_, bit)| *bit);
@@ -337,19 +330,24 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             let (actions, _) = cluster.replay(&path.action_indices);
             with_opening(actions)
         });
+
+        // The engine's own violation takes precedence over that of the path checker.
         let has_violation = found.path.is_some();
         let (path, last_state) = cluster.replay(&found.path.unwrap_or_default());
         let violation = last_state.violation().cloned().or_else(|| has_violation.then(does_not_repeat));
         let failure = violation.map(|violation| (violation, path)).or(path_violation);
-        let violation = failure.as_ref().map(|(violation, _)| violation);
+
         // The model stops the search with one of these two violations if it cannot check the node. Neither is
         // a bug of the algorithm.
-        if let Some(violation) = violation.iter().find(|violation| violation.property == READS_THE_CLOCK) {
-            return Err(CheckError::ReadsTheClock(violation.message().to_owned()));
+        if let Some((violation, _)) = &failure {
+            if violation.property == READS_THE_CLOCK {
+                return Err(CheckError::ReadsTheClock(violation.message().to_owned()));
+            }
+            if violation.property == TOO_MANY_CHOICES {
+                return Err(CheckError::TooManyChoices(violation.message().to_owned()));
+            }
         }
-        if let Some(violation) = violation.iter().find(|violation| violation.property == TOO_MANY_CHOICES) {
-            return Err(CheckError::TooManyChoices(violation.message().to_owned()));
-        }
+
         let reached_goals = cluster.reached_goals.load(Ordering::Relaxed);
         let checked = Checked {
             counts: found.counts,
@@ -360,6 +358,22 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             sometimes: cluster.properties.goal_results(reached_goals, &found.goal_paths),
         };
         Ok((checked, goal_path))
+    }
+
+    /// Rejects what is known before the search to be beyond the model or the engine.
+    fn require_checkable(&self, engine: Engine) -> Result<(), CheckError> {
+        let needs_links_like_tcp = N::reconnected(&self.scope.config).is_some();
+        if needs_links_like_tcp {
+            return Err(CheckError::NeedsConnections);
+        }
+
+        // Byzantine nodes that are to corrupt messages need a function that does so.
+        self.scope.liars.check_mutator().map_err(CheckError::Liars)?;
+
+        if cfg!(feature = "stateright") && engine == (Engine::Dfs { symmetry: true }) {
+            self.require_symmetry()?;
+        }
+        Ok(())
     }
 
     fn require_symmetry(&self) -> Result<(), CheckError> {

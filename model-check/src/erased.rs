@@ -1,8 +1,5 @@
 //! `AnyState` hides the algorithm's types in a state of the model checker, so that the random walks and
 //! stateright's searches are compiled once instead of once for each algorithm.
-//!
-//! Behind it is a `ClusterState`: a `State` with its `Cluster`, the model that lists its actions and computes
-//! its successors. `N` is the algorithm's node, and `W` checks its invariants.
 use std::{
     hash::{Hash, Hasher},
     sync::{Arc, OnceLock},

@@ -41,7 +41,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     fn sections(&self, state: &State<N, W>) -> Vec<Section> {
         let mut calls = Vec::new();
         for call in ClusterView::new(&self.scope, state).calls() {
-            let response = call.returned.map_or("(open)".to_owned(), |(_, it)| (self.views.response)(it));
+            let response =
+                call.returned.map_or("(open)".to_owned(), |(_, response)| (self.views.response)(response));
             calls.push(format!("{}: {} → {response}", call.client, (self.views.request)(call.request)));
         }
 

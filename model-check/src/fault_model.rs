@@ -57,8 +57,12 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     /// Sets the fault model. If disks may be lost, losing one becomes a coverage goal (`sometimes`).
     #[must_use]
     pub fn with_faults(mut self, faults: FaultModel<N>) -> Self {
-        self.properties.sometimes.extend((faults.wipes > 0).then_some((LOST_A_DISK, LOST_A_DISK_BIT)));
-        self.symmetry = self.symmetry.filter(|_| faults.is_symmetric());
+        if faults.wipes > 0 {
+            self.properties.sometimes.push((LOST_A_DISK, LOST_A_DISK_BIT));
+        }
+        if !faults.is_symmetric() {
+            self.symmetry = None;
+        }
         self.faults = faults;
         self
     }
@@ -93,14 +97,15 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
                 let mut synced = Server::clone(server);
                 synced.sync(server.unsynced.len());
                 *server = Shared::new(synced);
+
                 // No output of this node waits for its disk any longer.
                 let all_records = u32::MAX;
                 let all_outputs = u32::MAX;
                 state.network.mark_sent(id, all_records, all_outputs);
             }
         }
-        // The `Watch` checks the invariants, and may count the copies of a write. States share it, so the
-        // change goes to a clone.
+
+        // The watch may count the copies of a write. States share it, so the change goes to a clone.
         let mut watch = W::clone(&state.watch);
         watch.disk_lost(node);
         state.watch = Shared::new(watch);

@@ -1,10 +1,7 @@
 //! The clients' history, reduced to the order that matters.
-//!
-//! A script is the list of requests that one client makes in order, and a field `script` is that client's
-//! index. A call is open until its response arrives.
 use synod_protocol::{Borrowed, ClientCall, ClientId, Node, Violation};
 
-/// A client that follows a script. A retry keeps the number of its call.
+/// A client that makes the requests of its script in order. A retry keeps the number of its call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Client {
     /// The id is assigned at the first call (1, 2, 3, …), so that replaying a list of actions gives the same
@@ -12,6 +9,7 @@ pub(crate) struct Client {
     pub(crate) id: Option<ClientId>,
     /// How many calls it made.
     pub(crate) calls_made: u8,
+    /// Whether its last call still awaits a response.
     pub(crate) is_open: bool,
 }
 
@@ -32,6 +30,7 @@ pub(crate) struct History<N: Node> {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Event<R> {
+    /// The index of the client's script.
     script: u8,
     /// The response, or `None` for an invocation.
     returned: Option<R>,
@@ -86,6 +85,7 @@ impl<N: Node> History<N> {
         History { events }
     }
 
+    /// Pairs each invocation with its response, and returns the calls in the order in which they began.
     pub(crate) fn calls<'a>(
         &'a self,
         scripts: &'a [Vec<N::Request>],
@@ -94,6 +94,7 @@ impl<N: Node> History<N> {
         let mut calls: Vec<Call<'a, N>> = Vec::new();
         let mut open = vec![None; scripts.len()];
         let mut calls_made = vec![0_u64; scripts.len()];
+
         for (event, at) in self.events.iter().zip(0..) {
             let script = usize::from(event.script);
             match &event.returned {

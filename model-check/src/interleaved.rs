@@ -63,6 +63,7 @@ pub(crate) fn search<N: Node, W: Watch<N>>(
     progress: &Progress<'_>,
     mut path_checker: Option<&mut PathChecker<'_, N>>,
 ) -> (SearchResult, Option<ViolatingPath<N>>) {
+    // Recovery is tried by replaying a state's trail, so a walk from a state without one skips it.
     let start = AnyState::new(cluster, cluster.start.clone());
     let mut without_trail = cluster.start.clone();
     without_trail.trail = None;
@@ -73,10 +74,9 @@ pub(crate) fn search<N: Node, W: Watch<N>>(
     let mut walk = |number: u64, steps_left: u64| {
         let start = if number.is_multiple_of(WALKS_PER_RECOVERY) { &start } else { &without_recovery };
         let (indices, has_failed) = walks::single(start, number, max_length.min(steps_left));
-        cluster
-            .coverage
-            .has_endless_walk
-            .fetch_or(indices.len() as u64 == MAX_WALK_LENGTH, Ordering::Relaxed);
+        let is_endless = indices.len() as u64 == MAX_WALK_LENGTH;
+        cluster.coverage.has_endless_walk.fetch_or(is_endless, Ordering::Relaxed);
+
         if has_failed {
             failed_walk = Some(cluster.shrunk(&indices));
         } else if let Some(path_checker) = &mut path_checker {

@@ -17,7 +17,9 @@
 //! #     fn boot(_: NodeId, _: &(), _: (), _: &mut Effects<Self>) -> Self { Echo }
 //! #     fn on_message(&mut self, _: NodeId, message: &Never, _: &mut Effects<Self>) { match *message {} }
 //! #     fn on_timer(&mut self, _: (), _: &mut Effects<Self>) {}
-//! #     fn on_request(&mut self, from: Caller, said: &u8, out: &mut Effects<Self>) { out.reply(from, *said) }
+//! #     fn on_request(&mut self, from: Caller, said: &u8, out: &mut Effects<Self>) {
+//! #         out.reply(from, *said)
+//! #     }
 //! #     fn view(&self) {}
 //! # }
 //! use synod_model_check::{Budget, Cluster, Engine, Limits, Promise, Scope};
@@ -31,8 +33,9 @@
 //!         wrong.then(|| Violation::new("Echo", "another word came back"))
 //!     }),
 //! };
+//! let cluster = Cluster::<_, ()>::new(scope, Some(promise));
 //! // The search uses one thread, and its progress callback always lets it continue.
-//! let checked = Cluster::<_, ()>::new(scope, Some(promise)).check(Engine::Bfs, 1, &Limits::default(), &|_| true)?;
+//! let checked = cluster.check(Engine::Bfs, 1, &Limits::default(), &|_| true)?;
 //! assert!(checked.is_exhausted && checked.counterexample.is_none());
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```

@@ -20,7 +20,9 @@ impl Hasher for IdentityHasher {
         self.0
     }
     fn write(&mut self, bytes: &[u8]) {
-        bytes.iter().for_each(|byte| self.0 = self.0 << 8 | u64::from(*byte));
+        for byte in bytes {
+            self.0 = self.0 << 8 | u64::from(*byte);
+        }
     }
     fn write_u64(&mut self, word: u64) {
         self.0 = word;
@@ -81,8 +83,10 @@ impl<T: Clone> Memo<T> {
             return guard.values[index].clone();
         }
         drop(guard);
+
         // Compute the value outside the lock, so that a panic cannot poison it.
         let value = compute();
+
         let mut shard = lock(shard);
         if shard.values.len() >= MAX_PER_SHARD {
             shard.indices.clear();

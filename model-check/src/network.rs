@@ -156,7 +156,10 @@ impl<N: Node> Network<N> {
 
     /// Marks all outputs as sent, once no further crash is possible.
     pub(crate) fn mark_all_sent(&mut self) {
-        self.0.iter_mut().for_each(|flight| (flight.awaited_records, flight.send_order) = (0, 0));
+        for flight in &mut self.0 {
+            flight.awaited_records = 0;
+            flight.send_order = 0;
+        }
         self.sort_and_merge();
     }
 
@@ -178,6 +181,7 @@ impl<N: Node> Network<N> {
                 at -= 1;
             }
         }
+
         self.0.dedup_by(|later, earlier| {
             let alike = later.key() == earlier.key();
             if alike {

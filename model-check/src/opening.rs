@@ -1,6 +1,6 @@
 //! Plays a scope's opening: the scripted steps, such as a first election, that lead from the first boots to
 //! the initial state.
-use synod_protocol::{Node, Place};
+use synod_protocol::{Node, NodeId, Place};
 
 use crate::{Action, Cluster, Opening, Packet, Watch, choices::Choosing};
 
@@ -13,6 +13,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         let Some(server) = state.servers.get((node.0 as usize).wrapping_sub(1)) else {
             return Some("the cluster has no such node");
         };
+
         match step {
             Opening::Call(client, _) if usize::from(*client) >= self.scope.scripts.len() => {
                 Some("there is no such client; the index 0 names the first one")
@@ -44,14 +45,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
                 Opening::Deliver(kind, to) => {
                     self.deliver_round(&|packet| packet.kind() == kind && packet.to == Place::Node(to));
                 }
-                Opening::Lose(to) => {
-                    let flights =
-                        self.start.network.iter().filter(|flight| flight.packet.to == Place::Node(to));
-                    let copies = flights.flat_map(|flight| (0..flight.copies).map(|_| flight.packet.clone()));
-                    for packet in copies.collect::<Vec<_>>() {
-                        self.take_opening_action(Action::Drop { packet });
-                    }
-                }
+                Opening::Lose(to) => self.drop_packets_to(to),
                 Opening::Settle => {
                     while !self.start.network.is_empty() && self.start.violation.is_none() {
                         self.deliver_round(&|_| true);
@@ -60,6 +54,15 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             }
         }
         self.start.reached_goals = 0;
+    }
+
+    /// Drops every copy of every packet in flight to this node.
+    fn drop_packets_to(&mut self, to: NodeId) {
+        let flights = self.start.network.iter().filter(|flight| flight.packet.to == Place::Node(to));
+        let copies = flights.flat_map(|flight| (0..flight.copies).map(|_| flight.packet.clone()));
+        for packet in copies.collect::<Vec<_>>() {
+            self.take_opening_action(Action::Drop { packet });
+        }
     }
 
     /// Delivers the packets for which `is_selected` holds. They are sorted by their addresses and not by
@@ -72,6 +75,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             addresses.push((packet.from, packet.to, packet.kind()));
             packets.push(packet);
         }
+
         for index in sorted_indices(&addresses) {
             self.take_opening_action(Action::Deliver { packet: packets[index].clone(), again: false });
         }
@@ -82,6 +86,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         if self.start.violation.is_some() {
             return;
         }
+
         let mut before = self.start.clone();
         let budget = before.budget_left;
         // The opening uses none of the budget.
@@ -92,6 +97,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         if let Action::Drop { .. } = action {
             before.budget_left.drops = budget.drops.saturating_add(1);
         }
+
         if let Some(mut after) = self.successor(&before, action.clone()) {
             // The step needs random choices. An opening must always be the same, so it takes the first
             // combination.

@@ -4,8 +4,6 @@
 //! be part of the state. Instead, it replays the first path on which the search reached each state (a
 //! shortest one), or each random walk. The search merges paths that end in the same state, so the checker
 //! misses a violation that only another path to that state would show.
-//!
-//! The parameter `W: Watch` stands for the ordinary invariants, whose memory is part of the state.
 use std::ops::Range;
 
 use synod_protocol::{Node, Violation};
@@ -65,27 +63,31 @@ struct Frame<N: Node, W> {
     edges: Range<usize>,
 }
 
-/// Traverses the tree depth first, and passes the path to each leaf to `judge`.
-pub(crate) fn check_each_path<N: Node, W: Watch<N>>(
-    cluster: &Cluster<N, W>,
-    tree: &Tree,
-    judge: &mut PathChecker<'_, N>,
-) -> Option<ViolatingPath<N>> {
-    let frame = |state: State<N, W>| {
+impl<N: Node, W: Watch<N>> Frame<N, W> {
+    fn new(cluster: &Cluster<N, W>, tree: &Tree, state: State<N, W>) -> Self {
         let mut actions = Vec::new();
         let edges = tree.edges_from(state.fingerprint());
         if !edges.is_empty() {
             cluster.enabled(&state, &mut actions);
         }
         Frame { state, actions, edges }
-    };
+    }
+}
+
+/// Traverses the tree depth first, and passes the path to each leaf to `judge`.
+pub(crate) fn check_each_path<N: Node, W: Watch<N>>(
+    cluster: &Cluster<N, W>,
+    tree: &Tree,
+    judge: &mut PathChecker<'_, N>,
+) -> Option<ViolatingPath<N>> {
     // The start state may have no successor, and then no path would cover it.
     if tree.edges.is_empty() {
         return judge(0, &[]).map(|(_, violation)| (violation, Vec::new()));
     }
+
     let mut path = Vec::new();
     let mut shared_prefix = 0;
-    let mut stack = vec![frame(cluster.start.clone())];
+    let mut stack = vec![Frame::new(cluster, tree, cluster.start.clone())];
     while let Some(last) = stack.last_mut() {
         let Some(edge) = last.edges.next() else {
             stack.pop();
@@ -93,11 +95,15 @@ pub(crate) fn check_each_path<N: Node, W: Watch<N>>(
             shared_prefix = shared_prefix.min(path.len());
             continue;
         };
+
         let action = last.actions[usize::from(tree.edges[edge].action)].clone();
         let Some(state) = cluster.successor(&last.state, action.clone()) else { continue };
         path.push(action);
-        stack.push(frame(state));
-        if stack.last().is_some_and(|frame| frame.edges.is_empty()) {
+        let frame = Frame::new(cluster, tree, state);
+        let is_leaf = frame.edges.is_empty();
+        stack.push(frame);
+
+        if is_leaf {
             if let Some((length, violation)) = judge(shared_prefix, &path) {
                 path.truncate(length);
                 return Some((violation, path));

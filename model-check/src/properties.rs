@@ -50,6 +50,7 @@ impl Properties {
             .chain([ASSERTION])
             .chain(no_clock_reads)
             .collect();
+
         // These are in the order of `goal::NAMES`.
         let reachable = [
             budget.crashes > 0,                 // A node crashes.
@@ -60,12 +61,17 @@ impl Properties {
             budget.retries > 0,                 // A client retries.
             budget.requests > 0 && has_clients, // A call returns.
         ];
-        let built_in = goal::NAMES.iter().zip(reachable).zip(0..);
-        let built_in =
-            built_in.filter(|((_, reachable), _)| *reachable).map(|((name, _), bit)| (*name, 1 << bit));
-        let of_algorithm =
-            algorithm_goals.iter().zip(goal::NAMES.len()..).map(|(name, bit)| (*name, 1 << bit));
-        Properties { always, sometimes: built_in.chain(of_algorithm).collect(), witnesses: Vec::new() }
+        let mut sometimes = Vec::new();
+        for (index, (name, is_reachable)) in goal::NAMES.iter().zip(reachable).enumerate() {
+            if is_reachable {
+                sometimes.push((*name, 1 << index));
+            }
+        }
+        for (name, index) in algorithm_goals.iter().zip(goal::NAMES.len()..) {
+            sometimes.push((*name, 1 << index));
+        }
+
+        Properties { always, sometimes, witnesses: Vec::new() }
     }
 
     /// Adds an invariant, or a goal with the bit at this index. Returns the goal's bit, or 0.
@@ -73,6 +79,7 @@ impl Properties {
         if self.always.contains(&name) || self.sometimes.iter().any(|(other, _)| *other == name) {
             return Err(format!("two properties are named {name:?}: rename one"));
         }
+
         match goal_index {
             None if self.always.len() < MAX_PROPERTIES => {
                 self.always.push(name);
@@ -94,6 +101,7 @@ impl Properties {
     pub(crate) fn goal_results(&self, reached_goals: u64, goal_paths: &[GoalPath]) -> Vec<GoalResult> {
         let depth = |bit| goal_paths.iter().find(|first| first.bit == bit).map(|first| first.depth);
         let result = |(name, bit)| GoalResult { name, did: reached_goals & bit != 0, depth: depth(bit) };
+
         // A scripted call made before the search can return without any budget for requests.
         let unlisted = Some(CALL_RETURNED)
             .filter(|&(name, bit)| reached_goals & bit != 0 && !self.sometimes.contains(&(name, bit)));

@@ -12,7 +12,8 @@ use crate::Budget;
 /// # use synod_protocol::Node;
 /// fn two_writers<N: Node<Request = u64>>(config: N::Config) -> Scope<N> {
 ///     let budget = Budget { requests: 2, crashes: 1, ..Budget::default() };
-///     let mut scope = Scope::new("two-writers", "two clients write, and one node crashes", 3, config, budget);
+///     let about = "two clients write, and one node crashes";
+///     let mut scope = Scope::new("two-writers", about, 3, config, budget);
 ///     scope.scripts = vec![vec![1], vec![2]];
 ///     scope
 /// }

@@ -77,7 +77,9 @@ impl<N: Node> Server<N> {
     pub(crate) fn sync(&mut self, records: usize) {
         if records > 0 {
             let mut disk = N::Durable::clone(&self.disk);
-            self.unsynced.drain(..records).for_each(|record| disk.apply(&record));
+            for record in self.unsynced.drain(..records) {
+                disk.apply(&record);
+            }
             self.disk = Shared::new(disk);
         }
     }

@@ -1,4 +1,5 @@
-//! [`State`]: one state of the whole cluster, which the model checker hashes and compares to recognise the states that it has visited.
+//! [`State`]: one state of the whole cluster, which the model checker hashes and compares to recognise the
+//! states that it has visited.
 use std::{
     hash::{Hash, Hasher},
     sync::Arc,
@@ -23,8 +24,7 @@ use crate::{
 ///    came after which returns, and disks are forgotten after the last crash.
 #[derive(Clone)]
 pub struct State<N: Node, W> {
-    /// Each node with its disk and its armed timers, in the order of the ids. `Shared` is a shared pointer
-    /// with a cached digest.
+    /// Each node with its disk and its armed timers, in the order of the ids.
     pub(crate) servers: Vec<Shared<Server<N>>>,
     /// The packets in flight.
     pub(crate) network: Network<N>,
@@ -52,7 +52,9 @@ pub struct State<N: Node, W> {
 
 impl<N: Node, W: Watch<N>> Hash for State<N, W> {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        self.servers.iter().for_each(|server| server.hash(state));
+        for server in &self.servers {
+            server.hash(state);
+        }
         self.network.hash(state);
         for client in &self.clients {
             state.write_u64(client.packed());
@@ -100,6 +102,11 @@ impl<N: Node, W: Watch<N>> State<N, W> {
     /// Returns a node, or `None` if it is down. Ids start at 1.
     pub fn node(&self, id: NodeId) -> Option<&N> {
         self.servers.get((id.0 as usize).checked_sub(1)?)?.node()
+    }
+
+    /// Returns the servers whose nodes are up, in the order of their ids.
+    pub(crate) fn running_servers(&self) -> impl Iterator<Item = (NodeId, &Shared<Server<N>>)> {
+        (1..).map(NodeId).zip(&self.servers).filter(|(_, server)| server.is_up())
     }
 
     /// Returns the remaining budget.

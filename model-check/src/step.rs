@@ -2,8 +2,7 @@
 //! invariants.
 //!
 //! A node takes the same step in many states, so the results of steps and of the monitor, a [`Watch`], are
-//! cached by digest. A `Server` is a node together with its disk and its timers. `Shared` is an `Arc` that
-//! caches the digest of its value.
+//! cached by digest.
 //!
 //! A step that makes random choices is first run without values for them, which only lists their combinations
 //! (`Choosing::Open`). The search then repeats the step with each combination (`Choosing::Dictated`).
@@ -82,25 +81,31 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         // The search passes the values of this step's choices in `state.choosing`, and gets any open choices
         // back in the same field.
         let choosing = state.choosing.take();
-        let choice_values = if let Some(Choosing::Dictated(choice_values)) = choosing.as_deref() {
-            &choice_values[..]
-        } else {
-            &[]
+        let choice_values: &[u32] = match choosing.as_deref() {
+            Some(Choosing::Dictated(values)) => values,
+            _ => &[],
         };
+
         let index = id.0 as usize - 1;
         let before = state.servers[index].clone();
         // Only a running node handles an input, and only one that is down boots.
         if before.is_up() != input.is_some() {
             return false;
         }
+
+        // The cache key covers everything that the step's result depends on.
         let may_crash = state.budget_left.crashes > 0;
         let mut key = Digest::new(STEP_SEED);
         (id, &before, input_digest, may_crash).hash(&mut key);
         // Only an algorithm that declares a bound on clock skew has a clock here. Its time advances with each
         // timer that fires.
         let now = crate::clock::reading(&self.scope, state.budget_left, id);
-        now.inspect(|now| key.word(now.0));
-        choice_values.iter().for_each(|value| key.word(u64::from(*value) + 1));
+        if let Some(now) = now {
+            key.word(now.0);
+        }
+        for value in choice_values {
+            key.word(u64::from(*value) + 1);
+        }
         let key = key.finish();
         let result = self.step_cache.get_or_insert_with(key, || {
             Arc::new(StepResult::with_choices(id, input, choice_values, &|choice_values| {
@@ -109,6 +114,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
                 self.run_node(&before, id, input, may_crash, now, effects)
             }))
         });
+
         // A step with open choices also carries the violation `TOO_MANY_CHOICES`, until it is repeated with
         // values for them.
         if result.open_choices.is_some() && !self.has_met_choice.load(Ordering::Relaxed) {
@@ -119,6 +125,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             state.choosing.clone_from(&result.open_choices);
             state.violation.clone_from(&result.violation);
         }
+
         let Some(after) = &result.after else { return true };
         let Some(node) = after.node() else { return true };
         if self.has_watch {
@@ -138,6 +145,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
                 state.violation = watch_result.violation;
             }
         }
+
         let has_output = self.send_outputs(state, id, &result.outputs);
         state.servers[index] = after.clone();
         let has_advanced_time = now.is_some() && matches!(input, Some(Input::Timer(_)));
@@ -158,8 +166,6 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         now: Option<Time>,
         mut effects: Effects<N>,
     ) -> StepResult<N> {
-        // `effects` calls the node's handlers, and must know the Byzantine nodes (`liars`) and whose step
-        // this is.
         effects.set_liars(&self.scope.liars);
         effects.set_place(id);
         let clock = now.unwrap_or_default();
@@ -175,6 +181,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
                 catch_node_panic(|| effects.boot(clock, id, &self.scope.config, durable))
             }
         };
+
+        // A panic, or a read of a clock that the model lacks, ends the path.
         let node = match node {
             Ok(node) => node,
             Err(assertion) => {
@@ -190,6 +198,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
                 ..StepResult::without_successor(violated(READS_THE_CLOCK, message))
             };
         }
+
         // Once no crash is left, no node will boot from this disk again. One shared placeholder then lets
         // more states merge.
         let Some(input) = input else {
@@ -198,8 +207,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             after.set_node(node);
             return StepResult::from_effects(after, id, effects, may_crash);
         };
-        // The new server starts out as only a disk and its count of replacements (`wipes`). `set_node` below
-        // makes it a running one.
+
+        // A running node keeps its timers, except for the one that fired, and its unsynced records.
         let mut after = Server::down(before.disk.clone(), before.wipes);
         after.timers = before.timers.clone();
         after.unsynced = before.unsynced.clone();
@@ -208,6 +217,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         }
         let timers = after.timers.clone();
         after.set_node(node);
+
         let mut result = StepResult::from_effects(after, id, effects, may_crash);
         if let Some(after) = &result.after {
             // A server's `digest` covers only its node, so the timers are compared separately.
@@ -222,10 +232,12 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     fn run_watch(&self, state: &State<N, W>, step_key: u64, transition: Moment<'_, N>) -> WatchResult<W> {
         let mut key = Digest::new(WATCH_SEED);
         (&state.watch, step_key).hash(&mut key);
-        state.servers.iter().for_each(|server| key.word(server.digest()));
+        for server in &state.servers {
+            key.word(server.digest());
+        }
+
         self.watch_cache.get_or_insert_with(key.finish(), || {
-            // Each coverage goal has a bit. The watch's goals, `SOMETIMES`, begin at the bit `from`, after
-            // the checker's own.
+            // The bits of the watch's goals follow those of the checker's own.
             let mut reached_goals = Seen { names: W::SOMETIMES, from: goal::NAMES.len() as u32, bits: 0 };
             let mut watch = W::clone(&state.watch);
             let is_byzantine = transition.liars.is_liar(transition.node);
@@ -234,6 +246,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             } else {
                 watch.watch(&transition, &mut reached_goals).err().map(Arc::new)
             };
+
+            // An unchanged watch stays shared with the previous state.
             let watch = if watch == *state.watch { state.watch.clone() } else { Shared::new(watch) };
             WatchResult { watch, reached_goals: reached_goals.bits, violation }
         })
@@ -251,11 +265,13 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         // The order of outputs matters only if a crash can still cut them off at any point. With
         // `CrashModel::Records`, it cuts only the records.
         let tracks_send_order = state.budget_left.crashes > 0 && *crash_model != CrashModel::Records;
+
         let mut has_output = false;
         for (packet, awaited_records) in outputs {
-            match packet.to {
-                Place::Node(to) if to.0 == 0 || to.0 > self.scope.nodes => continue,
-                _ => {}
+            if let Place::Node(to) = packet.to
+                && (to.0 == 0 || to.0 > self.scope.nodes)
+            {
+                continue;
             }
             if let Content::Answer(caller, _) = &packet.content
                 && Self::waiting_client(state, *caller).is_none()
@@ -263,6 +279,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
                 continue;
             }
             has_output = true;
+
             // A node's outputs that a crash can still cut off are numbered from 1, and all others have 0.
             let send_order = if tracks_send_order && awaited_records.is_some() {
                 let from_this_node =
@@ -312,6 +329,7 @@ impl<N: Node> StepResult<N> {
         if result.effects.choices().len() <= values.len() {
             return result;
         }
+
         let all_combinations = if values.is_empty() {
             combinations(&|values| run_step(values).effects.choices().to_vec())
         } else {
@@ -357,10 +375,13 @@ impl<N: Node> StepResult<N> {
                 // A client may try any node at any time, so a redirect adds no behaviour.
                 Effect::Reply(_, Answer::Elsewhere(_)) | Effect::Event(_) => continue,
             };
+
+            // An output waits for all records before it, unless it is an early send.
             let awaited_records = if may_crash { server.unsynced.len() as u32 } else { 0 };
             let awaited_records = (!effects.is_early(index)).then_some(awaited_records);
             outputs.push((Packet::new(Place::Node(id), to, content), awaited_records));
         }
+
         let after = Some(Shared::new(server));
         StepResult {
             after,

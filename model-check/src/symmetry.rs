@@ -6,8 +6,6 @@
 //! state may tell nodes apart, as a scripted first election does, which makes the reduction smaller, and no
 //! less sound. stateright's depth-first search remembers only representatives, but goes on from the states as
 //! they are, so its paths are real ones.
-//!
-//! `Names` is a permutation of the node ids, and `Renamed` applies it to a value.
 use std::sync::Arc;
 
 use synod_protocol::{Input, Names, Node, NodeId, Place, Renamed, Shared};
@@ -61,7 +59,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         // A Byzantine node cannot swap ids with a correct node, nor a node whose clock is ahead with one
         // whose clock is behind.
         let are_alike = self.scope.liars.is_empty() && N::clock_bound(&self.scope.config).is_none();
-        self.symmetry = symmetry.filter(|_| are_alike && self.faults.is_symmetric());
+        self.symmetry = if are_alike && self.faults.is_symmetric() { symmetry } else { None };
         self
     }
 }
@@ -75,28 +73,36 @@ where
     for (id, server) in (1..).map(NodeId).zip(&state.servers) {
         servers[names.of(id).0 as usize - 1] = Shared::new(renamed_server(server, names));
     }
-    let place = |place: Place| match place {
-        Place::Node(id) => Place::Node(names.of(id)),
-        other => other,
-    };
-    let packet = |packet: &Packet<N>| -> Arc<Packet<N>> {
-        let content = match &packet.content {
-            Content::Input(Input::Message(from, message)) => {
-                Content::Input(Input::Message(names.of(*from), message.renamed(names)))
-            }
-            Content::Input(Input::Timer(timer)) => Content::Input(Input::Timer(timer.renamed(names))),
-            Content::Input(Input::Request(caller, request)) => {
-                Content::Input(Input::Request(caller.renamed(names), request.clone()))
-            }
-            Content::Answer(caller, answer) => Content::Answer(caller.renamed(names), answer.clone()),
-        };
-        Packet::new(place(packet.from), place(packet.to), content)
-    };
+
     State {
         servers,
-        network: state.network.map_packets(packet),
+        network: state.network.map_packets(|packet| renamed_packet(packet, names)),
         watch: Shared::new(state.watch.renamed(names)),
         ..state.clone()
+    }
+}
+
+fn renamed_packet<N>(packet: &Packet<N>, names: &Names) -> Arc<Packet<N>>
+where
+    N: Node<Message: Renamed, Timer: Renamed>,
+{
+    let content = match &packet.content {
+        Content::Input(Input::Message(from, message)) => {
+            Content::Input(Input::Message(names.of(*from), message.renamed(names)))
+        }
+        Content::Input(Input::Timer(timer)) => Content::Input(Input::Timer(timer.renamed(names))),
+        Content::Input(Input::Request(caller, request)) => {
+            Content::Input(Input::Request(caller.renamed(names), request.clone()))
+        }
+        Content::Answer(caller, answer) => Content::Answer(caller.renamed(names), answer.clone()),
+    };
+    Packet::new(renamed_place(packet.from, names), renamed_place(packet.to, names), content)
+}
+
+fn renamed_place(place: Place, names: &Names) -> Place {
+    match place {
+        Place::Node(id) => Place::Node(names.of(id)),
+        other => other,
     }
 }
 
@@ -106,7 +112,9 @@ where
 {
     let mut other = Server::down(Shared::new(server.disk.renamed(names)), server.wipes);
     other.unsynced = server.unsynced.renamed(names);
-    server.timers.iter().for_each(|timer| other.arm(timer.renamed(names)));
+    for timer in &server.timers {
+        other.arm(timer.renamed(names));
+    }
     if let Some(node) = server.node() {
         other.set_node(node.renamed(names));
     }

@@ -1,7 +1,6 @@
 //! Symmetry reduction, which treats states that differ only by a permutation of the node ids as one state.
 //!
-//! This part works on type-erased states (`AnyState` wraps a trait object), and is therefore compiled only
-//! once for all algorithms.
+//! This part works on type-erased states, and is therefore compiled only once for all algorithms.
 use std::collections::{HashSet, VecDeque};
 
 use synod_protocol::Names as Permutation;
@@ -20,30 +19,42 @@ pub(crate) fn check_symmetry(start: &AnyState) -> Result<(), CheckError> {
     let mut known = HashSet::from([fingerprint(start)]);
     let mut queue = VecDeque::from([start.clone()]);
     let permutations = permutations(start);
+
     for _ in 0..STATES_TO_TEST {
         let Some(state) = queue.pop_front() else { break };
         let successors: Vec<_> = steps(&state).map(|(_, successor)| successor).collect();
         for permutation in &permutations {
-            // Stepping and then renaming must reach every state that renaming and then stepping reaches.
-            let mut expected: Vec<_> = successors
-                .iter()
-                .filter_map(|successor| renamed(successor, permutation))
-                .map(|successor| fingerprint(&successor))
-                .collect();
-            let Some(renamed_state) = renamed(&state, permutation) else {
-                return Err(CheckError::NoSymmetry);
-            };
-            let unmatched = steps(&renamed_state).find(|(_, successor)| {
-                let index = expected.iter().position(|known| *known == fingerprint(successor));
-                index.map(|index| expected.swap_remove(index)).is_none() && successor.0.violation().is_none()
-            });
-            if let Some((action, _)) = unmatched {
-                return Err(CheckError::TellsNodesApart(renamed_state.0.details().describe_action(action)));
+            check_commutes(&state, &successors, permutation)?;
+        }
+
+        for successor in successors {
+            if successor.0.violation().is_none() && known.insert(fingerprint(&successor)) {
+                queue.push_back(successor);
             }
         }
-        let is_fresh =
-            |successor: &AnyState| successor.0.violation().is_none() && known.insert(fingerprint(successor));
-        queue.extend(successors.into_iter().filter(is_fresh));
+    }
+    Ok(())
+}
+
+/// Checks that stepping and then renaming reaches every state that renaming and then stepping reaches.
+fn check_commutes(
+    state: &AnyState,
+    successors: &[AnyState],
+    permutation: &Permutation,
+) -> Result<(), CheckError> {
+    let mut expected: Vec<_> = successors
+        .iter()
+        .filter_map(|successor| renamed(successor, permutation))
+        .map(|successor| fingerprint(&successor))
+        .collect();
+
+    let renamed_state = renamed(state, permutation).ok_or(CheckError::NoSymmetry)?;
+    for (action, successor) in steps(&renamed_state) {
+        if let Some(index) = expected.iter().position(|known| *known == fingerprint(&successor)) {
+            expected.swap_remove(index);
+        } else if successor.0.violation().is_none() {
+            return Err(CheckError::TellsNodesApart(renamed_state.0.details().describe_action(action)));
+        }
     }
     Ok(())
 }

@@ -49,7 +49,10 @@ impl<N: Node> Views<N> {
     /// Describes a state without its calls, for which the scope is needed. All states of a model have the
     /// same headings.
     pub(crate) fn sections<W>(&self, state: &State<N, W>) -> Vec<Section> {
-        let violation = state.violation.as_ref().map(|it| format!("{}: {}", it.property, it.message()));
+        let violation = state
+            .violation
+            .as_ref()
+            .map(|violation| format!("{}: {}", violation.property, violation.message()));
         let mut sections = vec![("VIOLATED".to_owned(), Vec::from_iter(violation))];
 
         for (id, server) in (1..).map(NodeId).zip(&state.servers) {
@@ -90,8 +93,13 @@ pub(crate) fn with_changes(before: &[Section], after: &[Section]) -> String {
         let mut removed = old.clone();
         let mut current = String::new();
         for line in new {
-            let kept = removed.iter().position(|other| other == line).map(|index| removed.remove(index));
-            let mark = if kept.is_some() { ' ' } else { '+' };
+            let mark = match removed.iter().position(|other| other == line) {
+                Some(index) => {
+                    removed.remove(index);
+                    ' '
+                }
+                None => '+',
+            };
             current += &format!("  {mark} {line}\n");
         }
 

@@ -22,7 +22,7 @@ use crate::{
 
 /// The state that the threads of one search share.
 struct Walks<'a> {
-    /// The initial state. `AnyState` wraps a trait object, which identifies each enabled action by its index.
+    /// The initial state.
     start: &'a AnyState,
     seed: u64,
     limits: &'a Limits,
@@ -100,6 +100,7 @@ impl<'a> Walks<'a> {
             if self.has_earlier_failure(number) {
                 return;
             }
+
             let path = self.walk(number);
             self.max_depth.fetch_max(path.len() as u64, Ordering::Relaxed);
             let has_violation = lock(&self.first_failure).is_some();
@@ -122,6 +123,7 @@ impl<'a> Walks<'a> {
         let mut state = self.start.clone();
         let mut path = Vec::new();
         let mut random = mix64(self.seed ^ mix64(number));
+
         // On average, one step in 1, 2, 4 or 8 picks among all actions.
         let unrestricted_one_in = 1 << (random % 4);
         let has_slow_links = (random >> 8) & 1 == 1;
@@ -130,6 +132,7 @@ impl<'a> Walks<'a> {
         // Faults, timers and requests have no link.
         let is_fast_delivery =
             |state: &AnyState, index: usize| state.0.link(index).is_some_and(|link| !is_slow(link));
+
         while !self.is_at_limit(path.len() as u64) {
             // The indices of the candidate actions.
             let mut actions: Vec<usize> = (0..state.0.action_count()).collect();
@@ -139,6 +142,7 @@ impl<'a> Walks<'a> {
             {
                 actions.retain(|index| is_fast_delivery(&state, *index));
             }
+
             let (action, after) = loop {
                 if actions.is_empty() {
                     return path;
@@ -150,6 +154,7 @@ impl<'a> Walks<'a> {
                     break (action, after);
                 }
             };
+
             path.push(action);
             state = after;
             self.generated.fetch_add(1, Ordering::Relaxed);

@@ -1,12 +1,8 @@
 //! Adapts a cluster to stateright's `Model`, for its depth-first search and its Explorer, a web page for
 //! browsing states.
 //!
-//! Both are large, so they are compiled only once, for the type-erased [`AnyCluster`]. Each state is an
-//! `AnyState`, a newtype around a trait object, and an action is an index into the state's list of enabled
-//! actions.
-//!
-//! The type parameter `W: Watch` is the monitor of the algorithm's invariants, whose memory is part of each
-//! state.
+//! Both are large, so they are compiled only once, for the type-erased [`AnyCluster`], whose actions are
+//! indices into a state's list of enabled actions.
 use std::{
     fmt,
     hash::{Hash, Hasher},
@@ -199,6 +195,7 @@ impl Model for AnyCluster {
         if self.stop.states_left.fetch_sub(1, Ordering::Relaxed) == 0 {
             self.stop.is_requested.store(true, Ordering::Relaxed);
         }
+
         let action_count = state.0.action_count();
         if self.depth_limit == Some(*depth) || self.stop.is_requested.load(Ordering::Relaxed) {
             if action_count > 0 {
@@ -396,6 +393,7 @@ pub(crate) fn depth_first(
     if symmetry {
         symmetry_core::check_symmetry(&start)?;
     }
+
     let always = properties.always.clone();
     let model = AnyCluster::new(start, properties, limits);
     let stop = model.stop.clone();
@@ -406,6 +404,7 @@ pub(crate) fn depth_first(
             ..*reached
         });
     }
+
     let mut checker = builder.spawn_dfs();
     let workers = checker.handles();
     let counts = || Counts {
@@ -413,23 +412,8 @@ pub(crate) fn depth_first(
         unique: checker.unique_state_count() as u64,
         depth: (checker.max_depth() as u64).saturating_sub(1),
     };
-    let is_over = AtomicBool::new(false);
-    thread::scope(|scope| {
-        let watcher = scope.spawn(|| {
-            while !is_over.load(Ordering::Relaxed) {
-                if !progress(counts()) {
-                    stop.is_requested.store(true, Ordering::Relaxed);
-                }
-                thread::park_timeout(POLL_INTERVAL);
-            }
-        });
-        let ends: Vec<_> = workers.into_iter().map(thread::JoinHandle::join).collect();
-        is_over.store(true, Ordering::Relaxed);
-        watcher.thread().unpark();
-        if let Some(panic) = ends.into_iter().find_map(Result::err) {
-            panic::resume_unwind(panic);
-        }
-    });
+    join_workers(workers, &stop, &|| progress(counts()));
+
     // stateright rebuilds a path by replaying its actions, so they must be enabled.
     stop.is_requested.store(false, Ordering::Relaxed);
     stop.states_left.store(u64::MAX, Ordering::Relaxed);
@@ -440,9 +424,37 @@ pub(crate) fn depth_first(
     };
     // Break ties between equally long paths deterministically.
     let path = found.map(indices).min_by_key(|path| (path.len(), path.clone()));
+
     let counts = counts();
     let is_exhausted = path.is_none() && !is_truncated;
     Ok(SearchResult { counts, path, is_exhausted, goal_paths: Vec::new() })
+}
+
+/// Waits for the workers of a search, and asks them to stop once `should_continue` returns false. A worker's
+/// panic propagates to the caller.
+fn join_workers(
+    workers: Vec<thread::JoinHandle<()>>,
+    stop: &StopCondition,
+    should_continue: &(dyn Fn() -> bool + Sync),
+) {
+    let is_over = AtomicBool::new(false);
+    thread::scope(|scope| {
+        let watcher = scope.spawn(|| {
+            while !is_over.load(Ordering::Relaxed) {
+                if !should_continue() {
+                    stop.is_requested.store(true, Ordering::Relaxed);
+                }
+                thread::park_timeout(POLL_INTERVAL);
+            }
+        });
+
+        let ends: Vec<_> = workers.into_iter().map(thread::JoinHandle::join).collect();
+        is_over.store(true, Ordering::Relaxed);
+        watcher.thread().unpark();
+        if let Some(panic) = ends.into_iter().find_map(Result::err) {
+            panic::resume_unwind(panic);
+        }
+    });
 }
 
 /// Serves the Explorer until the process ends.

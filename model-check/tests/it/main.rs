@@ -236,8 +236,7 @@ fn a_random_walk_can_be_walked_again() {
 /// Each state appears on one path, and each path is checked from where it leaves the previous one.
 #[test]
 fn a_path_checker_sees_every_state_once() {
-    // The count begins with the initial state. `shared_prefix` is the length of the prefix that a path shares
-    // with the previous one.
+    // The count begins with the initial state.
     let mut states = 1;
     let mut before = Vec::new();
     let (checked, _) = correct_voters("crashes=1,timers=1")

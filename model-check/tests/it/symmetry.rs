@@ -1,8 +1,7 @@
 //! Tests symmetry reduction, which counts states as one if they differ only by a permutation of node ids.
 //!
-//! `voters` is a Raft-like election among three nodes, which can elect two leaders unless the votes are
-//! durable. `check_all` explores it exhaustively. A value of `Names` is one permutation of the ids, and the
-//! trait `Renamed` applies it to a node or message.
+//! The model is a Raft-like election among three nodes, which can elect two leaders unless the votes are
+//! durable.
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};

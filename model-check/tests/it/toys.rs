@@ -1,9 +1,6 @@
 //! Nodes that are small enough to know all their states, and wrong in one way each.
 //!
-//! Each has a `Watch`, a monitor that sees every step. `ALWAYS` names its invariants and `SOMETIMES` its
-//! coverage goals, and `settled` checks the states in which all messages have arrived. `watch` gets the step
-//! as a `Moment`, with the node `before` and `after` it, and reports the goals that it reaches to `Seen`. A
-//! node keeps its durable state in a `Stable`, which changes only by writing a record.
+//! Each comes with a `Watch` that states the invariant which it can break.
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};

@@ -90,10 +90,11 @@ impl Model for Histories {
     }
 
     fn actions(&self, calls: &Vec<Call>, events: &mut Vec<Event>) {
-        let now = calls.iter().map(|it| it.returned.map_or(it.call, |(time, _)| time)).max();
+        let now = calls.iter().map(|call| call.returned.map_or(call.call, |(time, _)| time)).max();
         let later = now.map_or(0, |now| now + 1);
 
-        for time in now.filter(|_| self.has_ties).into_iter().chain([later]) {
+        let tied = if self.has_ties { now } else { None };
+        for time in tied.into_iter().chain([later]) {
             for client in self.callers(calls) {
                 events.extend(self.ops.iter().map(|&op| Event::Call { time, client, op }));
             }
@@ -129,7 +130,7 @@ impl Model for Histories {
                 search(calls).is_some_and(|order| !order.is_sorted())
             }),
             Property::<Self>::sometimes("an unanswered call must take effect", |_, calls| {
-                let answered = Vec::from_iter(calls.iter().filter(|it| it.returned.is_some()).cloned());
+                let answered = Vec::from_iter(calls.iter().filter(|call| call.returned.is_some()).cloned());
                 search(calls).is_some() && search(&answered).is_none()
             }),
         ]
@@ -143,8 +144,8 @@ impl Histories {
             return Vec::new();
         }
 
-        let new = calls.iter().map(|it| it.client + 1).max().unwrap_or(0);
-        let is_idle = |client| calls.iter().all(|it| it.client != client || it.returned.is_some());
+        let new = calls.iter().map(|call| call.client + 1).max().unwrap_or(0);
+        let is_idle = |client| calls.iter().all(|call| call.client != client || call.returned.is_some());
         (0..new).filter(|&client| self.has_ties && is_idle(client)).chain([new]).collect()
     }
 }
