@@ -24,6 +24,9 @@ mod synchrony;
 /// Two methods are required: `actions` translates a step into the spec's actions, and `post_state` gives the
 /// node's state after that step.
 ///
+/// Some methods had other names before 0.1.2. An implementation may still override a former name, but generic
+/// callers should use the current names, which reach either override.
+///
 /// The trace spec has the list of actions in its constant `Trace`, and its position in the variable `l`. Each
 /// of its steps takes the record `Trace[l]`. Two optional definitions keep its state small:
 ///

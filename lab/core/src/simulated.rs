@@ -60,6 +60,9 @@ type EventOf<A> = <<A as Algorithm>::Node as Node>::Event;
 /// The front page of the crate `synod` has an example. Every other member has a default. Override one to
 /// inject other faults, to check more, or to get clearer reports.
 ///
+/// Some members had other names before 0.1.2. An implementation may still override a former name, but generic
+/// callers should use the current names, which reach either override.
+///
 /// | group | members |
 /// |---|---|
 /// | Workload | [`ASKS_IN_ORDER`](Self::ASKS_IN_ORDER), [`reuse_response`](Self::reuse_response), [`load`](Self::load), [`random_workload`](Self::random_workload), [`ends_session`](Self::ends_session) |
@@ -118,7 +121,9 @@ pub trait Simulated: Algorithm {
     /// # enum Answer { Token(u64), Written(bool) }
     /// # fn reuse_response<N: Node<Request = Ask, Response = Answer>>() -> Option<ReuseResponse<N>> {
     /// Some(|request, earlier| match (request, &earlier.returned) {
-    ///     (Ask::Write { value, .. }, Some((_, Answer::Token(token)))) => Some(Ask::Write { token: *token, value: *value }),
+    ///     (Ask::Write { value, .. }, Some((_, Answer::Token(token)))) => {
+    ///         Some(Ask::Write { token: *token, value: *value })
+    ///     }
     ///     _ => None,
     /// })
     /// # }
@@ -364,7 +369,9 @@ pub trait Simulated: Algorithm {
     /// fn describe(event: &Event) -> Note {
     ///     match event {
     ///         Event::Stood(term) => note!("stands in term {term}").stands("vote", "term", term).detail(),
-    ///         Event::Refused { candidate, voted } => note!("refuses {candidate}").refuses(format!("it voted for {voted}")),
+    ///         Event::Refused { candidate, voted } => {
+    ///             note!("refuses {candidate}").refuses(format!("it voted for {voted}"))
+    ///         }
     ///         Event::Won(term) => note!("LEADS TERM {term}").leads("term", term).major(),
     ///         Event::Beat => Note::silent(),
     ///     }
@@ -601,7 +608,7 @@ pub(crate) fn debugger_request_text<A: Simulated>(request: &<A::Node as Node>::R
 /// Reads a request as replay files have it. A variant without fields needs no quotation marks.
 fn parse_json_request<R: Data>(text: &str, example: &R) -> Result<R, String> {
     let value = serde_json::from_slice(text.as_bytes()).unwrap_or_else(|_| Json::from(text));
-    let request = from_json(&value).ok().filter(|_| !text.is_empty());
+    let request = if text.is_empty() { None } else { from_json(&value).ok() };
     request.ok_or_else(|| serde_json::to_string(example).unwrap_or_default())
 }
 
