@@ -69,6 +69,7 @@ impl ByzantineModel {
         // testing.
         let draws = &mut Draws::new(config.seed, Site::Swarm, LIARS_KEY, 0);
         let tolerated = (self.byzantine)(nodes).tolerated;
+
         let mut settings = config.liars.clone();
         if settings.twins.is_none() && settings.mutations.is_none() && seed_may_add_liars && tolerated > 0 {
             // The seed turns twins and mutations on (1) or off (0).
@@ -77,11 +78,11 @@ impl ByzantineModel {
             settings.twins = Some(twins * tolerated);
             settings.mutations = Some(mutations * tolerated);
         }
-        let has_any_setting = settings.is_asked_for();
-        if !has_any_setting {
+        if !settings.is_asked_for() {
             return;
         }
-        let faults_end = Time::ZERO.after(config.safety);
+
+        let faults_end = Time::ZERO.after(config.fault_phase());
         let Some(plan) = self.draw_plan(&settings, nodes, &config.tolerance, Some(faults_end), draws) else {
             return;
         };
@@ -90,6 +91,7 @@ impl ByzantineModel {
         if liars == 0 {
             return;
         }
+
         let nodes_needed_to_serve = *config.tolerance.needed.get_or_insert(majority(nodes as usize) as u32);
         // A node that loses its disk is as faulty as a liar, so both come out of one budget.
         config.disk.damaged_at_most.get_or_insert(nodes.saturating_sub(nodes_needed_to_serve + liars));
@@ -123,6 +125,7 @@ impl ByzantineModel {
         if settings.twins.or(settings.mutations).is_none() || count > liars.len() || count >= nodes as usize {
             return None;
         }
+
         // The first nodes lead first in most algorithms, so they lie more often than the others.
         if is_timed && draws.chance(0.5) {
             draws.shuffle(&mut liars);
@@ -135,6 +138,7 @@ impl ByzantineModel {
         if count == 0 {
             return Some(Liars::default());
         }
+
         let mut plan = Liars {
             both: hear_both_twins,
             mutator: self.mutator,
@@ -147,6 +151,7 @@ impl ByzantineModel {
             (None, Some(faults_end)) => plan.splits = draw_splits(&plan, faults_end, draws),
             (None, None) => {}
         }
+
         for &liar in &liars[..mutating_liars] {
             // A mutating liar may get only the rule `COMPOSE`: it then keeps every message, and builds new
             // ones from their signed parts.
@@ -157,7 +162,8 @@ impl ByzantineModel {
                 plan.mutations.push(Mutation { kind: None, to, one_in: 1, change: Change::COMPOSE, ..rule });
                 continue;
             }
-            for _ in 0..if is_timed { 1 + draws.below(5) } else { 1 } {
+            let rules = if is_timed { 1 + draws.below(5) } else { 1 };
+            for _ in 0..rules {
                 plan.mutations.push(self.draw_mutation(liar, nodes, is_timed, draws));
             }
         }
@@ -174,11 +180,16 @@ impl ByzantineModel {
         // collection (`Drop`, `Repeat`).
         let changes =
             [Silence, Increment, Increment, Decrement, Decrement, Flip, Drop, Repeat, earlier, earlier];
+
         let mut to: Vec<NodeId> = (1..=nodes).map(NodeId).filter(|id| *id != liar).collect();
         draws.shuffle(&mut to);
         to.truncate(1 + draws.below(to.len() as u64) as usize);
         to.sort_unstable();
-        let kind = draws.pick(self.kinds).filter(|_| draws.chance(0.7)).map(ToString::to_string);
+
+        let kind = match draws.pick(self.kinds) {
+            Some(kind) if draws.chance(0.7) => Some(kind.to_string()),
+            _ => None,
+        };
         let one_in = if is_timed { [1, 1, 2, 6][draws.below(4) as usize] } else { 1 };
         let change = changes[draws.below(changes.len() as u64) as usize];
         // JavaScript reads the plan in timelines, and its numbers have 53 bits.
@@ -194,11 +205,19 @@ fn draw_splits(plan: &Liars, faults_end: Time, draws: &mut Draws) -> Vec<Split> 
         .map(|nth| if nth == 0 { faults_end } else { Time(draws.below(faults_end.0.max(1))) })
         .collect();
     ends.sort_unstable();
-    let hear_one_twin =
-        || (1..=plan.nodes).map(NodeId).filter(|id| !plan.twins.contains(id) && !plan.both.contains(id));
-    let split =
-        |until| Split { until: Some(until), side: hear_one_twin().filter(|_| draws.chance(0.5)).collect() };
-    ends.into_iter().map(split).collect()
+
+    let mut splits = Vec::new();
+    for until in ends {
+        let mut side = Vec::new();
+        for id in (1..=plan.nodes).map(NodeId) {
+            let hears_one_twin = !plan.twins.contains(&id) && !plan.both.contains(&id);
+            if hears_one_twin && draws.chance(0.5) {
+                side.push(id);
+            }
+        }
+        splits.push(Split { until: Some(until), side });
+    }
+    splits
 }
 
 /// Lists the plans that have one lie less than this one, or a simpler one.
@@ -209,13 +228,19 @@ pub(crate) fn simpler_plans(plan: &Liars) -> Vec<Liars> {
         edit(&mut other);
         simpler.push(other);
     };
+
     for (nth, rule) in plan.mutations.iter().enumerate() {
         add_edited(&|plan| drop(plan.mutations.remove(nth)));
-        for receiver in (0..rule.to.len()).filter(|_| rule.to.len() > 1) {
-            add_edited(&|plan| _ = plan.mutations[nth].to.remove(receiver));
+        if rule.to.len() > 1 {
+            for receiver in 0..rule.to.len() {
+                add_edited(&|plan| _ = plan.mutations[nth].to.remove(receiver));
+            }
         }
     }
-    (0..plan.splits.len()).for_each(|nth| add_edited(&|plan| drop(plan.splits.remove(nth))));
+    for nth in 0..plan.splits.len() {
+        add_edited(&|plan| drop(plan.splits.remove(nth)));
+    }
+
     // Removing another twin than the last would renumber the later ones.
     if !plan.twins.is_empty() {
         add_edited(&|plan| plan.twins.truncate(plan.twins.len() - 1));

@@ -125,9 +125,8 @@ impl Causality {
 
     fn index_of(&self, step: usize) -> Result<usize, Unordered> {
         let index = self.events.binary_search_by_key(&step, |event| event.number);
-        index.map_err(|after| match after == self.events.len() {
-            true => Unordered::NoSuchStep(step),
-            false => Unordered::LeftOut(step),
+        index.map_err(|after| {
+            if after == self.events.len() { Unordered::NoSuchStep(step) } else { Unordered::LeftOut(step) }
         })
     }
 
@@ -155,6 +154,7 @@ impl Causality {
             Event { place: Place::Network, has_unknown_sender: false, sent_by, .. } => *sent_by,
             _ => Some(to),
         };
+
         let first = &self.events[from];
         let has_gap = |end: usize| end > from && self.events[end].number - first.number > end - from;
         // A network event has no causal successors.
@@ -173,6 +173,7 @@ impl Causality {
             if reached[&index].messages < messages {
                 continue;
             }
+
             let event = &self.events[index];
             let causes = [(event.previous, messages), (event.sent_by, messages + 1)];
             for (cause, count) in causes.into_iter().filter_map(|(cause, count)| Some((cause?, count))) {
@@ -180,9 +181,10 @@ impl Causality {
                     continue;
                 }
                 reached.insert(cause, PathToEnd { messages: count, next: index });
-                match count == messages {
-                    true => queue.push_front((cause, count)),
-                    false => queue.push_back((cause, count)),
+                if count == messages {
+                    queue.push_front((cause, count));
+                } else {
+                    queue.push_back((cause, count));
                 }
             }
         }
@@ -201,6 +203,7 @@ impl Causality {
             }
             index = next;
         }
+
         path.push(to);
         path.dedup();
         path.into_iter().map(|event| self.events[event].number).collect()
@@ -218,6 +221,7 @@ impl Causality {
             let before = |cause: Option<usize>| cause.map(|cause| clocks[cause].clone()).unwrap_or_default();
             let mut clock = before(event.previous);
             clock.join(&before(event.sent_by));
+
             if event.place != Place::Network {
                 let number = places.iter().position(|place| *place == event.place).unwrap_or_else(|| {
                     places.push(event.place);
@@ -225,6 +229,7 @@ impl Causality {
                 });
                 // No run has enough steps to overflow a counter.
                 clock.tick(ProcessId(number as u64)).map_err(io::Error::other)?;
+
                 let entry = |(process, counter): (ProcessId, u64)| {
                     format!("\"{}\":{counter}", name(places[process.0 as usize]))
                 };
@@ -320,6 +325,7 @@ impl EventBuilder {
         let has_unknown_sender = arrived.is_some() && sent.is_none();
         let (sent_by, message) =
             sent.map_or((None, "a message".to_owned()), |sent| (Some(sent.sent_by), sent.describe()));
+
         let text = match what {
             UntypedKind::Booted { effects } => {
                 self.note_outputs(number, &effects);
@@ -328,14 +334,7 @@ impl EventBuilder {
             UntypedKind::Handled { input, effects, .. } => {
                 self.note_outputs(number, &effects);
                 // The input says what it is even if the step that sent it was left out.
-                let input = match (input.get("Timer"), input.get("Message")) {
-                    (Some(timer), _) => format!("{} fires", kind(timer)),
-                    (_, Some(message)) => format!("gets {} from n{}", kind(&message[1]), message[0]),
-                    _ => {
-                        let caller = &input["Request"][0];
-                        format!("gets call {} from c{}", caller["number"], caller["client"])
-                    }
-                };
+                let input = describe_input(&input);
                 [vec![input], event_names(&effects)].concat().join("; ")
             }
             UntypedKind::Sent { packet, to, cause: producing_step, effect: effect_index } => {
@@ -354,10 +353,9 @@ impl EventBuilder {
                 self.packets.insert(packet, Packet { sent_by: self.events.len(), what, from: place, to });
                 text
             }
-            // `twin` is the id of the copy.
-            UntypedKind::Duplicated { packet, twin } => {
+            UntypedKind::Duplicated { packet, twin: copy } => {
                 if let Some(sent) = self.packets.get(&packet).cloned() {
-                    self.packets.insert(twin, sent);
+                    self.packets.insert(copy, sent);
                 }
                 format!("repeats {message}")
             }
@@ -377,6 +375,7 @@ impl EventBuilder {
                 format!("chooses {}", choices.iter().map(ToString::to_string).collect::<Vec<_>>().join(", "))
             }
         };
+
         let previous = match place {
             Place::Network => None,
             _ => self.latest.insert(place, self.events.len()),
@@ -396,6 +395,18 @@ impl EventBuilder {
                 _ => continue,
             };
             self.outputs.insert((step, index), what);
+        }
+    }
+}
+
+/// Describes the input of a step as a phrase that follows the node's name.
+fn describe_input(input: &Json) -> String {
+    match (input.get("Timer"), input.get("Message")) {
+        (Some(timer), _) => format!("{} fires", kind(timer)),
+        (_, Some(message)) => format!("gets {} from n{}", kind(&message[1]), message[0]),
+        _ => {
+            let caller = &input["Request"][0];
+            format!("gets call {} from c{}", caller["number"], caller["client"])
         }
     }
 }

@@ -25,7 +25,6 @@ use crate::{
 };
 
 mod measured;
-// `by_piece` computes the throughput in each interval of a run.
 pub use measured::{Measured, by_piece};
 
 /// An algorithm that replicates the key–value store, and the servers whose crash is worth measuring.
@@ -106,13 +105,13 @@ pub struct Load {
 const SEED: u64 = 2014;
 
 fn measure<A: Replicates>(load: &Load) -> Measured {
-    // An algorithm's fault `tolerance` lists the nodes that never fail as `spared`. The cluster needs
-    // `load.servers` nodes besides them.
+    // The cluster needs `load.servers` nodes besides those that never fail.
     let spared_count = |nodes: u32| A::tolerance(nodes).spared.len() as u32;
     let nodes =
         (load.servers..).find(|&nodes| nodes - spared_count(nodes) == load.servers).unwrap_or(load.servers);
     let config = load.config(nodes, &A::tolerance(nodes).spared.into_iter().collect::<Vec<_>>());
     let config = Config { tolerance: A::tolerance(nodes), ..config };
+
     let workload = Workload::new(load.keys, Skew::Uniform, load.reads_percent, Values::Unique);
     let requests =
         RequestGenerator::new(move |client, nth, draws| get_or_put(&workload, client, nth, draws).into());
@@ -123,12 +122,14 @@ fn measure<A: Replicates>(load: &Load) -> Measured {
         bytes: 0,
         dirty: BTreeSet::new(),
     });
+
     // This cannot fail: the configuration above is valid.
     let Ok(simulation) = simulation_of::<A>(&config, A::config(nodes), requests, &traffic) else {
         return Measured::default();
     };
     let outcome = simulation.run();
     let traffic = traffic.into_inner();
+
     let mut measured = Measured {
         window: load.window.clone(),
         clients: load.clients,
@@ -137,8 +138,8 @@ fn measure<A: Replicates>(load: &Load) -> Measured {
         bytes: traffic.bytes,
         ..Measured::default()
     };
-    // The guarantee `Objects` is linearizability. Its checker maps calls to operations, which tells reads
-    // from writes.
+
+    // The linearizability checker maps calls to operations, which tells reads from writes.
     let Kind::Objects { operation, .. } = A::promise().kind else { return measured };
     for call in &outcome.calls {
         let Some((at, _)) = call.returned else { continue };
@@ -156,6 +157,7 @@ fn measure<A: Replicates>(load: &Load) -> Measured {
         latencies.push(at - call.called);
         moments.push(at);
     }
+
     measured.clean.sort_unstable();
     measured.dirty.sort_unstable();
     measured.writes.sort_unstable();
@@ -189,13 +191,14 @@ impl Load {
         config.nodes = nodes;
         config.clients = self.clients;
         config.operations = u64::MAX;
-        // `safety` is the length of the phase with faults, which is the whole run here.
+        // The phase with faults is the whole run.
         config.safety = self.window.end;
         config.liveness = LivenessGoal { operations: 0, within: Duration::ZERO };
         config.client.think = self.think.clone();
         config.client.try_for = self.patience;
         config.network.delay = Delay::Uniform(us(900)..us(1_100));
         config.disk.sync = us(90)..us(110);
+
         let servers: Vec<NodeId> = (1..=nodes).map(NodeId).filter(|id| !spared.contains(id)).collect();
         let mut scenario = Scenario::new("comparison");
         if let Some(service) = self.service {
@@ -205,6 +208,7 @@ impl Load {
             let slow = Action::new(Fault::SlowNode, always).who(Who::All);
             scenario = scenario.at(Moment::After(Duration::ZERO), [slow]);
         }
+
         if let Some((at, victim)) = self.crash {
             let who = match victim {
                 Victim::Favourite => Who::Favourite,
@@ -241,6 +245,7 @@ impl<N: Node> Observer<N> for Traffic<N> {
             *self.messages.entry((to, message.kind())).or_default() += 1;
             self.bytes += serde_json::to_vec(message).map_or(0, |text| text.len() as u64);
         }
+
         // An event is about the effects between it and the next event.
         let mut is_dirty = false;
         for effect in effects.iter() {

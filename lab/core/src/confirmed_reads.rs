@@ -159,7 +159,9 @@ impl Tracker {
     /// cannot confirm a later read.
     fn close_read(&mut self, client: ClientId) {
         if self.pending_reads.remove(&client).is_some() && self.pending_reads.is_empty() {
-            self.unsent.iter_mut().for_each(VecDeque::clear);
+            for unsent in &mut self.unsent {
+                unsent.clear();
+            }
             self.in_flight = Packets::default();
         }
     }
@@ -209,6 +211,7 @@ impl Tracker {
         if quorum.reached(&mut confirms) {
             return Ok(());
         }
+
         let unconfirming: Vec<_> =
             quorum.each().filter(|member| !confirms(*member)).map(|id| id.to_string()).collect();
         let unconfirming = if unconfirming.is_empty() {
@@ -238,12 +241,14 @@ impl<N: Node> Observer<N> for ReadQuorumCheck<N> {
             self.tracker.has_liars = true;
             return Ok(());
         }
+
         if let StepKind::Called { caller, request, .. } = &step.what {
             self.tracker.on_call(step.number, *caller, &|| (self.reads.is_read)(request));
         }
         if self.tracker.pending_reads.is_empty() {
             return Ok(());
         }
+
         match (&step.what, step.place) {
             (StepKind::Handled { packet, input, effects, .. }, Place::Node(id)) => {
                 if let (Some(packet), Input::Message(from, _)) = (packet, &**input) {

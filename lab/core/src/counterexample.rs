@@ -1,16 +1,13 @@
 //! Describes a `Counterexample` for people: the headline of its report, its diagram, and a regression test.
 //! The submodules shrink, store and replay it.
 //!
-//! A counterexample has a violation, the settings of the nodes (`node`), and the `Schedule` that leads there
-//! (`course`). The schedule is a list of actions without times if that reproduces the violation. Otherwise it
-//! is a timed simulation with its deviations: the faults, calls and unusual delays that the violation needs.
-//! A timed run ends with a liveness phase, which heals only as many nodes as the algorithm needs and cuts off
-//! the others.
+//! The schedule that leads to a violation is a list of actions without times if that reproduces it. Otherwise
+//! it is a timed simulation with its deviations: the faults, calls and unusual delays that the violation
+//! needs. A timed run ends with a liveness phase, which heals only as many nodes as the algorithm needs and
+//! cuts off the others.
 use synod_protocol::{NodeId, Violation, ViolationKind, majority};
 use synod_simulator::{Config, deviations::Deviation};
 
-// `no_violation` makes the placeholder that a replay file has instead of a violation if its run violated
-// nothing.
 pub use crate::data::{Counterexample, Schedule, compat::no_violation};
 use crate::{
     diagram::Rows,
@@ -116,7 +113,7 @@ impl Counterexample {
         let end_of_run = replay::Until::default();
         let replayed = subject.replay_until(self, end_of_run).ok();
         // The replay of code that has changed says nothing about the recorded violation.
-        let rows = replayed.filter(|it| it.violation.is_some()).map(|it| it.rows);
+        let rows = replayed.filter(|replay| replay.violation.is_some()).map(|replay| replay.rows);
         self.describe(unshrunk_len, rows.as_ref()).lines()
     }
 
@@ -134,10 +131,11 @@ impl Counterexample {
         // A run that violates nothing is stored in this type too. Only such a run has an origin, such as
         // "directed by hand".
         let violation = match self.origin() {
-            // `{BAD}` switches the terminal to the style of errors, and `{BAD:#}` switches back.
+            // The alternate form of a style ends it.
             None => format!("{BAD}✗ {seed}{}{BAD:#}: {message}", Violation::heading_of(property, message)),
             Some(origin) => format!("  {origin}; nothing was violated"),
         };
+
         let nodes = self.nodes;
         let deviations = self.deviations().unwrap_or_default();
         let run = match &self.course {
@@ -154,13 +152,12 @@ impl Counterexample {
                 format!("  fails in a timed run of {nodes}, with {}", self.conditions(config, unshrunk_len))
             }
         };
+
         let listed = deviations.iter().take(MAX_DEVIATIONS).map(|deviation| format!("    · {deviation}"));
         let left_out = deviations.len().saturating_sub(MAX_DEVIATIONS);
         let rest = (left_out > 0).then(|| format!("    · … and {left_out} more"));
         let byzantine_faults =
             self.liars().sentences().into_iter().map(|sentence| format!("    · {sentence}"));
-        // Settings are mixed if nodes boot with different values.
-        // An old disk is one that was replaced, and then boots again beside its replacement.
         let causes = self
             .open_loop_cause()
             .into_iter()
@@ -169,6 +166,7 @@ impl Counterexample {
             .chain(byzantine_faults)
             .chain(listed)
             .chain(rest);
+
         let notes = [
             // These notes point out disk writes that a crash lost.
             self.lost_record_notes(rows),
@@ -196,20 +194,27 @@ impl Counterexample {
             Some(1) => parts.push(format!("1 fault or timing change{shrunk_from}")),
             Some(many) => parts.push(format!("{many} faults or timing changes{shrunk_from}")),
         }
-        parts.extend((!self.liars().is_empty()).then(|| "Byzantine faults".to_owned()));
-        // The settings are mixed if some node may boot with new values, as in a rolling change of the
-        // configuration.
-        parts.extend(config.is_mixed().then(|| "mixed settings".to_owned()));
+
+        if !self.liars().is_empty() {
+            parts.push("Byzantine faults".to_owned());
+        }
+        if config.is_mixed() {
+            parts.push("mixed settings".to_owned());
+        }
         parts.extend(self.cut_off_nodes().map(|nodes| format!("{nodes} cut off")));
+
         if parts.is_empty() {
             // Any property may fail during the liveness phase, whose partition is a fault too.
             let healed_count = config.tolerance.needed.unwrap_or(majority(self.nodes as usize) as u32);
             let may_cut_off = config.liveness.operations > 0 && healed_count < self.nodes;
-            parts.push(match may_cut_off {
-                true => "no faults until the liveness phase, which may cut off nodes".to_owned(),
-                false => "no injected faults".to_owned(),
-            });
+            let text = if may_cut_off {
+                "no faults until the liveness phase, which may cut off nodes"
+            } else {
+                "no injected faults"
+            };
+            parts.push(text.to_owned());
         }
+
         if config.deviations.is_none() && !config.is_open_loop() {
             // A scenario ends by time, and does not limit the calls.
             let calls = (config.operations < u64::MAX).then(|| format!(", {} calls", config.operations));
@@ -258,8 +263,7 @@ impl Counterexample {
     /// may cause the violation, and is not among the deviations.
     fn open_loop_cause(&self) -> Option<String> {
         let Schedule::Timed(config) = &self.course else { return None };
-        let safety_phase_limit = config.safety;
-        Some(format!("    · calls arrive at client.rate = {} for {safety_phase_limit:?}", config.rate()?))
+        Some(format!("    · calls arrive at client.rate = {} for {:?}", config.rate()?, config.fault_phase()))
     }
 
     /// Replays the run with the algorithm `subject`. Returns the last `max` rows of the diagram, and its

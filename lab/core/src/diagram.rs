@@ -136,6 +136,7 @@ impl<A: Simulated> Diagram<A> {
             }
         }
         let captions = captions.join("; ");
+
         let step = match what {
             StepKind::Booted { records, .. } => NodeStep::Boot { kept_records: *records },
             StepKind::Handled { input, .. } => match &**input {
@@ -180,6 +181,7 @@ impl<A: Simulated> Diagram<A> {
             }
             _ => {}
         }
+
         let Place::Node(from) = step.place else { return };
         let Some(&records_after) = (from.0 as usize).checked_sub(1).and_then(|slot| written.get(slot)) else {
             return;
@@ -246,7 +248,7 @@ impl Rows {
     /// Returns the node whose lane has the last mark, apart from [bystanders](Rows::is_bystander).
     pub(crate) fn last_node(&self) -> Option<NodeId> {
         let mut marks = self.rows.iter().enumerate().rev();
-        marks.find_map(|(index, row)| row.at.filter(|_| !self.is_bystander(row.at, index)))
+        marks.find_map(|(index, row)| if self.is_bystander(row.at, index) { None } else { row.at })
     }
 
     /// Returns whether this node was cut off in this row, and so has no part in the others' failure to make
@@ -330,10 +332,11 @@ impl Rows {
         let Some(slot) = (id.0 as usize).checked_sub(1).filter(|slot| *slot < self.is_up.len()) else {
             return;
         };
-        let with_captions = |text: String| match captions.is_empty() {
-            true => truncated(&text, MAX_INPUT).to_string(),
-            false => format!("{}; {captions}", truncated(&text, MAX_INPUT)),
+        let with_captions = |text: String| {
+            let text = truncated(&text, MAX_INPUT);
+            if captions.is_empty() { text.to_string() } else { format!("{text}; {captions}") }
         };
+
         match step {
             NodeStep::Boot { kept_records: kept } => {
                 // A node's first boot gets no row; only restarts do.
@@ -380,6 +383,7 @@ impl Rows {
                 self.is_up[slot] = false;
             }
         }
+
         self.written[slot] += records;
     }
 }

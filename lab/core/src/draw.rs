@@ -5,13 +5,8 @@
 //! al. 2012). Faults may come faster than elections, because leadership bugs need several leaders within a
 //! few calls, and leaders that fail right after a write.
 //!
-//! `Draws::new(seed, site, key, …)` is a random stream of its own for each key, so one choice does not shift
-//! the others. A run has a `safety` phase with faults, and then a liveness phase without new ones. The
-//! nemesis injects the faults (`Strikes`), and aims the share `at_favourite` of them at the leader. Clients
-//! `think` between calls.
-//!
-//! The `Subject` is the algorithm under test without its type, and `subject.table()` has its functions. A
-//! knob is a setting by name.
+//! Each key has a random stream of its own, so one choice does not shift the others. A run has a phase with
+//! faults, and then a liveness phase without new ones.
 use std::{hash::Hasher, ops::Range, path::PathBuf, time::Duration};
 
 use serde_json::Value as Json;
@@ -58,7 +53,7 @@ impl Overrides {
         if set.is_empty() && self.slowdown() == 1 {
             return Ok(None);
         }
-        let drawn = self.drawn_node(subject, config);
+        let drawn = self.random_node_settings(subject, config);
         node_knobs::with_overrides(subject, drawn, config.nodes, &set).map(Some).map_err(ConfigError::Nodes)
     }
 
@@ -107,6 +102,7 @@ pub fn draw(subject: &Subject, seed: u64, faults: &[Fault], overrides: &Override
         // fail or lose their disks.
         config.tolerance = subject.fault_tolerance(&config.workload(), config.nodes);
     }
+
     // A node may lose its disk only if the algorithm lists that among the faults that it survives.
     config.process.may_wipe = subject.faults.contains(&Fault::Wipe);
     // The number of nodes `needed` for progress may depend on their settings, as with a large write quorum.
@@ -114,6 +110,7 @@ pub fn draw(subject: &Subject, seed: u64, faults: &[Fault], overrides: &Override
         let node_config = node_config.unwrap_or_else(|| subject.random_node_settings(&config));
         config.tolerance.needed = config.tolerance.needed.max(subject.nodes_needed_to_serve(&node_config));
     }
+
     if has_valid_size {
         // This call chooses the Byzantine nodes and their behaviour. The seed may add some of its own accord
         // only if the user has not changed the algorithm's list of faults.
@@ -135,10 +132,11 @@ pub fn try_draw(
     let config = draw(subject, seed, faults, overrides);
     check_size(subject, &config)?;
     subject.validate_workload(&config.workload()).map_err(|error| error.to_string())?;
+
     // The user's `node.*` overrides apply on top of the drawn settings.
     let node_config = node_knobs::with_overrides(
         subject,
-        overrides.drawn_node(subject, &config),
+        overrides.random_node_settings(subject, &config),
         config.nodes,
         &overrides.node_overrides(),
     )?;
@@ -181,6 +179,7 @@ pub(crate) fn make_time_for_liveness(config: &mut Config) {
 pub(crate) fn draw_settings(subject: &Subject, seed: u64, faults: &[Fault], overrides: &Overrides) -> Config {
     let mut draws = Draws::new(seed, Site::Swarm, CLUSTER_KEY, 0);
     let base = Config::new(seed);
+
     // Half of the seeds omit the rarer classes, because a cluster under many simultaneous faults makes little
     // progress.
     let common_faults_only = Draws::new(seed, Site::Swarm, COMMON_FAULTS_ONLY_KEY, 0).chance(0.5);
@@ -194,6 +193,7 @@ pub(crate) fn draw_settings(subject: &Subject, seed: u64, faults: &[Fault], over
         if crashes_only { *fault == Fault::Crash } else { !common_faults_only || *fault <= Fault::Clock }
     };
     let faults: Vec<Fault> = faults.iter().copied().filter(is_drawn).collect();
+
     let mut config = Config {
         nodes: one_of(&mut draws, &[3, 3, 3, 3, 5, 5, 5, 5, 4, 7]),
         clients: one_of(&mut draws, &[1, 2, 4, 8]),
@@ -211,6 +211,7 @@ pub(crate) fn draw_settings(subject: &Subject, seed: u64, faults: &[Fault], over
     }
     // This enables a random subset of the fault classes, each with a random intensity.
     .swarm(&faults);
+
     // Packets that travel as long as an election takes may arrive when another node leads.
     if let Delay::Bimodal { far: long_delay, far_probability: long_delay_probability, .. } =
         &mut config.network.delay
@@ -219,30 +220,9 @@ pub(crate) fn draw_settings(subject: &Subject, seed: u64, faults: &[Fault], over
         *long_delay_probability = one_of(&mut draws, &[0.02, 0.1, 0.3, 0.6]);
     }
     config.nemesis.at_favourite = one_of(&mut draws, &[0.0, 0.5, 0.9, 1.0]);
-    for (fault, strikes) in &mut config.nemesis.strikes {
-        let draws = &mut Draws::new(seed, Site::Swarm, FAULT_TIMING_KEY, *fault as u64);
-        *strikes = match fault {
-            Fault::Crash => {
-                Strikes { pause: duration_range(draws, 20, 3_000), lasts: duration_range(draws, 20, 2_000) }
-            }
-            _ => {
-                Strikes { pause: duration_range(draws, 100, 5_000), lasts: duration_range(draws, 200, 5_000) }
-            }
-        };
-    }
-    // Deliveries by priority, and not by chance, find orders that chance does not (Burckhardt et al. 2010).
-    let mut priority_draws = Draws::new(seed, Site::Swarm, PRIORITIES_KEY, 0);
-    // Priorities can delay a packet without a bound, so they are drawn only together with the fault of
-    // delays.
-    let has_priorities = priority_draws.chance(0.1) && faults.contains(&Fault::Delay);
-    // The change points fall `among` the first so many deliveries, and `slot` is the time between two
-    // deliveries.
-    config.network.priorities = has_priorities.then(|| Priorities {
-        change_points: priority_draws.below(5) as u32,
-        among: one_of(&mut priority_draws, &[100, 1_000, 10_000]),
-        slot: Duration::from_micros(50)
-            ..Duration::from_micros(one_of(&mut priority_draws, &[100, 500, 2_000])),
-    });
+    draw_fault_timing(&mut config, seed);
+    config.network.priorities = draw_priorities(seed, &faults);
+
     config.nodes = config.nodes.max(subject.least_nodes);
     if let Some((_, scenario)) = &overrides.scenario {
         fit_to_scenario(subject, &mut config, scenario);
@@ -254,23 +234,27 @@ pub(crate) fn draw_settings(subject: &Subject, seed: u64, faults: &[Fault], over
     if overrides.settings().any(|(name, value)| name == "require.stable_leader" && value == "true") {
         config.load.clear();
     }
+
     if config.extra().clients_keep_ids {
         // These clients call again under the same id after giving up. That matters most when they give up
         // sooner than a cluster replaces its leader.
         config.client.give_up_after =
             MS(one_of(&mut Draws::new(seed, Site::Swarm, CLIENT_DEADLINE_KEY, 0), &[120, 400, 1_500]));
     }
+
     // A drawn workload may tighten the liveness check, so that the algorithm must keep up with it. Once the
-    // user changes the load, the algorithm's usual check applies again. Only the settings with these prefixes
-    // leave the load unchanged. They configure Byzantine nodes, the guided search, nodes with different
-    // settings, and replaced disks that boot again.
-    if overrides.settings().any(|(name, _)| {
-        ![byzantine::PREFIX, SEARCH_PREFIX, MIXED_PREFIX, OLD_DISK_PREFIX]
+    // user changes the load, the algorithm's default check applies again. Only the settings with these
+    // prefixes leave the load unchanged. They configure Byzantine nodes, the guided search, nodes with
+    // different settings, and replaced disks that boot again.
+    let keeps_load = |name: &str| {
+        [byzantine::PREFIX, SEARCH_PREFIX, MIXED_PREFIX, OLD_DISK_PREFIX]
             .iter()
-            .any(|it| name.starts_with(it))
-    }) {
+            .any(|prefix| name.starts_with(prefix))
+    };
+    if overrides.settings().any(|(name, _)| !keeps_load(name)) {
         reset_liveness_promise(&mut config);
     }
+
     // If the user has set a long `network.delay`, the clients' times, the phases and the faults are stretched
     // to fit it.
     slow_network::slow_down(&mut config, overrides.slowdown());
@@ -278,11 +262,13 @@ pub(crate) fn draw_settings(subject: &Subject, seed: u64, faults: &[Fault], over
         // The times in a scenario are fractions of the safety phase. So this phase ends by time and not after
         // a number of calls, unless the scenario says otherwise, and the calls that were drawn are spread
         // over it.
-        let time_per_call = config.safety.mul_f64(f64::from(config.clients) / config.operations as f64);
+        let time_per_call =
+            config.fault_phase().mul_f64(f64::from(config.clients) / config.operations as f64);
         config.client.think = Duration::ZERO..config.client.think.end.max(2 * time_per_call);
         config.operations = u64::MAX;
         config = config.with_scenario(scenario.clone());
     }
+
     for (name, value) in overrides.set.iter().filter(|setting| !node_knobs::is_node_setting(setting)) {
         // The names and values were validated when they were parsed.
         let _ = config.set_knob(name, value);
@@ -294,6 +280,37 @@ pub(crate) fn draw_settings(subject: &Subject, seed: u64, faults: &[Fault], over
         make_time_for_liveness(&mut config);
     }
     config
+}
+
+/// Draws for each class of faults how long a fault lasts, and the pause between two of them.
+fn draw_fault_timing(config: &mut Config, seed: u64) {
+    for (fault, strikes) in &mut config.nemesis.strikes {
+        let draws = &mut Draws::new(seed, Site::Swarm, FAULT_TIMING_KEY, *fault as u64);
+        *strikes = match fault {
+            Fault::Crash => {
+                Strikes { pause: duration_range(draws, 20, 3_000), lasts: duration_range(draws, 20, 2_000) }
+            }
+            _ => {
+                Strikes { pause: duration_range(draws, 100, 5_000), lasts: duration_range(draws, 200, 5_000) }
+            }
+        };
+    }
+}
+
+/// Gives some seeds deliveries by priority, which find orders that chance does not (Burckhardt et al. 2010).
+fn draw_priorities(seed: u64, faults: &[Fault]) -> Option<Priorities> {
+    let draws = &mut Draws::new(seed, Site::Swarm, PRIORITIES_KEY, 0);
+    // Priorities can delay a packet without a bound, so they are drawn only together with the fault of
+    // delays.
+    if !draws.chance(0.1) || !faults.contains(&Fault::Delay) {
+        return None;
+    }
+
+    let change_points = draws.below(5) as u32;
+    let first_deliveries = one_of(draws, &[100, 1_000, 10_000]);
+    let time_between_deliveries =
+        Duration::from_micros(50)..Duration::from_micros(one_of(draws, &[100, 500, 2_000]));
+    Some(Priorities { change_points, among: first_deliveries, slot: time_between_deliveries })
 }
 
 /// Makes the cluster large enough and the run long enough for a scenario, unless the scenario sets the number
@@ -308,6 +325,7 @@ fn fit_to_scenario(subject: &Subject, config: &mut Config, scenario: &Scenario) 
             config.safety += at;
         }
     }
+
     loop {
         let tolerance = subject.fault_tolerance(&config.workload(), config.nodes);
         let scripted = Config { tolerance, ..config.clone() }.with_scenario(scenario.clone());
@@ -338,8 +356,10 @@ pub(crate) fn with_thresholds(
     draws: &mut Draws,
 ) -> WorkloadParams {
     let lowers_thresholds = draws.below(3) == 0;
-    for (name, small) in thresholds.iter().filter(|_| lowers_thresholds && draws.chance(0.6)) {
-        set_threshold(&mut params, name, *small);
+    for (name, small) in thresholds {
+        if lowers_thresholds && draws.chance(0.6) {
+            set_threshold(&mut params, name, *small);
+        }
     }
     params
 }

@@ -15,7 +15,11 @@ fn collect(name: &str, value: &Json, found: &mut Vec<(String, Range<Duration>)>)
     let Some(fields) = value.as_object() else { return };
     match from_json(value).map(|time| time..time).or_else(|_| from_json(value)) {
         Ok(range) => found.push((name.to_owned(), range)),
-        Err(_) => fields.iter().for_each(|(field, value)| collect(&format!("{name}.{field}"), value, found)),
+        Err(_) => {
+            for (field, value) in fields {
+                collect(&format!("{name}.{field}"), value, found);
+            }
+        }
     }
 }
 
@@ -28,8 +32,12 @@ pub(crate) fn multiply(settings: &mut Json, factor: u32) {
     {
         *settings = json!(time.saturating_mul(factor));
     } else if let Json::Object(fields) = settings {
-        fields.values_mut().for_each(|value| multiply(value, factor));
+        for value in fields.values_mut() {
+            multiply(value, factor);
+        }
     } else if let Json::Array(items) = settings {
-        items.iter_mut().for_each(|value| multiply(value, factor));
+        for value in items {
+            multiply(value, factor);
+        }
     }
 }

@@ -47,12 +47,11 @@ impl MessageLoopCheck {
     /// grows by one.
     fn arrived(&mut self, packet: PacketId, step: u64) {
         self.in_flight = self.in_flight.saturating_sub(1);
-        if !self.to_itself.is_empty() {
-            self.last_to_itself = self
-                .to_itself
-                .remove(&packet)
-                .map(|chain_length| (step, chain_length + 1))
-                .or(self.last_to_itself);
+        // This runs for every packet, and most algorithms send themselves nothing.
+        if !self.to_itself.is_empty()
+            && let Some(chain_length) = self.to_itself.remove(&packet)
+        {
+            self.last_to_itself = Some((step, chain_length + 1));
         }
     }
 
@@ -63,6 +62,7 @@ impl MessageLoopCheck {
             .filter(|(step, _)| *step == cause)
             .map_or(0, |(_, chain_length)| chain_length);
         self.to_itself.insert(packet, chain_length);
+
         let message = if chain_length >= MAX_TO_ITSELF {
             format!(
                 "{node} sends itself one message after the other, {chain_length} so far, each because of the one before"
@@ -81,7 +81,9 @@ impl<N: Node> Observer<N> for MessageLoopCheck {
         match &step.what {
             StepKind::Sent { packet, to, cause, .. } => {
                 self.in_flight += 1;
-                if let (Place::Node(from), true) = (step.place, *to == step.place) {
+                if let Place::Node(from) = step.place
+                    && *to == step.place
+                {
                     self.sent_itself(from, *packet, *cause)?;
                 }
             }
@@ -124,14 +126,18 @@ mod tests {
     #[test]
     fn a_backlog_of_requests_is_no_flood() {
         let mut endless = MessageLoopCheck::default();
-        (0..2 * MAX_IN_FLIGHT).for_each(|_| endless.called());
+        for _ in 0..2 * MAX_IN_FLIGHT {
+            endless.called();
+        }
         assert!(!endless.exceeds(endless.in_flight, MAX_IN_FLIGHT));
     }
 
     #[test]
     fn a_backlog_explains_only_so_many_messages_of_a_node_to_itself() {
         let mut endless = MessageLoopCheck::default();
-        (0..1_000).for_each(|_| endless.called());
+        for _ in 0..1_000 {
+            endless.called();
+        }
         let refused = (1..30_000).find(|&nth| endless.sent_itself(NodeId(1), PacketId(nth), nth).is_err());
         assert_eq!(refused, Some(18_001));
     }

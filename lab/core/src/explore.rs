@@ -85,7 +85,6 @@ pub(crate) type ScopeWithFaults<A> = (Scope<<A as Algorithm>::Node>, FaultModel<
 fn own_scope<A: Explored>(options: &Options) -> Result<ScopeWithFaults<A>, OptionError> {
     let (scope, mut faults) = select_scope::<A>(A::scopes(), A::resized_opening, options)?;
     if A::CRASHES_SPARED_NODES {
-        // `spared` lists the nodes that never crash.
         faults.spared.clear();
     }
     Ok((scope, faults))
@@ -105,6 +104,7 @@ fn select_scope<A: Simulated>(
         })?,
     };
     let mut scope = scopes.swap_remove(index);
+
     if let Some(nodes) = options.nodes {
         if nodes < A::MIN_NODES {
             return Err(OptionError::TooFew { nodes, algorithm: A::NAME, least: A::MIN_NODES });
@@ -121,12 +121,16 @@ fn select_scope<A: Simulated>(
         }
         scope.config = A::resized(&scope.config, nodes);
         scope.nodes = nodes;
-        scope.opening.iter_mut().for_each(|part| resized_opening(part, &scope.config));
+        for part in &mut scope.opening {
+            resized_opening(part, &scope.config);
+        }
     }
+
     // `--budget` mixes limits on faults with `liars.` settings, which are parsed separately.
     let (budget, liar_settings) = lies::split(options.budget.as_deref().unwrap_or_default());
     let (budget, max_lost_disks) = split_wipes(&budget)?;
     scope.budget = scope.budget.with(&budget)?;
+
     let byzantine_model = byzantine::ByzantineModel::of::<A>();
     let tolerance = A::tolerance(scope.nodes);
     // The user's settings may change which nodes are Byzantine, and how they behave.
@@ -204,6 +208,7 @@ pub(crate) fn model_check_with<A: Explored>(
     let search: Search<A::Node, A::Memory> = |cluster, goal, engine, threads, limits, progress, _| {
         cluster.check_with_goal_path(goal, engine, threads, limits, progress)
     };
+
     // The constant keeps the replay of paths from being compiled for algorithms with invariants of their own.
     if const { !A::Memory::ALWAYS.is_empty() } {
         return explore_scope::<A, A::Memory>(
@@ -216,7 +221,8 @@ pub(crate) fn model_check_with<A: Explored>(
             should_continue,
         );
     }
-    // The `Watch` has no invariants, so the simulator's are checked. Where that is impossible, they are
+
+    // The monitor has no invariants, so the simulator's are checked. Where that is impossible, they are
     // reported as unchecked.
     let reason = match (options.engine, A::Node::clock_bound(&scope.config)) {
         (Engine::Dfs { symmetry: true }, _) => "a search with symmetry does not replay its paths",
@@ -228,7 +234,9 @@ pub(crate) fn model_check_with<A: Explored>(
     let skipped = invariant_names::<A>(&scope.config);
     let mut report =
         explore_scope::<A, A::Memory>(scope, faults, A::SYMMETRY, search, options, extra, should_continue)?;
-    skipped.iter().for_each(|name| report.mark_unchecked(name, reason));
+    for name in skipped {
+        report.mark_unchecked(name, reason);
+    }
     Ok(report)
 }
 
@@ -264,6 +272,7 @@ fn explore_replaying<A: Simulated, M: Watch<A::Node>>(
         extra,
         should_continue,
     )?;
+
     let verdicts = report.verdicts();
     // The model lists unnamed invariants under their own names. Reports also have a verdict on all of them
     // together.
@@ -375,7 +384,9 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
 ) -> Result<CheckReport, OptionError> {
     // The report lists each limit by name. A wipe is a crash that also erases the disk.
     let mut budget = scope.budget.parts().to_vec();
-    budget.extend((faults.wipes > 0).then_some(("wipes", faults.wipes)));
+    if faults.wipes > 0 {
+        budget.push(("wipes", faults.wipes));
+    }
     let restrictions = if scope.budget.crashes > 0 { faults::describe(&faults) } else { String::new() };
 
     let mut cluster =
@@ -387,42 +398,28 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
         recovery::with_recovery::<A, M>(cluster, extra.recovery).map_err(OptionError::unsupported)?;
     let coverage = cluster.coverage();
     let opening_steps = cluster.opening().len() as u64;
-    // `show` names a coverage goal to which the user wants a path.
+
+    // The user may ask for a path to a coverage goal.
     let goal = match &options.show {
         Some(asked) => find_goal::<A, M>(&cluster, scope.name, asked)?,
         None => NO_GOAL,
     };
+
     // The search sets this flag if it reaches a quiescent state.
     let has_settled = cluster.has_settled();
     let mut skipped = Verdicts::default();
     let Options { engine, threads, limits, .. } = options;
     let (checked, goal_path): (Checked<A::Node>, _) =
         search(cluster, goal, *engine, *threads, limits, &|counts| should_continue(counts), &mut skipped)?;
-    // `to_actions` converts the model checker's paths to the simulator's actions, which can be drawn and
-    // saved.
+
+    // The model checker's paths become the simulator's actions, which can be drawn and saved.
     let run_to_goal = goal_path.map(|actions| to_actions::run_to_goal::<A>(&scope, &actions, goal));
     let found_violation = checked.counterexample.as_ref().map(|found| {
         let (counterexample, can_be_replayed) = to_actions::counterexample_of::<A>(&scope, found);
         Found { counterexample, depth: found.actions.len(), can_be_replayed }
     });
-    let calls: usize = scope.scripts.iter().map(Vec::len).sum();
-    let opening = match opening_steps {
-        0 => "from the first boot".to_owned(),
-        steps => format!("after {} that are always the same", count(steps, "step")),
-    };
-    let nodes = match options.engine {
-        Engine::Dfs { symmetry: true } => "interchangeable nodes (symmetry)",
-        _ => "nodes",
-    };
-    let byzantine_nodes =
-        scope.liars.sentences().into_iter().fold(String::new(), |all, one| all + "; " + &one);
-    let bounds = format!(
-        "{} {nodes}, {opening}; {}{restrictions}; {} with {} in all{byzantine_nodes}",
-        scope.nodes,
-        scope.budget,
-        count(scope.scripts.len() as u64, "client"),
-        count(calls as u64, "call")
-    );
+    let bounds = describe_bounds(&scope, opening_steps, options.engine, &restrictions);
+
     let mut report = CheckReport {
         scope: scope.name,
         about: scope.about,
@@ -439,6 +436,7 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
         walk_steps: coverage.walk_steps(),
         calls_never_made: calls_never_made::<A>(&scope, &coverage),
     };
+
     let promise = A::promise();
     let has_settled = has_settled.load(Ordering::Relaxed);
     let search_summary = synod_model_check::Search::new(scope.budget, has_settled, &report.sometimes);
@@ -451,19 +449,50 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
             skipped.set(name, Verdict::NotChecked(reason.to_owned()));
         }
     }
+
     for (name, reason) in recovery::unchecked::<A>(&scope, extra.recovery, &coverage) {
         if report.found.is_none() {
             report.mark_unchecked(name, reason);
         }
     }
+
     // Only a search that has seen every state knows that a check never applies.
     for (name, verdict) in skipped.iter() {
-        match verdict {
-            Verdict::NotChecked(reason) if checked.is_exhausted => report.mark_unchecked(name, reason),
-            _ => {}
+        if checked.is_exhausted
+            && let Verdict::NotChecked(reason) = verdict
+        {
+            report.mark_unchecked(name, reason);
         }
     }
     Ok(report)
+}
+
+/// Describes in one line how a search is bounded. `restrictions` are the clauses of its fault model.
+fn describe_bounds<N: Node>(
+    scope: &Scope<N>,
+    opening_steps: u64,
+    engine: Engine,
+    restrictions: &str,
+) -> String {
+    let calls: usize = scope.scripts.iter().map(Vec::len).sum();
+    let opening = match opening_steps {
+        0 => "from the first boot".to_owned(),
+        steps => format!("after {} that are always the same", count(steps, "step")),
+    };
+    let nodes = match engine {
+        Engine::Dfs { symmetry: true } => "interchangeable nodes (symmetry)",
+        _ => "nodes",
+    };
+    let byzantine_nodes =
+        scope.liars.sentences().into_iter().fold(String::new(), |all, one| all + "; " + &one);
+
+    format!(
+        "{} {nodes}, {opening}; {}{restrictions}; {} with {} in all{byzantine_nodes}",
+        scope.nodes,
+        scope.budget,
+        count(scope.scripts.len() as u64, "client"),
+        count(calls as u64, "call")
+    )
 }
 
 /// Lists the calls of the clients' scripts that no explored path has made.

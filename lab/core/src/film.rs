@@ -106,6 +106,7 @@ impl<A: Simulated> Interpreter for TypedInterpreter<A> {
         let Ok(json) = serde_json::from_slice::<Json>(line) else { return Interpretation::default() };
         let Ok(step) = from_json::<Step<'static, A::Node>>(&json) else { return Interpretation::default() };
         let Place::Node(id) = step.place else { return Interpretation::default() };
+
         if let Some(replicas) = &mut self.replicas {
             self.rows = replicas.step(id, &step);
         }
@@ -113,6 +114,7 @@ impl<A: Simulated> Interpreter for TypedInterpreter<A> {
         if let synod_protocol::StepKind::Chose { .. } = step.what {
             return Interpretation::default();
         }
+
         let actions = self.actions(id, &step);
         // The algorithm may relabel the step's events, by pairs of an old name and a new one.
         let event_labels = A::renamed(&step.what);
@@ -122,32 +124,13 @@ impl<A: Simulated> Interpreter for TypedInterpreter<A> {
             self.snapshots = captions.snapshots(&step);
             self.opens_lecture = captions.opens_lecture(&step);
         }
-        self.leaders.watch(&step);
-        let mut event_captions = Vec::new();
-        let mut sentence_parts = Vec::new();
-        for effect in step.what.effects() {
-            if let Effect::Event(event) = effect {
-                // A `Note` has an event's text and its effect on leadership. The default note means that the
-                // algorithm gives none.
-                let description = A::describe(event);
-                let is_described = description != Note::default();
-                let caption_from_description = self.leaders.caption(step.at, id, description);
-                event_captions.extend(match &mut self.captions {
-                    Some(captions) => {
-                        let caption = captions.event(id, &step, event);
-                        sentence_parts.extend(captions.phrase(&step, event, caption.as_deref()));
-                        caption
-                    }
-                    None if is_described => caption_from_description,
-                    None => A::caption(event),
-                });
-            }
-        }
-        self.caption = join_captions(event_captions);
-        self.sentences = sentences::join(id, sentence_parts);
+
+        self.caption_events(id, &step);
+
         let role = match &mut self.roles {
             Some(roles) => roles.role(id, &step),
-            None => self.leaders.role(id).filter(|_| !has_role_in_view(&json)),
+            None if has_role_in_view(&json) => None,
+            None => self.leaders.role(id),
         };
         Interpretation { role, actions, renamed: event_labels }
     }
@@ -242,6 +225,33 @@ impl<A: Simulated> TypedInterpreter<A> {
         }
     }
 
+    /// Sets the caption and the sentences of a step from its events.
+    fn caption_events(&mut self, id: NodeId, step: &Step<'_, A::Node>) {
+        self.leaders.watch(step);
+
+        let mut event_captions = Vec::new();
+        let mut sentence_parts = Vec::new();
+        for effect in step.what.effects() {
+            let Effect::Event(event) = effect else { continue };
+            // The default note means that the algorithm does not describe the event.
+            let description = A::describe(event);
+            let is_described = description != Note::default();
+            let caption_from_description = self.leaders.caption(step.at, id, description);
+            event_captions.extend(match &mut self.captions {
+                Some(captions) => {
+                    let caption = captions.event(id, step, event);
+                    sentence_parts.extend(captions.phrase(step, event, caption.as_deref()));
+                    caption
+                }
+                None if is_described => caption_from_description,
+                None => A::caption(event),
+            });
+        }
+
+        self.caption = join_captions(event_captions);
+        self.sentences = sentences::join(id, sentence_parts);
+    }
+
     /// Returns the spec actions of a step, such as `Raft!BecomeLeader`.
     fn actions(&mut self, node: NodeId, step: &Step<'_, A::Node>) -> Vec<String> {
         let Some(spec) = &self.spec else { return Vec::new() };
@@ -249,6 +259,7 @@ impl<A: Simulated> TypedInterpreter<A> {
         if self.views.len() <= index {
             self.views.resize(index + 1, None);
         }
+
         let (input, effects, view) = match &step.what {
             StepKind::Booted { effects, view, .. } => (None, effects, view),
             StepKind::Handled { input, effects, view, .. } => (Some(&**input), effects, view),
@@ -257,7 +268,8 @@ impl<A: Simulated> TypedInterpreter<A> {
                 return Vec::new();
             }
         };
-        let view_before = self.views[index].as_ref().filter(|_| input.is_some());
+
+        let view_before = if input.is_some() { self.views[index].as_ref() } else { None };
         let finished_step = NodeStep { node, input, effects, before: view_before };
         let mapped = (spec.actions)(&finished_step);
         let actions = qualified_names(spec.module_of, input.is_none(), &mapped);
@@ -281,8 +293,7 @@ fn qualified_names(
 }
 
 impl Counterexample {
-    /// Returns the timeline as a self-contained HTML page, which opens at the violation. `subject` is the
-    /// type-erased algorithm.
+    /// Returns the timeline as a self-contained HTML page, which opens at the violation.
     pub fn film(&self, subject: &Subject) -> String {
         to_html(self.timeline(subject))
     }
@@ -316,6 +327,7 @@ impl Counterexample {
         let replay_file = self.recording(subject);
         // The page embeds the replay file, so that the debugger can continue from any step.
         let film = film.with_verdicts(&verdicts).with_origin(replay_file);
+
         // A run from the debugger may violate nothing. A timed run is not checked again, and keeps its
         // original violation.
         let violation =
@@ -329,8 +341,10 @@ impl Counterexample {
 
 fn to_html(film: Option<Film>) -> String {
     let mut page = Vec::new();
-    // Writing to memory cannot fail.
-    let _ = film.map(|film| film.write(&mut page));
+    if let Some(film) = film {
+        // Writing to memory cannot fail.
+        let _ = film.write(&mut page);
+    }
     String::from_utf8(page).unwrap_or_default()
 }
 

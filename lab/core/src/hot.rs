@@ -37,7 +37,6 @@ pub fn simulated<A: Simulated>() {
 pub fn explored<A: Explored>() {
     simulated::<A>();
     black_box(crate::explore::recovery::dead_end::<A> as *const ());
-    // The model checker does the same for its own loops. `A::Memory` is the algorithm's monitor of
-    // invariants.
+    // The model checker does the same for its own loops.
     Cluster::<A::Node, A::Memory>::name_hot_loops();
 }

@@ -67,6 +67,7 @@ pub fn read(params: &WorkloadParams) -> Result<Workload, KnobError> {
     let mut skew = Skew::Zipf;
     let mut reads = DEFAULT_READ_PERCENT;
     let mut values = Values::Unique;
+
     for (name, value) in params {
         let invalid_value =
             |expected| KnobError::Value { name: format!("load.{name}"), value: value.clone(), due: expected };
@@ -103,6 +104,7 @@ pub fn read(params: &WorkloadParams) -> Result<Workload, KnobError> {
             _ => return Err(KnobError::Load { name: name.clone(), known: "keys, skew, reads and values" }),
         }
     }
+
     Ok(Workload::new(keys, skew, reads, values))
 }
 
@@ -127,7 +129,9 @@ const KEEPS_ID: &str = "client.keeps_id";
 /// the same id.
 pub fn drawn_with_deadlines(draws: &mut Draws) -> WorkloadParams {
     let mut params = drawn(draws);
-    params.extend((draws.below(4) == 0).then(|| (KEEPS_ID.to_owned(), "true".to_owned())));
+    if draws.below(4) == 0 {
+        params.insert(KEEPS_ID.to_owned(), "true".to_owned());
+    }
     params
 }
 

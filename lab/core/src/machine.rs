@@ -128,7 +128,6 @@ fn example_command<M: Workload>(is_read: bool) -> Option<M::Command> {
 /// Returns an algorithm's entry in the registry of a command-line program that has several: see
 /// `synod::machine::main_of`.
 pub const fn listing<A: Replication>() -> Listing {
-    // `Entry::of` has the functions for simulation, and `explored` adds those for model checking.
     Listing {
         #[cfg(feature = "nodes")]
         restorable: A::RESTORABLE,
@@ -163,10 +162,11 @@ pub fn request<N: Replica<Machine: Workload>>(_: ClientId, _: u64, draws: &mut D
 /// examples of valid commands.
 #[doc(hidden)]
 pub fn parse_request<N: Replica<Machine: Workload>>(text: &str) -> Result<N::Request, String> {
-    let quoted = || codec::from_text_strictly(&format!("\"{text}\"")).ok().filter(|_| !text.is_empty());
+    let quoted =
+        || if text.is_empty() { None } else { codec::from_text_strictly(&format!("\"{text}\"")).ok() };
     codec::from_text_strictly(text).ok().or_else(quoted).map(N::request_for).ok_or_else(|| {
         let examples = [false, true].into_iter().filter_map(example_command::<N::Machine>);
-        Vec::from_iter(examples.filter_map(|it| serde_json::to_string(&it).ok())).join(" or ")
+        Vec::from_iter(examples.filter_map(|command| serde_json::to_string(&command).ok())).join(" or ")
     })
 }
 

@@ -71,6 +71,7 @@ pub fn table(
     let Over { setting, values } = &plan.over;
     let seeds = plan.seeds;
     let count = seed_count(plan)?;
+
     let checked_config = |value: &str, seed| {
         let (config, node_config) = configure(value, seed)?;
         config.check().map_err(|error| error.to_string()).map(|()| (config, node_config))
@@ -79,6 +80,7 @@ pub fn table(
     for value in values {
         checked_config(value, seeds.from).map_err(|why| error_for_value(value, why))?;
     }
+
     // Runs are numbered value by value. This maps a run's number to its value and its seed.
     let value_and_seed = |number: u64| (&values[(number / count) as usize], seeds.from + number % count);
     let run = |number| {
@@ -86,31 +88,34 @@ pub fn table(
         let (config, node_config) = checked_config(value, seed)?;
         subject.measure_run(&config, &node_config, plan.bytes).map_err(|error| error.to_string())
     };
+
     let mut rows = Vec::new();
     let mut row = RowBuilder::default();
     let mut error = None;
-    run_in_parallel(
-        0..count * values.len() as u64,
-        thread_count(plan),
-        interrupted,
-        &run,
-        &mut |number, sample| {
-            let (value, seed) = value_and_seed(number);
-            match sample {
-                Ok(sample) => row.add(seed, sample, plan),
-                Err(why) => {
-                    error = Some(error_for_value(value, why));
-                    return ControlFlow::Break(());
-                }
+    let mut add_run = |number, sample| {
+        let (value, seed) = value_and_seed(number);
+        match sample {
+            Ok(sample) => row.add(seed, sample, plan),
+            Err(why) => {
+                error = Some(error_for_value(value, why));
+                return ControlFlow::Break(());
             }
-            if seed + 1 == seeds.to {
-                rows.push(std::mem::take(&mut row).into_row(value));
-            }
-            progress();
-            ControlFlow::Continue(())
-        },
-    );
-    error.map_or_else(|| Ok(Table::new(subject.name, plan, rows)), Err)
+        }
+
+        let is_last_seed = seed + 1 == seeds.to;
+        if is_last_seed {
+            rows.push(std::mem::take(&mut row).into_row(value));
+        }
+        progress();
+        ControlFlow::Continue(())
+    };
+    let runs = count * values.len() as u64;
+    run_in_parallel(0..runs, thread_count(plan), interrupted, &run, &mut add_run);
+
+    match error {
+        Some(error) => Err(error),
+        None => Ok(Table::new(subject.name, plan, rows)),
+    }
 }
 
 fn seed_count(Plan { seeds, .. }: &Plan) -> Result<u64, String> {
@@ -149,6 +154,7 @@ impl RowBuilder {
         } else if result.is_undecided {
             self.undecided.push(seed);
         }
+
         let answered_calls = latencies_ns.len();
         let virtual_seconds = result.end.0 as f64 / 1e9;
         self.readings.sample("calls", answered_calls as f64);

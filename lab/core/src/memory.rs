@@ -66,6 +66,7 @@ fn tightest(read: impl Fn(&Path) -> String) -> Option<u64> {
         number("/proc/self/limits".as_ref(), "Max data size").map(for_the_heap),
         number("/proc/meminfo".as_ref(), "MemTotal:").map(|kib| kib << 10),
     ];
+
     for line in read("/proc/self/cgroup".as_ref()).lines() {
         let (root, group, file) = match line.splitn(3, ':').collect::<Vec<_>>()[..] {
             [_, "", group] => ("/sys/fs/cgroup", group, "memory.max"),

@@ -42,7 +42,9 @@ impl Readings {
 
     /// Adds the readings of another run.
     pub(crate) fn add(&mut self, other: &Readings) {
-        other.columns.iter().for_each(|(name, amount, per)| self.ratio(name, *amount, *per));
+        for (name, amount, per) in &other.columns {
+            self.ratio(name, *amount, *per);
+        }
     }
 
     /// Returns the names of the columns, in the order of first use.

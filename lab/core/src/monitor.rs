@@ -46,12 +46,12 @@ impl<N: Node> LinearizabilityMonitor<N> {
         let Kind::Objects { data_type: Some(data_type), operation } = promise.kind else { return None };
         // An algorithm may declare anomalies that it is known to have. Its run must go on after one, and so
         // gets no monitor.
-        promise.expected_anomalies.is_empty().then(|| LinearizabilityMonitor {
-            interpreter: operation,
-            monitor: Monitor::new(data_type).steps(STEPS).average_steps(AVERAGE_STEPS),
-            open: Vec::new(),
-            given_up: 0,
-        })
+        if !promise.expected_anomalies.is_empty() {
+            return None;
+        }
+
+        let monitor = Monitor::new(data_type).steps(STEPS).average_steps(AVERAGE_STEPS);
+        Some(LinearizabilityMonitor { interpreter: operation, monitor, open: Vec::new(), given_up: 0 })
     }
 
     /// Notes the first try of a call.
@@ -59,6 +59,7 @@ impl<N: Node> LinearizabilityMonitor<N> {
         if self.open.iter().any(|call| call.client == caller.client && call.number == caller.number) {
             return Ok(());
         }
+
         let call = ClientCall {
             client: caller.client,
             number: caller.number,
@@ -97,6 +98,7 @@ impl<N: Node> LinearizabilityMonitor<N> {
             self.gave_up(&ClientCall { returned: None, ..call });
             return Ok(());
         };
+
         match self.monitor.returned(operation.client, end.output) {
             Ok(None) => Ok(()),
             Ok(Some(alarm)) => Err(Violation::new("Linearizability", alarm.explanation())),

@@ -19,6 +19,7 @@ pub(crate) fn set_field(
     let before = std::mem::replace(slot, value.clone());
     // One setting may need another, so only its type is checked here.
     let Err(why) = check_type(node) else { return Ok(()) };
+
     // The literal value has the wrong type, so retry it as a size or a duration. The old value cannot decide
     // that: it may be null.
     *field(node, path)? = if path.contains("bytes") { with_size(value) } else { with_durations(value) };
@@ -80,7 +81,9 @@ enum DurationSetting {
 
 fn as_duration_setting(value: &Json) -> Option<DurationSetting> {
     // A list of two numbers could be read as a time, too.
-    let value = value.is_object().then_some(value)?;
+    if !value.is_object() {
+        return None;
+    }
     let between = || from_json(value).map(DurationSetting::Between);
     from_json(value).map(DurationSetting::Fixed).or_else(|_| between()).ok()
 }
@@ -114,7 +117,7 @@ pub(crate) fn is_within(inner: &str, outer: &str) -> bool {
 
 /// Returns the fields of a structure. A time or a range of times counts as one value.
 fn struct_fields(value: &Json) -> Option<&Map<String, Json>> {
-    value.as_object().filter(|_| as_duration_setting(value).is_none())
+    if as_duration_setting(value).is_some() { None } else { value.as_object() }
 }
 
 /// Lists the settings that have no parts, by their full names.
@@ -145,7 +148,9 @@ pub(crate) fn differences<'a>(old: &'a Json, new: &'a Json) -> Vec<Difference<'a
         let new = &new[name];
         if struct_fields(old).zip(struct_fields(new)).is_some_and(|(old, new)| old.keys().eq(new.keys())) {
             let within = differences(old, new).into_iter();
-            found.extend(within.map(|it| Difference { setting: format!("{name}.{}", it.setting), ..it }));
+            found.extend(
+                within.map(|part| Difference { setting: format!("{name}.{}", part.setting), ..part }),
+            );
         } else {
             found.push(Difference { setting: name.clone(), old, new });
         }

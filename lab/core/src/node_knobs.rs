@@ -1,8 +1,5 @@
 //! The settings of nodes on the command line: `--set node.window=8` sets `window` in the configuration of
 //! each node.
-//!
-//! A knob is a setting. An `Override` is a name and a value, both as text. The `Subject` is the algorithm
-//! without its types, so its node configuration is edited as JSON.
 use serde_json::Value as Json;
 use synod_simulator::{Config, KnobError, Override, Scenario};
 
@@ -25,9 +22,9 @@ pub fn is_node_setting((name, _): &Override) -> bool {
 pub(crate) fn node_overrides(scenario: Option<&Scenario>, overrides: &[Override]) -> Vec<Override> {
     scenario
         .into_iter()
-        .flat_map(|it| &it.knobs)
+        .flat_map(|scenario| &scenario.knobs)
         .chain(overrides)
-        .filter(|it| is_node_setting(it))
+        .filter(|setting| is_node_setting(setting))
         .cloned()
         .collect()
 }
@@ -94,13 +91,14 @@ pub fn apply(
     for (name, value) in overrides {
         let Some(path) = name.strip_prefix(PREFIX) else { continue };
         let setting = (path.to_owned(), value.clone());
-        // `read_node` checks that the edited JSON still parses as the algorithm's configuration. Conflicts
-        // are checked after the loop.
+        // Each edit must leave the JSON readable as the algorithm's configuration. Conflicts are checked
+        // after the loop.
         if let Err(reason) = set_field(subject.read_node, &mut node_config, path, value.trim()) {
             return Err(InvalidSettings { blamed: vec![setting], reason });
         }
         applied.push(setting);
     }
+
     subject
         .validate_node_settings(&node_config, nodes)
         .map_err(|reason| InvalidSettings { blamed: applied, reason })?;

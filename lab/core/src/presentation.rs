@@ -100,7 +100,10 @@ pub trait Captions<N: Node> {
 /// ```
 /// # use synod_lab_core::{Simulated, film::{Captions, Described}};
 /// # fn captions<A: Simulated>() -> Option<Box<dyn Captions<A::Node>>> {
-/// Some(Box::new(Described::<A::Node> { request: |request| Some(A::format_request(request)), ..Described::by(A::describe) }))
+/// Some(Box::new(Described::<A::Node> {
+///     request: |request| Some(A::format_request(request)),
+///     ..Described::by(A::describe)
+/// }))
 /// # }
 /// ```
 pub struct Described<N: Node> {

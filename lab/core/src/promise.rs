@@ -271,24 +271,24 @@ impl<N: Node> Promise<N> {
             let synthetic = synthetic_client(call.client, call.number);
             if abandoned_calls.contains(&synthetic) { synthetic } else { default }
         };
+
         Ok(match &self.kind {
             Kind::Nothing => History::Nothing(possibly_executed.count()),
             Kind::Objects { data_type, operation: interpreter } => {
                 let mut operations = Vec::new();
                 for call in possibly_executed {
-                    operations.extend(
-                        interpreter
-                            .operation(call)
-                            .map(|it| Operation { client: history_client(call, it.client), ..it }),
-                    );
+                    if let Some(operation) = interpreter.operation(call) {
+                        operations
+                            .push(Operation { client: history_client(call, operation.client), ..operation });
+                    }
                 }
                 History::Objects(object_history(*data_type, &operations).map_err(invalid_history)?)
             }
             Kind::Transactions { model, transaction } => {
                 let mut transactions = Vec::new();
                 for call in possibly_executed {
-                    let it = transaction(call);
-                    transactions.push(Transaction { client: history_client(call, it.client), ..it });
+                    let mapped = transaction(call);
+                    transactions.push(Transaction { client: history_client(call, mapped.client), ..mapped });
                 }
                 History::Transactions(*model, TransactionHistory::new(transactions).map_err(invalid_history)?)
             }
@@ -333,7 +333,9 @@ fn object_history(
         if let Some(data_type) = data_type {
             history = history.data_type(data_type);
         }
-        operations.iter().try_for_each(|operation| history.push(operation.clone()))?;
+        for operation in operations {
+            history.push(operation.clone())?;
+        }
         history.finish()
     };
     match build(data_type) {

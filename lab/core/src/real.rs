@@ -83,12 +83,13 @@ pub(crate) fn unbooted<A: Simulated>(
     let rules = Rules::from_environment(&|name| env::var(name).ok());
     let span_builder = spans.map(|spans| NodeSpans::new(spans, A::narrator()).with(rules));
     let tracer = span_builder.map(|span_builder| Box::new(SpanTracer(span_builder)) as _);
-    // The node that fault injection prefers (`is_favourite`) counts as the leader.
+    // The node that fault injection prefers counts as the leader.
     let setup = Setup::<A::Node> {
         config: node_config_from_json::<A>(node_config),
         leads: A::is_fault_target,
         tracer,
     };
+
     // A deployment tells the runtime which settings may change, and when the node is ready. If the algorithm
     // declares none, that of its node type applies.
     let deployment = A::deployment().or(A::Node::default_deployment());
@@ -116,8 +117,10 @@ fn parse_json<T: serde::de::DeserializeOwned>(json: &str) -> Result<T, String> {
 fn history<A: Simulated>(calls: &[Call]) -> Result<History, String> {
     let mut parsed = Vec::with_capacity(calls.len());
     for &Call { client, number, ref request, called, ref returned } in calls {
-        let returned =
-            returned.as_ref().map(|(at, response)| parse_json(response).map(|it| (*at, it))).transpose()?;
+        let returned = returned
+            .as_ref()
+            .map(|(at, response)| parse_json(response).map(|response| (*at, response)))
+            .transpose()?;
         parsed.push(ClientCall::<A::Node> {
             client,
             number,
@@ -140,8 +143,8 @@ impl<N: Node> Tracer<N> for SpanTracer<N> {
     /// Passes a step to the span builder, and converts the trace context and its headers between the two
     /// crates' equivalent types.
     fn step(&mut self, step: &Step<'_, N>, parent: Option<Context>) -> Option<Context> {
-        // A `Context` is only W3C's `traceparent`. The process keeps the span's other `Headers` in a cache:
-        // W3C's `tracestate` and `baggage`, and a `note` from the sender's tracer to the receiver's.
+        // The context itself carries only W3C's `traceparent`. The process caches the span's other headers:
+        // W3C's `tracestate` and `baggage`, and a note from the sender's tracer to the receiver's.
         let headers = parent.and_then(Context::headers);
         let headers =
             headers.map(|Headers { tracestate, baggage, note }| spans::Headers { tracestate, baggage, note });

@@ -94,6 +94,7 @@ pub fn record<A: Simulated>(
         Some(trace) => trace,
         None => &mut nowhere,
     };
+
     let write = |out: &mut dyn Write, excerpt: Option<Excerpt>| -> Result<Recorded, RecordError> {
         let recorder = Recorder {
             writer: Writer::new(out, header)?,
@@ -104,12 +105,14 @@ pub fn record<A: Simulated>(
             steps: 0,
             error: None,
         };
+
         // If the invariants or the linearizability monitor ended the first run, they must end this one at the
-        // same step. `A::promise()` is the consistency guarantee that the algorithm gives its clients.
+        // same step.
         let checkers =
             is_violated.then(|| (safety_checks::<A>(), LinearizabilityMonitor::of(A::promise(), config)));
         let observers = RefCell::new((recorder, checkers));
         let outcome = simulation::<A>(config, node_config_from_json::<A>(node_config), &observers)?.run();
+
         let Recorder { writer, span_builder, error, steps, .. } = observers.into_inner().0;
         if let Some(error) = error {
             return Err(error);
@@ -118,6 +121,7 @@ pub fn record<A: Simulated>(
         let spans = span_builder.map(SpanBuilder::finish);
         Ok(Recorded { trace_hash: outcome.trace_hash, spans, steps, of: outcome.counts.steps })
     };
+
     let Some(limit) = limit else { return write(out, None) };
     // The trace is first written to memory. If it exceeds the limit, the run stops there, and is made again
     // for an excerpt.
@@ -187,6 +191,7 @@ impl<N: Node> Recorder<'_, N> {
             }
             return Ok(());
         }
+
         self.steps += 1;
         let before = self.writer.written();
         self.writer.step_with_fault(step, fault_event.as_deref())?;

@@ -25,7 +25,7 @@ use crate::{
     record::{self, RecordError, RecordOptions, Recorded},
     run::{self, Run, RunError},
     simulated::{RunDefaults, Simulated, scenario, simulation},
-    subject::{Subject, drawn_node_config},
+    subject::{Subject, random_node_config},
 };
 
 mod lecture;
@@ -104,17 +104,13 @@ impl Entry {
             // Both functions draw the nodes' settings at random from the run's seed.
             hash: |config, queue| {
                 let no_observer = RefCell::new(());
-                Some(
-                    simulation::<A>(config, drawn_node_config::<A>(config), &no_observer)
-                        .ok()?
-                        .on(queue)
-                        .run()
-                        .trace_hash,
-                )
+                let simulation =
+                    simulation::<A>(config, random_node_config::<A>(config), &no_observer).ok()?;
+                Some(simulation.on(queue).run().trace_hash)
             },
             journal: |config, queue| {
                 Journal::of(|observer| {
-                    Ok(simulation::<A>(config, drawn_node_config::<A>(config), observer)?.on(queue))
+                    Ok(simulation::<A>(config, random_node_config::<A>(config), observer)?.on(queue))
                 })
             },
             check: None,
@@ -123,7 +119,9 @@ impl Entry {
             #[cfg(feature = "nodes")]
             real: crate::real::Real::of::<A>(),
         };
-        // Until `explored` adds the algorithm's own scopes, `synod check` explores one default scope.
+
+        // Until `with_model_checking` adds the algorithm's own scopes, `synod check` explores one default
+        // scope.
         entry.with_model_checker(explore::default_model_checker::<A>())
     }
 

@@ -41,13 +41,13 @@ impl ShortTimers {
             short
                 .extend(self.timers.iter().map(|(kind, after)| (format!("the timer {kind}"), after.clone())));
         }
-        // A client has a timeout for each attempt (`try_for`), and one for the whole call (`give_up_after`).
         let client = [
             ("client.try_for", config.client.try_for),
             ("client.give_up_after", config.client.give_up_after),
         ];
         let client = client.map(|(name, time)| (name.to_owned(), time..time));
         short.extend(client.into_iter().filter(|(_, timeout)| self.is_below_round_trip(timeout)));
+
         let short: Vec<String> =
             short.iter().map(|(name, timeout)| format!("{name} ({})", format_range(timeout))).collect();
         let round_trip = format_range(&self.round_trip);

@@ -110,9 +110,8 @@ pub enum RunError {
 /// Sets the time between a client's calls so that, if nothing goes wrong, the calls take four fifths of the
 /// run.
 pub fn spread_calls(config: &mut Config) {
-    let fault_phase_length = config.safety;
     let per_call =
-        fault_phase_length.mul_f64(0.8 * f64::from(config.clients) / config.operations.max(1) as f64);
+        config.fault_phase().mul_f64(0.8 * f64::from(config.clients) / config.operations.max(1) as f64);
     // The call itself is allowed 20 ms. A client's pause (`think`) ranges up to twice its mean.
     let think = per_call.saturating_sub(Duration::from_millis(20)) * 2;
     // After the heal, some calls have to take effect within a given time, which must not pass while clients
@@ -131,10 +130,12 @@ pub fn configure(subject: &Subject, config: &mut Config, overrides: &[Override])
     for (name, value) in overrides.iter().filter(|setting| !node_knobs::is_node_setting(setting)) {
         config.set_knob(name, value).map_err(|error| format!("--set {name}={value}: {error}"))?;
     }
+
     check_size(subject, config)?;
     subject.validate_workload(&config.workload()).map_err(|error| error.to_string())?;
     config.tolerance = subject.fault_tolerance(&config.workload(), config.nodes);
     config.process.may_wipe = subject.faults.contains(&Fault::Wipe);
+
     // This applies the `node.` settings. They can raise the number of nodes that progress needs, for example
     // through a larger quorum.
     let node_settings = node_knobs::defaults_with_overrides(subject, config, overrides)?;
@@ -184,6 +185,7 @@ pub fn run<A: Simulated>(
     let checks = (safety_checks::<A>(), LinearizabilityMonitor::of(A::promise(), config));
     // A pair of observers is an observer, hence the nesting.
     let observers = RefCell::new(((main_events, counters), (diagnostics, checks)));
+
     let node_config = node_config_from_json::<A>(node_settings);
     // The report gives a verdict on each of these properties, by name.
     let properties = Properties::of::<A>(&node_config);
@@ -195,6 +197,7 @@ pub fn run<A: Simulated>(
             progress(simulation.now());
         }
     }
+
     let outage = simulation.longest_outage();
     let finished = simulation.finish();
     let outcome = &finished.outcome;
@@ -204,16 +207,19 @@ pub fn run<A: Simulated>(
     let (events_summary, algorithm_summary) =
         collector.finish(outcome.end, time_series.builder.finish(outcome.end));
     let waits = Waits::of(outcome.calls.iter().filter_map(latency_ns).collect());
+
     // Check the history against the consistency guarantee that the algorithm promises, such as
     // linearizability.
     let promise = A::promise();
-    // The raw history makes no allowance for the anomalies that the algorithm expects. `judge` excuses those.
+    // The raw history makes no allowance for the anomalies that the algorithm expects. The check excuses
+    // those.
     let history = promise.raw_history(&outcome.calls).map_err(RunError::History)?;
     // The checker gives up after `CHECKER_STEPS`. Each anomaly that it finds, such as G1a, counts as a
     // reached coverage goal.
     let (history_verdict, anomalies) =
         anomalies::judge(&history, promise.property(), promise.expected_anomalies, CHECKER_STEPS);
     anomalies.tally(&mut coverage.tally);
+
     let findings = RunFindings {
         verdicts: properties.verdicts(&RunEnd::of(config, &finished), Some(&history_verdict), &|name| {
             invariants.not_checked(name)
@@ -221,12 +227,14 @@ pub fn run<A: Simulated>(
         longest_outage: outage.map(|period| fault_periods.explain(period, config)),
         reached_step_limit: config.reached_step_limit(&outcome.counts, outcome.end),
     };
+
     let outcome = finished.outcome;
     let mut after_the_heal = liveness::describe::<A>(config, &outcome);
     // An overloaded cluster served calls after the heal only once the load had stopped.
     if outcome.liveness.is_stuck() || outcome.liveness.is_overloaded(&config.liveness) {
         after_the_heal.extend(short_timers.hint(config, node_settings).map(|hint| format!("; {hint}")));
     }
+
     let run = Run {
         story: events_summary,
         summary: algorithm_summary.summary(),

@@ -102,9 +102,13 @@ impl Series {
     /// Adds another run, whose rows must be as long.
     pub(crate) fn merge(&mut self, other: &Series) {
         let add = |sums: &mut Vec<u64>, more: &[u64]| {
-            more.iter().take(other.rows()).enumerate().for_each(|(row, amount)| add_at(sums, row, *amount));
+            for (row, amount) in more.iter().take(other.rows()).enumerate() {
+                add_at(sums, row, *amount);
+            }
         };
-        other.columns.iter().for_each(|(name, sums)| add(self.column(name), sums));
+        for (name, sums) in &other.columns {
+            add(self.column(name), sums);
+        }
         add(&mut self.faulty, &other.faulty);
         add(&mut self.runs, &other.runs);
         self.width = other.width;
@@ -172,12 +176,12 @@ impl<N: Node> Observer<N> for SeriesRecorder<N> {
             }
             _ if let Some(event) = step.fault_event(nodes) => builder.on_fault(step.at, &event),
             (StepKind::Booted { .. }, Place::Node(node)) => builder.outages.set_up(node, true),
-            // `Ended` means that the node has stopped permanently, because its disk failed.
             (StepKind::Crashed { .. } | StepKind::Ended { .. }, Place::Node(node)) => {
                 builder.outages.set_up(node, false)
             }
             _ => {}
         }
+
         for effect in step.what.effects() {
             if let Effect::Event(event) = effect {
                 (self.count)(event, &mut builder.algorithm_counts);
@@ -189,7 +193,7 @@ impl<N: Node> Observer<N> for SeriesRecorder<N> {
 
 impl SeriesBuilder {
     fn new(config: &Config) -> SeriesBuilder {
-        let main_phase_length = config.safety;
+        let main_phase_length = config.fault_phase();
         let client_counts = Series {
             width: main_phase_length.as_secs().div_ceil(MAX_ROWS).max(1).saturating_mul(NANOS_PER_SECOND),
             columns: COUNTS.map(|name| (name, Vec::new())).into(),

@@ -53,15 +53,16 @@ impl Settings {
         // derive from them.
         check_size(algorithm, &config)?;
         self.derive_pace(&mut config);
+
         let node_overrides = node_knobs::node_overrides(self.active_scenario(), &self.set);
-        // `configure` builds the nodes' configuration, and stores the algorithm's fault tolerance in
-        // `config`.
+        // This also stores the algorithm's fault tolerance in the configuration.
         let node_config = configure(algorithm, &mut config, &node_overrides)?;
         if self.is_lecture {
             // At the end, a run heals only the nodes that are needed, and cuts off the others. A lecture is
             // about one fault.
             config.tolerance.needed = Some(config.nodes);
         }
+
         // Add Byzantine nodes only if the settings ask for them.
         let draws_byzantine_by_default = false;
         algorithm.table().byzantine.plan(&mut config, draws_byzantine_by_default);
@@ -70,7 +71,11 @@ impl Settings {
     }
 
     fn active_scenario(&self) -> Option<&Scenario> {
-        self.scenario.as_ref().or(self.usual.scenario.as_ref().filter(|_| self.faults.is_none()))
+        match (&self.scenario, &self.faults) {
+            (Some(scenario), _) => Some(scenario),
+            (None, None) => self.usual.scenario.as_ref(),
+            (None, Some(_)) => None,
+        }
     }
 
     fn is_given(&self, name: &str) -> bool {
@@ -85,20 +90,26 @@ impl Settings {
             (None, Some(_)) => &[],
             (None, None) => algorithm.faults,
         };
-        // `Config::safety` is the length of the phase with faults, which the liveness phase follows.
-        let RunDefaults { nodes, clients, operations, sim_time: safety, .. } = self.usual;
+
+        let RunDefaults { nodes, clients, operations, sim_time: fault_phase, .. } = self.usual;
         // The times in a user's scenario are fractions of the run, so by default its faults end with the time
         // and not with the calls.
         let operations = if self.scenario.is_some() { u64::MAX } else { operations };
-        let mut config =
-            Config { nodes, clients, operations, safety, ..Config::new(seed).with_faults(faults) };
+        let mut config = Config {
+            nodes,
+            clients,
+            operations,
+            safety: fault_phase,
+            ..Config::new(seed).with_faults(faults)
+        };
         if self.is_lecture {
             config.liveness.operations = 2;
         }
+
         if let Some(scenario) = self.active_scenario() {
             config = config.with_scenario(scenario.clone());
         }
-        for (name, value) in self.set.iter().filter(|it| !node_knobs::is_node_setting(it)) {
+        for (name, value) in self.set.iter().filter(|setting| !node_knobs::is_node_setting(setting)) {
             config.set_knob(name, value).map_err(|error| format!("--set {name}={value}: {error}"))?;
         }
         Ok(config)
@@ -117,7 +128,7 @@ impl Settings {
                 paced.operations = operations;
                 paced.safety = sim_time;
             }
-            // `spread_calls` sets a think time with which the calls fill most of the phase with faults.
+            // With this think time, the calls fill most of the phase with faults.
             spread_calls(&mut paced);
             config.client.think = paced.client.think;
         }
@@ -137,12 +148,14 @@ pub fn warnings(config: &Config, set: &[Override]) -> Vec<String> {
             warnings.push(format!("{name} is given twice: {last} replaces {value}"));
         }
     }
+
     if config.is_open_loop() && set.iter().any(|(name, _)| name == "operations") {
         warnings.push(
             "operations (--ops) has no effect beside client.rate, whose calls last for the whole run"
                 .to_owned(),
         );
     }
+
     for (name, value) in config.workload() {
         let words = value.split(|c: char| !c.is_alphanumeric());
         let mut named_nodes = words.filter_map(|word| word.strip_prefix('n')?.parse::<u64>().ok());
@@ -154,6 +167,7 @@ pub fn warnings(config: &Config, set: &[Override]) -> Vec<String> {
             ));
         }
     }
+
     let total_think_time = time_for_liveness(config) / 2;
     if config.liveness.within < total_think_time {
         let within = format_duration(config.liveness.within);

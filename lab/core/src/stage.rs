@@ -4,9 +4,6 @@
 //! saved and replayed like anything that a sweep finds.
 //!
 //! Playing the list yields a [`Scene`]: the violation, if any, and the enabled actions, each as a [`Choice`].
-//!
-//! A `Line` is an action without its types, as JSON and as text. A request or retry with `arrives` set
-//! reaches its node at once, without a separate delivery.
 use std::{cell::RefCell, io::Write, mem};
 
 use synod_protocol::{Input, Node, Nodes, Observer, Place, Step, Violation};
@@ -51,6 +48,7 @@ pub(crate) fn play<A: Simulated>(
     let checker = UntimedChecker::<A>::of(session.nodes, node_config, node_config_json);
     let sink = TraceSink(Writer::new(trace, &trace_header(A::NAME, session)).ok());
     let observers = RefCell::new((sink, safety_checks::<A>()));
+
     if let Schedule::Timed(config) = schedule {
         // The debugger cannot steer a timed run, so it is simulated as it was found.
         if let Ok(run) = simulation::<A>(config, checker.config(session.nodes), &observers) {
@@ -58,15 +56,16 @@ pub(crate) fn play<A: Simulated>(
         }
         return (Scene::default(), Vec::new());
     }
+
     let actions = actions::from_lines::<A::Node>(session.actions());
     // The nodes repeat the random choices that the actions record.
     let random_choices = actions::random_choices(&actions);
-    // `world` boots a fresh untimed cluster.
     let mut cluster = checker.world(session.nodes, &observers, random_choices);
     // An action is skipped if it is not enabled when its turn comes.
     let skipped = (0..actions.len()).filter(|index| !actions[*index].execute(&mut cluster)).collect();
-    // The cluster then takes up to `most` steps by itself, without the nodes that are cut off.
+    // The cluster then takes some steps by itself, without the nodes that are cut off.
     let further_actions = cluster.auto_step(&auto_steps.cut_off, auto_steps.most);
+
     // If no step has violated an invariant, the history of the clients' calls is checked.
     let violation = cluster.violation().cloned().or_else(|| checker.verdict(cluster.calls()));
     let choices = if cluster.violation().is_some() { Vec::new() } else { choices::<A, _>(&cluster) };
@@ -110,6 +109,7 @@ fn choices<A: Simulated, O: Observer<A::Node>>(cluster: &UntimedCluster<A::Node,
     enabled.extend(retries(cluster));
     enabled.extend(requests::<A, O>(cluster));
     let lines = actions::to_lines(&enabled);
+
     let choices = enabled.iter().zip(lines).map(|(action, Line { json, text })| {
         let node_at = |place| if let Place::Node(id) = place { Some(id) } else { None };
         let (kind, node) = match action {
@@ -121,6 +121,7 @@ fn choices<A: Simulated, O: Observer<A::Node>>(cluster: &UntimedCluster<A::Node,
             Action::Choose { node, .. } | Action::ChooseAtStart { node, .. } => ("choose", Some(*node)),
             Action::Request { via, .. } | Action::Retry { via, .. } => ("ask", Some(*via)),
         };
+
         // A delivery is labelled with the contents of the packet in flight.
         let text = match action {
             Action::Deliver(address) => match cluster.input_in_flight(address) {
@@ -165,6 +166,7 @@ fn requests<A: Simulated, O: Observer<A::Node>>(
         .map(synod_protocol::ClientId)
         .find(|client| calls.iter().all(|call| call.client != *client || call.returned.is_some()));
     let Some(client) = client else { return Vec::new() };
+
     let nth = calls.len() as u64 + 1;
     let mut draws = Draws::new(0, Site::Workload, client.0.into(), nth);
     let mut kinds = Vec::new();
@@ -185,11 +187,13 @@ fn requests<A: Simulated, O: Observer<A::Node>>(
             requests.push(request);
         }
     }
+
     let running_nodes: Vec<_> = cluster.nodes().iter().map(|(id, _)| id).collect();
-    let request_actions = running_nodes.into_iter().flat_map(|via| {
-        let to_action =
-            |request: &_| Action::Request { client, via, request: Clone::clone(request), arrives: true };
-        requests.iter().map(to_action).collect::<Vec<_>>()
-    });
-    request_actions.collect()
+    let mut actions = Vec::new();
+    for via in running_nodes {
+        for request in &requests {
+            actions.push(Action::Request { client, via, request: request.clone(), arrives: true });
+        }
+    }
+    actions
 }

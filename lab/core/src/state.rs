@@ -20,14 +20,18 @@ const MAX_WIDTH: usize = 72;
 /// name.
 pub fn fields(state: &str) -> Vec<Field> {
     let mut parser = Parser { unread: state };
-    let Some(value) = parser.value().filter(|_| parser.unread.trim().is_empty()) else {
-        return vec![Field { name: String::new(), value: state.lines().map(str::to_owned).collect() }];
+    let value = match parser.value() {
+        Some(value) if parser.unread.trim().is_empty() => value,
+        _ => return vec![Field { name: String::new(), value: state.lines().map(str::to_owned).collect() }],
     };
+
     let mut fields = Vec::new();
     let (inner, _) = value.innermost();
     match inner.group() {
         Some(group) if group.is_struct() => {
-            group.items.iter().for_each(|item| item.push_fields("", &mut fields));
+            for item in &group.items {
+                item.push_fields("", &mut fields);
+            }
         }
         _ => fields.push(Field { name: String::new(), value: vec![value.to_string()] }),
     }
@@ -94,29 +98,37 @@ impl Parser<'_> {
             if !text.is_empty() {
                 parts.push(Part::Text(text));
             }
+
             let open = self.unread.chars().next()?;
             self.unread = &self.unread[1..];
-            let mut items = Vec::new();
-            loop {
-                self.unread = self.unread.trim_start();
-                if let Some(rest) = self.unread.strip_prefix(close) {
-                    self.unread = rest;
-                    break;
-                }
-                let mut item = Item { key: None, value: self.value()? };
-                if let Some(rest) = self.unread.strip_prefix(':') {
-                    self.unread = rest;
-                    item = Item { key: Some(item.value), value: self.value()? };
-                }
-                items.push(item);
-                self.unread = self.unread.trim_start();
-                match self.unread.strip_prefix(',') {
-                    Some(rest) => self.unread = rest,
-                    None if self.unread.starts_with(close) => {}
-                    None => return None,
-                }
-            }
+            let items = self.items(close)?;
             parts.push(Part::Group(Group { open, items, close }));
+        }
+    }
+
+    /// Reads the items of a group, and the bracket `close` that ends it.
+    fn items(&mut self, close: char) -> Option<Vec<Item>> {
+        let mut items = Vec::new();
+        loop {
+            self.unread = self.unread.trim_start();
+            if let Some(rest) = self.unread.strip_prefix(close) {
+                self.unread = rest;
+                return Some(items);
+            }
+
+            let mut item = Item { key: None, value: self.value()? };
+            if let Some(rest) = self.unread.strip_prefix(':') {
+                self.unread = rest;
+                item = Item { key: Some(item.value), value: self.value()? };
+            }
+            items.push(item);
+
+            self.unread = self.unread.trim_start();
+            match self.unread.strip_prefix(',') {
+                Some(rest) => self.unread = rest,
+                None if self.unread.starts_with(close) => {}
+                None => return None,
+            }
         }
     }
 
@@ -142,6 +154,7 @@ impl Parser<'_> {
                 _ => {}
             }
         }
+
         self.unread = &text[end..];
         text[..end].to_owned()
     }
@@ -202,11 +215,14 @@ impl Item {
         let is_type_implied = names.iter().any(|name| is_type_of(name, &key));
         let variant =
             names.first().filter(|name| !is_type_implied && !name.is_empty()).map(|name| (*name).to_owned());
+
         let line = self.short_value();
         match value.group() {
             Some(group) if group.is_struct() => {
                 fields.extend(variant.map(|variant| Field { name: name.clone(), value: vec![variant] }));
-                group.items.iter().for_each(|item| item.push_fields(&name, fields));
+                for item in &group.items {
+                    item.push_fields(&name, fields);
+                }
             }
             Some(group) if line.chars().count() > MAX_WIDTH => {
                 let items = group.items.iter().flat_map(|item| wrap_line(&item.to_string()));
@@ -259,6 +275,7 @@ impl fmt::Display for Value {
             [Item { key: None, value }] => value.name().parse::<u64>().is_ok(),
             _ => false,
         };
+
         let mut parts = self.0.iter().peekable();
         while let Some(part) = parts.next() {
             match (part, parts.peek()) {
@@ -343,6 +360,7 @@ mod tests {
             members: NodeId(1)..NodeId(10),
             log: vec![Some(Term(1)), None],
         };
+
         let text = lines(&fields(&format!("{server:#?}")));
         assert_eq!(
             text,

@@ -111,7 +111,7 @@ pub struct Subject {
 const NODE_SETTINGS_KEY: u64 = 1_001;
 
 /// Returns the seed's random node configuration, adapted to the run's faults.
-pub(crate) fn drawn_node_config<A: Simulated>(config: &Config) -> ConfigOf<A> {
+pub(crate) fn random_node_config<A: Simulated>(config: &Config) -> ConfigOf<A> {
     let node_config =
         A::random_config(config.nodes, &mut Draws::new(config.seed, Site::Swarm, NODE_SETTINGS_KEY, 0));
     adapted_to_faults::<A>(config, node_config)
@@ -158,7 +158,8 @@ fn run_with_liveness<A: Simulated, O: Observer<A::Node>>(
     let observers = RefCell::new((observer, safety_checks::<A>()));
     let finished = simulation::<A>(config, node_config, &observers)?.run_to_end();
     let (observer, invariants) = observers.into_inner();
-    // `CheckedRun::of` checks the clients' history, and gives each property its verdict.
+
+    // This checks the clients' history, and gives each property its verdict.
     let CheckedRun { ended, verdicts, .. } =
         CheckedRun::of::<A>(config, &properties, &finished, &|name| invariants.not_checked(name));
     Ok((ended, verdicts, observer, finished.outcome.liveness))
@@ -179,7 +180,7 @@ pub(crate) fn timed_run<A: Simulated>(
     config: &Config,
     node_config: Option<&Json>,
 ) -> Result<TimedRun, ConfigError> {
-    let node_config = node_config.map_or_else(|| drawn_node_config::<A>(config), node_config_from_json::<A>);
+    let node_config = node_config.map_or_else(|| random_node_config::<A>(config), node_config_from_json::<A>);
     let coverage_goals = A::coverage_goals();
     let (ended, verdicts, mut counting, liveness) =
         run_with_liveness::<A, _>(config, node_config, Counting::new(coverage_goals))?;
@@ -198,6 +199,7 @@ pub(crate) fn deviations<A: Simulated>(config: &Config, node_config: &Json) -> O
     let observer: DynObserver<'_, A::Node> = &invariants;
     let load = simulated::load::<A>(config);
     let node_config = node_config_from_json::<A>(node_config);
+
     // Some boots of the run may get changed node settings.
     let changed_settings = new_config::<A>(config, &node_config).ok()?;
     let (with_deviations, _) = deviations::record_deviations(config, node_config, load, observer, |run| {

@@ -128,6 +128,7 @@ impl Line {
         if note.importance == Importance::Minor {
             return None;
         }
+
         // Diagrams emphasise important events in capitals, such as `LEADS`. A summary has only important
         // events, so it uses lower case.
         let is_in_capitals =
@@ -135,9 +136,10 @@ impl Line {
         // A text without a grammatical subject, such as `leads`, follows the name of its node.
         let mut text = if note.has_subject { String::new() } else { format!("{node} ") };
         for word in note.text_with_reason()?.split_inclusive(' ') {
-            match is_in_capitals(word) {
-                true => text += &word.to_lowercase(),
-                false => text += word,
+            if is_in_capitals(word) {
+                text += &word.to_lowercase();
+            } else {
+                text += word;
             }
         }
         Some(if note.importance == Importance::Major { Line::new(text) } else { Line::detail(text) })
@@ -180,7 +182,9 @@ impl<N: Node> SummaryCollector<N> {
         self.lines.series = series;
         // No step belongs to these lines, and none of them is a moment.
         let unused_step = 0;
-        self.algorithm.left_open().into_iter().for_each(|line| self.lines.push(unused_step, end, line));
+        for line in self.algorithm.left_open() {
+            self.lines.push(unused_step, end, line);
+        }
         (self.lines, self.algorithm)
     }
 }
@@ -206,15 +210,20 @@ impl<N: Node> Observer<N> for SummaryCollector<N> {
             }
             _ => None,
         };
+
         // After a fault, crash or restart, `--lecture` may list each kind of minor event again.
         if line.as_ref().is_some_and(|line| !line.is_detail) {
             self.lines.first_events.start_period();
         }
+
         let step_line = self.algorithm.watch(step, nodes);
         // `--lecture` lists minor events only if the algorithm reports few major ones, so the major ones are
         // counted.
         self.lines.first_events.major_count += step_line.iter().filter(|line| !line.is_detail).count();
-        line.into_iter().chain(step_line).for_each(|line| self.lines.push(step.number, step.at, line));
+        for line in line.into_iter().chain(step_line) {
+            self.lines.push(step.number, step.at, line);
+        }
+
         if let Place::Node(node) = step.place {
             for effect in step.what.effects() {
                 if let Effect::Event(event) = effect

@@ -2,8 +2,8 @@
 //!
 //! Each seed draws a cluster and faults, and makes a timed run. It may add untimed runs, which order messages
 //! and timers freely, and a mixed run, whose nodes differ in their settings. Failures count as one if they
-//! have the same property and, for a panic, the same source line. The algorithm under test is passed with its
-//! type erased, as a `Subject`.
+//! have the same property and, for a panic, the same source line.
+//!
 //! The untimed runs may include a guided search, which continues from rarely seen states.
 use std::{
     collections::BTreeSet,
@@ -124,51 +124,59 @@ pub fn sweep_with_coverage(
     let faults = options.faults.iter().map(ToString::to_string).collect();
     let mut tally =
         Tally::new(subject.name, options.seeds, options.shard, faults, options.overrides.in_words());
+
     let jobs = options.jobs.unwrap_or_else(|| thread::available_parallelism().map_or(1, usize::from));
     // With one thread, the steps of different seeds do not mix in the log.
     let jobs = if step_log::is_enabled() { 1 } else { jobs };
     let subscriber = step_log::subscriber();
-    let mut refused = None;
     // The workers inherit this thread's context, which holds the cluster when a third-party library is under
     // test.
     let context = context::current();
     // A search of a later seed need not finish once the sweep has its result.
     let has_ended = Arc::new(AtomicBool::new(false));
     let monitor = searches::cancellable(has_ended.clone(), progress.search_monitor());
+
+    let run_on_worker = |seed| {
+        with_default(&subscriber, || {
+            context::with(context.clone(), || run_seed(subject, seed, options, &monitor))
+        })
+    };
+
+    let mut refused = None;
+    let mut add_result = |seed, result: Result<Option<(Run, Verdicts)>, ConfigError>| {
+        let (run, verdicts) = match result {
+            Ok(Some(run)) => run,
+            // The seed's guided search was interrupted.
+            Ok(None) => return ControlFlow::Break(()),
+            Err(error) => {
+                refused = Some((seed, error));
+                has_ended.store(true, Ordering::Relaxed);
+                return ControlFlow::Break(());
+            }
+        };
+
+        // Only the first of the seeds with the same failure is reported.
+        let is_new = run.violation.as_ref().is_some_and(|violation| {
+            let kind = (&*violation.property, panic_place(violation.message()));
+            tally.violated.iter().all(|other| other.kind() != kind)
+        });
+        let should_stop = run.violation.is_some() && !options.keep_going;
+        coverage.add(seed, &verdicts);
+        tally.add(run);
+        let new_failure = if is_new { tally.violated.last() } else { None };
+        progress.done(tally.runs, new_failure);
+
+        has_ended.store(should_stop, Ordering::Relaxed);
+        if should_stop { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+    };
     run_in_parallel(
         options.seeds.of(options.shard),
         jobs.max(1),
         interrupted,
-        &|seed| {
-            with_default(&subscriber, || {
-                context::with(context.clone(), || run_seed(subject, seed, options, &monitor))
-            })
-        },
-        &mut |seed, run| {
-            let (run, verdicts) = match run {
-                Ok(Some(run)) => run,
-                // The seed's guided search was interrupted.
-                Ok(None) => return ControlFlow::Break(()),
-                Err(error) => {
-                    refused = Some((seed, error));
-                    has_ended.store(true, Ordering::Relaxed);
-                    return ControlFlow::Break(());
-                }
-            };
-            // Only the first of the seeds with the same failure is reported.
-            let is_new = run.violation.as_ref().is_some_and(|violation| {
-                let message = &violation.story;
-                let kind = (&*violation.property, panic_place(message));
-                tally.violated.iter().all(|other| other.kind() != kind)
-            });
-            let should_stop = run.violation.is_some() && !options.keep_going;
-            coverage.add(seed, &verdicts);
-            tally.add(run);
-            progress.done(tally.runs, tally.violated.last().filter(|_| is_new));
-            has_ended.store(should_stop, Ordering::Relaxed);
-            if should_stop { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
-        },
+        &run_on_worker,
+        &mut add_result,
     );
+
     if tally.runs > 0 && options.overrides.set.is_empty() && options.overrides.scenario.is_none() {
         // Each property that the default settings guarantee gets an entry, so that the report also lists one
         // that no seed has checked.
@@ -191,14 +199,15 @@ fn run_seed(
     let config = draw(subject, seed, &options.faults, &options.overrides);
     // This is `None` unless the user's overrides change the node settings that the seed draws.
     let node_config = options.overrides.node(subject, &config)?;
-    // `logged` calls the closure, and labels its steps in the debug log.
     let TimedRun { ended: result, mut verdicts, mut goals } =
         logged(Some(seed), "timed", || subject.timed_run(&config, node_config.as_ref()))?;
+
     // Anomalies that the algorithm permits are counted as coverage goals.
     result.anomalies.tally(&mut goals);
     if let Some((_, scenario)) = &options.overrides.scenario {
         goals += &rules_that_fired(scenario.rules.len(), &result.idle_rules);
     }
+
     let mut counts = match serde_json::to_value(result.counts) {
         Ok(Value::Object(counts)) => counts,
         _ => Map::new(),
@@ -209,23 +218,25 @@ fn run_seed(
     // A run is undecided if a check reached no verdict, for example because the history was too hard to
     // check.
     let mut is_undecided = result.is_undecided;
+
     // Some seeds run twice. A different trace hash shows that the algorithm is not deterministic.
     if determinism::is_run_twice(seed, options.seeds)
         && subject.timed_run(&config, node_config.as_ref())?.ended.trace_hash != trace_hash
     {
         violation = Some(determinism::violation(subject));
     }
+
     if violation.is_none()
         && let Some(config) = options.untimed_config(subject, &config)
     {
-        // `run_and_count` adds a guided search's statistics to `counts`, and fails only if that search is
-        // interrupted.
+        // This fails only if a guided search is interrupted.
         let searched = searches::run_and_count(seed, monitor, &mut counts, |progress| {
             logged(Some(seed), "untimed", || subject.untimed_runs(&config, progress))
         });
         let Ok(found) = searched else { return Ok(None) };
         violation = found;
     }
+
     if violation.is_none()
         && let Some(mixed) = options.mixed_config(subject, &config)
     {
@@ -236,7 +247,10 @@ fn run_seed(
         violation = result.violation;
         is_undecided |= result.is_undecided;
     }
-    violation.iter().for_each(|violation| verdicts.violate(violation));
+
+    if let Some(violation) = &violation {
+        verdicts.violate(violation);
+    }
     Ok(Some((
         Run { seed, counts, sometimes: goals, trace_hash, virtual_ns, is_undecided, violation },
         verdicts,
@@ -249,7 +263,11 @@ fn rules_that_fired(rules: usize, never_fired: &[usize]) -> GoalCounts {
     let name = |rule| format!("rule_{rule}_of_the_scenario_struck");
     let names: Vec<String> = (1..=rules).map(name).collect();
     let mut tally = GoalCounts::of(&names.iter().map(String::as_str).collect::<Vec<_>>());
-    (1..=rules).filter(|rule| !never_fired.contains(rule)).for_each(|rule| tally.reach(&name(rule)));
+    for rule in 1..=rules {
+        if !never_fired.contains(&rule) {
+            tally.reach(&name(rule));
+        }
+    }
     tally
 }
 
@@ -291,11 +309,13 @@ pub fn reports(
         if reported_kinds.contains(&kind) || reported_kinds.len() == MAX_REPORTS {
             continue;
         }
+
         if interrupted.load(Ordering::Relaxed) {
             on_progress(Shrinking::Unshrunk { seed });
             reported_kinds.insert(kind);
             continue;
         }
+
         on_progress(Shrinking::Begins { seed });
         if let Some(report) = Report::of(subject, options, folder, seed) {
             on_progress(Shrinking::Done(Box::new(report)));
@@ -326,16 +346,18 @@ impl Report {
         let config = draw(subject, seed, &options.faults, &options.overrides);
         let node_config = options.overrides.node(subject, &config).ok()?;
         let node_config = node_config.unwrap_or_else(|| subject.random_node_settings(&config));
+
         // The failure is sought in the order in which a seed reports it: nondeterminism, the timed run, the
-        // untimed runs, the mixed run. `investigate` repeats a run, and shrinks its violation if it has one.
+        // untimed runs, the mixed run.
         let timed = determinism::counterexample_of(subject, &config, &node_config)
             .or_else(|| search::investigate(subject, &config, &node_config));
         let is_timed = timed.is_some();
         let found = timed
             .or_else(|| search::investigate_untimed(subject, &options.untimed_config(subject, &config)?));
-        let mixed = options.mixed_config(subject, &config).filter(|_| found.is_none());
+        let mixed = if found.is_none() { options.mixed_config(subject, &config) } else { None };
         let found = found.or_else(|| search::investigate(subject, mixed.as_ref()?, &node_config))?;
         let search::Found { counterexample, before: size_before_shrinking, effort } = &found;
+
         let name = format!("{}-seed-{seed}", subject.name);
         let quoted_path = |ending: &str| {
             commands::shell_quote(&folder.join(format!("{name}{ending}")).display().to_string()).into_owned()
@@ -351,20 +373,21 @@ impl Report {
         } else {
             lines
                 .push("  found in an untimed run of this seed, which `run --swarm` does not make".to_owned());
-            // `counterexample.node` has the nodes' settings. They may include the plan of the Byzantine
-            // nodes, which is not a setting.
+            // The nodes' settings may include the plan of the Byzantine nodes, which is not a setting.
             format!(
                 "nodes = {}\n{}",
                 counterexample.nodes,
                 node_knobs::listed(byzantine::without_plan(&counterexample.node))
             )
         };
+
         lines.push(String::new());
         let max = if counterexample.needs_timing() { MAX_TIMED_ROWS } else { MAX_ROWS };
         // The report offers a command that shows the state of the node that took the last step.
         let (diagram, steps, last_node) = counterexample.diagram_with_last_node(subject, max);
         lines.extend(diagram);
         lines.push(String::new());
+
         let again = options.again(subject, seed);
         let replay = quoted_path(".replay.jsonl");
         lines.push(format!("  again:   {again}"));
@@ -376,6 +399,7 @@ impl Report {
         lines.push(format!("  a film:  {}", quoted_path(".html")));
         lines.push(format!("  a test:  {}", quoted_path(".rs")));
         lines.push(format!("  config:  {}", quoted_path(".knobs.txt")));
+
         let files = vec![
             (format!("{name}.replay.jsonl"), counterexample.recording(subject)),
             (format!("{name}.rs"), counterexample.rust_test(subject, Some(&again))),

@@ -88,7 +88,6 @@ impl Sweep {
 /// client sends a request or gets a response.
 #[track_caller]
 pub fn explore<A: Simulated>(budget: &str, scripts: Vec<Vec<<A::Node as Node>::Request>>) {
-    // `explored` runs the search for the calling test. `conclude` prints its note, or panics with its report.
     model_check::conclude(explored::<A>(budget, scripts, &Test::this(), SearchLimits::default()));
 }
 

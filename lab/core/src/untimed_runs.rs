@@ -71,7 +71,6 @@ const RACE_KEY: u64 = 1_021;
 
 /// Returns the random numbers that set up this seed's `nth` run of the kind `key`.
 fn setup_draws(config: &Config, key: u64, nth: u64) -> Draws {
-    // `Site::Swarm` is the random stream for the choices that configure a run, as in swarm testing.
     Draws::new(config.seed, Site::Swarm, key, nth)
 }
 
@@ -92,7 +91,6 @@ fn walks<A: Simulated>(config: &Config) -> Option<FailingRun<A>> {
         let setup = Setup::<A>::for_walks(config, draws);
         let invariants = RefCell::new(setup.checker.watch());
         let mut cluster = setup.boot(&invariants);
-        // `blind_walk` draws the parameters of the walk, and the `Walker` picks its actions.
         let actions = setup.walk(&mut cluster, &mut Walker::default(), &WalkSegment::blind_walk(draws));
         steps += cluster.steps();
         // The fault-free phase costs about as much as a short walk, so only the first walk has one.
@@ -129,12 +127,12 @@ fn race<A: Simulated>(config: &Config) -> Option<FailingRun<A>> {
 fn old_disk<A: Simulated>(config: &Config) -> Option<FailingRun<A>> {
     let draws = &mut setup_draws(config, OLD_DISK_KEY, 0);
     let default_share = || if A::deployment().old_disks_return { OLD_DISK_SHARE } else { 0.0 };
-    // `unit` draws a number in `0.0..1.0`, so only a share of the seeds makes this run.
     if !Setup::<A>::may_lose_disks(config)
         || draws.unit() >= config.extra().old_disk_share.unwrap_or_else(default_share)
     {
         return None;
     }
+
     let setup = Setup::<A>::for_old_disk(config, draws);
     let invariants = RefCell::new(setup.checker.watch());
     let mut cluster = setup.boot(&invariants);

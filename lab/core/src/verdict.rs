@@ -109,6 +109,7 @@ impl CheckedRun {
         let was_cut_short = end.stopped.is_some();
         let mut verdicts =
             properties.verdicts(&end, history.as_ref().map(HistoryVerdict::result).as_ref(), why_not_checked);
+
         let (failure, is_undecided) = match history {
             None => (run.failure.clone(), false),
             Some(HistoryVerdict::Violated(violation)) => (Some(violation.into()), false),
@@ -119,8 +120,11 @@ impl CheckedRun {
                     || was_cut_short,
             ),
         };
+
         let violation = failure.as_ref().map(Failure::violation).cloned();
-        violation.iter().for_each(|violation| verdicts.violate(violation));
+        if let Some(violation) = &violation {
+            verdicts.violate(violation);
+        }
         let ended = RunResult {
             violation,
             is_undecided,
@@ -148,7 +152,7 @@ impl HistoryVerdict {
         match self {
             HistoryVerdict::Consistent => Judged::Kept(String::new()),
             HistoryVerdict::Undecided => Judged::Undecided("the history is too hard to check".to_owned()),
-            HistoryVerdict::Violated(Violation { story: message, .. }) => Judged::Broken(message.clone()),
+            HistoryVerdict::Violated(violation) => Judged::Broken(violation.message().to_owned()),
         }
     }
 }
@@ -190,8 +194,7 @@ pub(crate) fn resized<A: Simulated>(config: &ConfigOf<A>, from: u32, to: u32) ->
         return config.clone();
     }
     let resized = A::resized(config, to);
-    // `losing_disks` adapts settings to the loss of disks, so those that it leaves unchanged tolerate that
-    // already.
+    // Settings that need no adapting to the loss of disks tolerate it already.
     let tolerates_lost_disks = A::losing_disks(config.clone()) == *config;
     if tolerates_lost_disks { A::losing_disks(resized) } else { resized }
 }
@@ -265,7 +268,8 @@ impl<A: Simulated> UntimedChecker<A> {
         let within = serves_within::<A>();
         // Only a third-party library has a run-time deadline, and its clients follow redirects in this phase.
         cluster.follows_redirects = within.is_some();
-        // Besides serving requests, the nodes must end without unfinished work (`unsettled`) or disagreement.
+
+        // Besides serving requests, the nodes must end without unfinished work or disagreement.
         let mut expected = LivenessCheck {
             clients: CLIENTS,
             request: &A::request,
@@ -273,6 +277,7 @@ impl<A: Simulated> UntimedChecker<A> {
             disagreement: A::disagreement(),
             within: within.unwrap_or(A::SERVES_WITHIN),
         };
+
         if cluster.leaves_nodes_down {
             // An algorithm that serves no calls without those nodes may still finish what it has begun.
             if !serves_with::<A>(cluster.nodes().iter().count(), cluster.size()) {

@@ -39,6 +39,7 @@ pub fn walk(
     // A diagram has a row for each step, and has fewer rows than were asked for if the counterexample ends
     // earlier.
     let diagram_until = |step: usize| replay_to(step, None).map(|replayed| replayed.rows);
+
     let mut step = 0;
     // After which step each node was shown last, and its state then.
     let mut shown: BTreeMap<NodeId, (usize, Vec<Field>)> = BTreeMap::new();
@@ -85,6 +86,7 @@ pub fn walk(
                 continue;
             }
         }
+
         writeln!(out, "after step {step}:")?;
         // Line 0 is the diagram's header, and the others are the row of the current step.
         for row in &diagram_until(step)?.lines(step.saturating_sub(1))[1..] {
@@ -107,6 +109,7 @@ fn print_state(
     for line in state::lines(&changed) {
         writeln!(out, "{line}")?;
     }
+
     match (before, fields.len() - changed.len()) {
         (Some((step, _)), same @ 1..) => {
             let fields = if same == 1 { "field is" } else { "fields are" };

@@ -38,10 +38,11 @@ pub(super) fn mutated<A: Simulated>(
     let mut liar = Effects::<A::Node>::default();
     liar.set_place(rule.liar);
     let sign = &|statement: &[u8]| liar.sign(statement);
+
     // `Change::COMPOSE` is the `Change::Earlier` that keeps every message. Without `A::COMPOSE`, it acts like
     // any other `Earlier`.
     let asks_for_new_message = rule.change == Change::COMPOSE;
-    if let Some(compose) = A::COMPOSE.filter(|_| asks_for_new_message) {
+    if asks_for_new_message && let Some(compose) = A::COMPOSE {
         let mut content = Digest::new(0);
         message.hash(&mut content);
         // The `strategy` stream is the same for all messages under this rule, whereas `draws` also depends on
@@ -57,6 +58,7 @@ pub(super) fn mutated<A: Simulated>(
             draws,
         })?));
     }
+
     let mut others = Vec::new();
     if let Change::Earlier { .. } = rule.change {
         let earlier = earlier.downcast_ref::<Vec<<A::Node as Node>::Message>>()?;
@@ -65,6 +67,7 @@ pub(super) fn mutated<A: Simulated>(
             others.push(to_json(other).ok()?);
         }
     }
+
     let json = to_json(message).ok()?;
     for nth in 0..TRIES {
         let Ok(mut mutated) = from_json(&changed(&json, rule, nth, &others)?) else { continue };
@@ -87,7 +90,10 @@ fn random_stream(rule: &Mutation, key: u64) -> Draws {
 /// Changes one part of a message; `None` if no part can take the change.
 fn changed(message: &Json, rule: &Mutation, nth: u64, earlier: &[Json]) -> Option<Json> {
     let mut fields = Vec::new();
-    earlier.iter().rev().for_each(|other| collect_fields(other, &mut fields));
+    for other in earlier.iter().rev() {
+        collect_fields(other, &mut fields);
+    }
+
     let mut message = message.clone();
     let draws = &mut random_stream(rule, nth);
     change_within("", &mut message, rule.change, &fields, draws).then_some(message)
@@ -98,7 +104,9 @@ fn collect_fields<'a>(value: &'a Json, fields: &mut Vec<(&'a str, &'a Json)>) {
         fields.push((name, field));
         collect_fields(field, fields);
     }
-    value.as_array().into_iter().flatten().for_each(|element| collect_fields(element, fields));
+    for element in value.as_array().into_iter().flatten() {
+        collect_fields(element, fields);
+    }
 }
 
 /// Walks down the tree at random, and changes the first part that can take the change. A choice among all
@@ -114,6 +122,7 @@ fn change_within(
     if tries_whole_first && change_here(name, value, change, earlier, draws) {
         return true;
     }
+
     let mut parts: Vec<(&str, &mut Json)> = match value {
         Json::Array(elements) => elements.iter_mut().map(|element| ("", element)).collect(),
         Json::Object(fields) => fields.iter_mut().map(|(name, field)| (name.as_str(), field)).collect(),

@@ -95,6 +95,7 @@ fn run_with_stale_confirmation(
     let majority = |_: &Server| Some(Quorum::majority_of(&[N1, NodeId(2), NodeId(3)]));
     let check = ReadQuorumCheck::new(ConfirmedReads::new(|is_read| *is_read, majority));
     let mut cluster = UntimedCluster::new(NODES, is_careful, check);
+
     // With `arrives`, the request reaches n1 at once, and needs no `Deliver`.
     let asks = Action::Request { client: CLIENT, via: N1, request: is_read, arrives: true };
     let answer = Address::new(Place::Node(N1), Place::Client(CLIENT), Address::ANSWER);

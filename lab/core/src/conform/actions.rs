@@ -138,10 +138,13 @@ impl<A: Conforms> Actions<A> {
 
     /// Translates the next step of the run into actions of the spec, and audits the step.
     pub fn add(&mut self, step: &Step<'_, A::Node>) {
-        self.synchrony.iter_mut().for_each(|synchrony| synchrony.add(step));
+        if let Some(synchrony) = &mut self.synchrony {
+            synchrony.add(step);
+        }
         if self.breach.is_some() {
             return;
         }
+
         self.translate(step);
         // A fault that the algorithm does not tolerate can excuse a broken guarantee, but not a breach of the
         // rules for all nodes.
@@ -150,6 +153,7 @@ impl<A: Conforms> Actions<A> {
             Err(Breach::Contract(why)) => (why, false),
             Err(Breach::Guarantee(why)) => (why, true),
         };
+
         let who = match step.place {
             Place::Node(id) => id.to_string(),
             Place::Client(id) => id.to_string(),
@@ -165,6 +169,7 @@ impl<A: Conforms> Actions<A> {
         if self.audit.liars.is_liar(id) {
             return;
         }
+
         match &step.what {
             StepKind::Booted { records, view, effects, .. } => {
                 // A process that is killed records no crash.
@@ -214,10 +219,11 @@ impl<A: Conforms> Actions<A> {
     pub fn finish(self) -> Vec<(u64, Json)> {
         // The algorithm may reorder the actions, if its spec expects another order than that of the run.
         let mut actions = A::postprocess(self.list.into_iter().flatten().collect());
-        // `untolerated` is the earliest fault that the algorithm does not tolerate, with its step.
+        // The earliest fault that the algorithm does not tolerate excuses the actions from its step on.
         let untolerated =
             self.untolerated_wipe.into_iter().chain(self.synchrony.and_then(Synchrony::finish)).min();
         let (fault_step, fault_description) = untolerated.unwrap_or((u64::MAX, String::new()));
+
         if let Some(AuditFailure { step, action: breach, is_excusable }) = self.breach {
             if !is_excusable {
                 // The run is wrong whatever the spec says of the actions after the fault.
@@ -227,6 +233,7 @@ impl<A: Conforms> Actions<A> {
             }
             actions.push((step, breach));
         }
+
         for (_, action) in actions.iter_mut().filter(|(step, _)| *step >= fault_step) {
             action["beyond"] = json!(fault_description);
         }
@@ -236,13 +243,17 @@ impl<A: Conforms> Actions<A> {
     /// Handles a crash in step `step_number`, after which the node has only the first `surviving_records` of
     /// its records.
     fn on_crash(&mut self, step_number: u64, id: NodeId, surviving_records: u64) {
-        let restart_index =
-            self.nodes.get(&id).and_then(|it| it.actions.first()).map(|undoable| undoable.index);
+        let restart_index = self
+            .nodes
+            .get(&id)
+            .and_then(|incarnation| incarnation.actions.first())
+            .map(|undoable| undoable.index);
         if A::TELLS_SYNCS {
             self.push_sync(step_number, id, surviving_records);
         } else {
             self.undo_lost_actions(id, surviving_records);
         }
+
         self.nodes.entry(id).or_default().is_up = false;
         // If the crash has undone the restart, the node is still down in the spec.
         if A::TELLS_CRASHES && restart_index.is_none_or(|index| self.list[index].is_some()) {
@@ -263,6 +274,7 @@ impl<A: Conforms> Actions<A> {
         let before = self.nodes.get(&id).and_then(|incarnation| incarnation.view.as_ref());
         // Each action comes with the index of the effect at which it happens.
         let mut actions = A::actions(&NodeStep { node: id, input, effects, before }).into_iter().peekable();
+
         // A boot begins with the action `Restart`.
         let mut may_own_record = input.is_none();
         let mut has_written = false;
@@ -283,6 +295,7 @@ impl<A: Conforms> Actions<A> {
                 may_own_record = false;
             }
         }
+
         for (at, action) in actions {
             self.push(step_number, id, action).position_if_no_write =
                 (!has_written).then_some((step_number, at));
@@ -315,11 +328,12 @@ impl<A: Conforms> Actions<A> {
     /// changed the state: if it did, an extra action `Look` shows the new state to the spec, which then
     /// notices the change.
     fn attach_post_state(&mut self, step_number: u64, id: NodeId, view: &<A::Node as Node>::View) {
-        // `post` converts the view to the fields that the spec compares, or to null if there are none.
+        // Null means that the spec compares no field of the view.
         let post_state = A::post_state(view);
         if post_state.is_null() {
             return;
         }
+
         let incarnation = self.nodes.entry(id).or_default();
         let before = incarnation.view.replace(view.clone());
         let last = incarnation.actions.last().map(|undoable| undoable.index);
@@ -359,6 +373,7 @@ impl<A: Conforms> Actions<A> {
         let precedes_a_send = |undoable: &UndoableAction| {
             undoable.position_if_no_write.is_some_and(|at| Some(&at) <= sent.last())
         };
+
         let mut has_undone = false;
         for (position, undoable) in actions
             .iter()

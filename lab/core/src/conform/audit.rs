@@ -158,6 +158,7 @@ impl<A: Conforms> Audit<A> {
             );
             return Err(Breach::Contract(why));
         }
+
         let Place::Node(id) = step.place else { return Ok(()) };
         match &step.what {
             StepKind::Booted { records, effects, view, .. } => {
@@ -184,11 +185,14 @@ impl<A: Conforms> Audit<A> {
         if survived < disk.synced {
             return Err(Breach::Contract(format!("keeps {survived} of {} synced records", disk.synced)));
         }
+
         disk.sync(survived)?;
         if !disk.unsynced.is_empty() {
             disk.unsynced.clear();
             disk.written = disk.durable.clone();
-            self.judge.iter_mut().for_each(|judge| judge.crashed(id, survived));
+            if let Some(judge) = &mut self.judge {
+                judge.crashed(id, survived);
+            }
         }
         Ok(())
     }
@@ -237,7 +241,8 @@ impl<A: Conforms> Audit<A> {
         for effect in effects {
             match effect {
                 Effect::Event(event) if event.action().is_some() => {
-                    (action, has_output) = (Some(event), false)
+                    action = Some(event);
+                    has_output = false;
                 }
                 Effect::Persist(record) if has_output => {
                     let why = format!(
@@ -247,7 +252,9 @@ impl<A: Conforms> Audit<A> {
                     );
                     return Err(Breach::Contract(why));
                 }
-                Effect::Send(to, message) => drop(self.sent_digests.insert(digest(&(node, to, message)))),
+                Effect::Send(to, message) => {
+                    self.sent_digests.insert(digest(&(node, to, message)));
+                }
                 Effect::Reply(caller, Answer::Done(response)) => {
                     if !requests.contains_key(&(caller.client, caller.number)) {
                         return Err(Breach::Contract(format!(
@@ -260,7 +267,10 @@ impl<A: Conforms> Audit<A> {
                 _ => {}
             }
             has_output |= effect.is_output();
-            if let Some(judge) = self.judge.as_mut().filter(|_| !self.liars.is_liar(node)) {
+
+            if let Some(judge) = &mut self.judge
+                && !self.liars.is_liar(node)
+            {
                 let (disk, records) = (&disk.written, disk.records());
                 let at = Context { node, input, action, disk, records, view, requests };
                 judge.effect(&at, effect).map_err(Breach::Guarantee)?;
@@ -270,10 +280,14 @@ impl<A: Conforms> Audit<A> {
                 disk.unsynced.push_back(record.clone());
             }
         }
-        if let Some(judge) = self.judge.as_mut().filter(|_| !self.liars.is_liar(node)) {
+
+        if let Some(judge) = &mut self.judge
+            && !self.liars.is_liar(node)
+        {
             let (disk, records) = (&disk.written, disk.records());
             judge.stepped(&Context { node, input, action, disk, records, view, requests });
         }
+
         let view_as_json = || A::post_state(view);
         let view_fields_from_records = A::on_disk(&disk.written);
         check_disk_matches_view(&view_fields_from_records, view_as_json)

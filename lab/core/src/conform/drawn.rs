@@ -23,12 +23,14 @@ pub fn actions_of_seed<A: Conforms>(seed: u64) -> Result<Recorded, ConfigError> 
     let config = draw(erased_algorithm, seed, A::FAULTS, &Overrides::default());
     let nodes = config.nodes;
     let node_settings = A::config(config.nodes);
+
     // The steps of Byzantine nodes yield no actions. The spec gets those nodes in the constant that
     // `A::LIARS` names.
     let byzantine_nodes = &config.liars.plan;
     let mut translator = Actions::<A>::of(&node_settings).with_liars(byzantine_nodes);
     simulate::<A>(&config, node_settings.clone(), &mut translator)?;
     let actions = translator.finish();
+
     Ok(Recorded {
         nodes,
         constants: with_liars(

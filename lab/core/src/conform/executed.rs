@@ -115,11 +115,14 @@ impl Executed {
             (Some(entry), _) if offset <= self.log.len() => entry,
             _ => return Err(format!("commits entry {index}, which is in none of its records")),
         };
+
         // The new entry replaces one that a crash undid, so the state is rebuilt from the entries before it.
         if offset < self.log.len() {
             self.log.truncate(offset);
             self.state = State::default();
-            self.log.iter().zip(1..).for_each(|(kept, index)| self.state.apply(index, &kept.entry));
+            for (kept, index) in self.log.iter().zip(1..) {
+                self.state.apply(index, &kept.entry);
+            }
         }
         self.state.apply(index, &entry);
         self.log.push(Committed { entry, committer, may_be_undone: false });
@@ -137,12 +140,11 @@ impl Executed {
     /// Notes a crash after which the node has only its first `surviving_records` on disk.
     pub fn crashed(&mut self, node: NodeId, surviving_records: u64) {
         self.commit_index.remove(&node);
-        for committed in self
-            .log
-            .iter_mut()
-            .filter(|it| it.committer.node == node && it.committer.records > surviving_records)
-        {
-            committed.may_be_undone = true;
+        for committed in &mut self.log {
+            let committer = committed.committer;
+            if committer.node == node && committer.records > surviving_records {
+                committed.may_be_undone = true;
+            }
         }
     }
 
@@ -177,6 +179,7 @@ impl Executed {
             .log_length_at_call
             .get(&(caller.client, caller.number))
             .map_or(commit_index, |min_index| commit_index.min(*min_index));
+
         let mut verdict =
             Err(format!("answers {} with a value, but the call is not a read", format_call(caller)));
         for read in sent_commands.filter(|command| Store::is_read_only(command)) {
@@ -201,7 +204,9 @@ impl Executed {
         if let Output::Value(Some(value)) = self.state.read(key, self.commit_index(node)) {
             store.apply(&Command::Put { key, value });
         }
-        uncommitted.for_each(|command| drop(store.apply(command)));
+        for command in uncommitted {
+            store.apply(command);
+        }
         store.query(&Command::Get { key })
     }
 

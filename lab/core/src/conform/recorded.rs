@@ -62,19 +62,21 @@ pub fn read<A: Conforms>(trace: &mut dyn BufRead, steps: Option<u64>) -> Result<
     if header.algorithm != A::NAME {
         return Err(RecordedError::OtherAlgorithm(header.algorithm.clone()));
     }
+
     let nodes = header.members();
     let config = node_config::<A>(header)?;
     let byzantine_nodes = header.liars.clone();
     let has_mixed_settings = from_json::<Config>(&header.config).is_ok_and(|run| run.is_mixed());
-    // This is the name of the spec's constant for the set of Byzantine nodes, if it has one.
-    let byzantine_constant = A::LIARS;
-    let why_config_is_not_modelled = A::unsupported_reason(&config, nodes);
-    if let Some(why) = why_config_is_not_modelled
-        .or(has_mixed_settings.then_some("its nodes differ in their settings"))
-        .or((byzantine_constant.is_none() && !byzantine_nodes.is_empty()).then_some("some of its nodes lie"))
-    {
+    let why_not_modelled = match A::unsupported_reason(&config, nodes) {
+        Some(why) => Some(why),
+        None if has_mixed_settings => Some("its nodes differ in their settings"),
+        None if A::LIARS.is_none() && !byzantine_nodes.is_empty() => Some("some of its nodes lie"),
+        None => None,
+    };
+    if let Some(why) = why_not_modelled {
         return Err(RecordedError::Unknown { why, algorithm: A::NAME });
     }
+
     let mut actions = Actions::<A>::of(&config).with_liars(&byzantine_nodes);
     let mut left_out_from = None;
     let mut json_lines = reader.values();
@@ -89,6 +91,7 @@ pub fn read<A: Conforms>(trace: &mut dyn BufRead, steps: Option<u64>) -> Result<
             }
             step => step?,
         };
+
         if steps.is_some_and(|max| step.number >= max) {
             break;
         }
@@ -99,9 +102,9 @@ pub fn read<A: Conforms>(trace: &mut dyn BufRead, steps: Option<u64>) -> Result<
         }
         actions.add(&step);
     }
+
     let actions = actions.finish();
-    let constants =
-        with_liars(A::constants_of_run(&config, nodes, &actions), byzantine_constant, &byzantine_nodes);
+    let constants = with_liars(A::constants_of_run(&config, nodes, &actions), A::LIARS, &byzantine_nodes);
     Ok(Recorded { nodes, constants, actions, left_out_from })
 }
 

@@ -46,11 +46,10 @@ impl Synchrony {
     pub(super) fn add<N: Node>(&mut self, step: &Step<'_, N>) {
         self.now = step.at;
         match (&step.what, step.place) {
-            (StepKind::Sent { packet, cause, to, .. }, _) => {
+            (StepKind::Sent { packet, cause: queued_in, to, .. }, _) => {
                 self.has_packets = true;
-                // `cause` is the step that queued the message. The packet is matched with that step's first
-                // unsent message to this receiver.
-                let of_step = (*cause, 0)..=(*cause, u32::MAX);
+                // The packet is matched with the first unsent message of its step to this receiver.
+                let of_step = (*queued_in, 0)..=(*queued_in, u32::MAX);
                 let envelope =
                     self.unsent.extract_if(of_step, |_, envelope| Place::Node(envelope.to) == *to).next();
                 self.in_flight.extend(envelope.map(|(_, envelope)| (*packet, envelope)));
@@ -63,7 +62,9 @@ impl Synchrony {
                 }
             }
             (StepKind::Handled { clock, packet, .. }, Place::Node(id)) => {
-                packet.iter().for_each(|packet| self.arrived(*packet));
+                if let Some(packet) = packet {
+                    self.arrived(*packet);
+                }
                 self.check_drift(step.number, id, *clock);
             }
             (
@@ -75,6 +76,7 @@ impl Synchrony {
             }
             _ => {}
         }
+
         for (effect, index) in step.what.effects().iter().zip(0..) {
             if let (Effect::Send(to, message), Place::Node(from)) = (effect, step.place) {
                 let envelope =
@@ -89,7 +91,9 @@ impl Synchrony {
     pub(super) fn finish(mut self) -> Option<(u64, String)> {
         if self.has_packets {
             let open: Vec<_> = self.unsent.values().chain(self.in_flight.values()).copied().collect();
-            open.into_iter().for_each(|envelope| self.record_if_late(envelope));
+            for envelope in open {
+                self.record_if_late(envelope);
+            }
         }
         self.first_breach
     }

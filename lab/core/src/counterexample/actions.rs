@@ -43,7 +43,7 @@ impl<N: Node> Scheduled<N> {
 /// Returns the source of the nodes' random choices, with the values that these actions record for the first
 /// boots.
 pub(crate) fn random_choices<N: Node>(list: &[Scheduled<N>]) -> RandomChoices {
-    RandomChoices::of(list.iter().map(|it| &it.action))
+    RandomChoices::of(list.iter().map(|scheduled| &scheduled.action))
 }
 
 /// Returns the time of an action in microseconds, if it has one.

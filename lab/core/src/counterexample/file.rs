@@ -208,13 +208,18 @@ fn parse_header(line: &str) -> Result<Header, ReplayFileError> {
     // not truncated.
     let start = r#"{"schema":"synod."#;
     let may_be_header = line.len() > 1 && (line.starts_with(start) || start.starts_with(line));
-    let no_header = |why: serde_json::Error| match why.is_eof() && !line.trim().is_empty() {
-        true if may_be_header => ReplayFileError::CutShort { line: 1 },
-        true => ReplayFileError::NoHeader {
-            why: "it begins some other JSON, such as a report of --json".to_owned(),
-        },
-        false => ReplayFileError::NoHeader { why: why.to_string() },
+    let no_header = |why: serde_json::Error| {
+        if !why.is_eof() || line.trim().is_empty() {
+            ReplayFileError::NoHeader { why: why.to_string() }
+        } else if may_be_header {
+            ReplayFileError::CutShort { line: 1 }
+        } else {
+            ReplayFileError::NoHeader {
+                why: "it begins some other JSON, such as a report of --json".to_owned(),
+            }
+        }
     };
+
     // The version is checked first, because the header of another version may have other fields.
     let Schema { schema } = parse_json(line).map_err(no_header)?;
     if schema == synod_telemetry::trace_file::SCHEMA {
@@ -233,8 +238,7 @@ fn parse_header(line: &str) -> Result<Header, ReplayFileError> {
 const MAX_NODES: u32 = 1_000;
 
 impl Header {
-    /// Validates the cluster size and settings, because the file may have been edited. `subject` is the
-    /// type-erased algorithm, and its `table` has that algorithm's functions.
+    /// Validates the cluster size and settings, because the file may have been edited.
     fn check(&self, subject: &Subject) -> Result<(), ReplayFileError> {
         let invalid = |why: String| Err(ReplayFileError::Senseless { why });
         if !(1..=MAX_NODES).contains(&self.nodes) {
@@ -243,6 +247,7 @@ impl Header {
         if let Some(timed) = self.timed.as_ref().filter(|timed| timed.nodes != self.nodes) {
             return invalid(format!("it declares {} nodes, but its run has {}", self.nodes, timed.nodes));
         }
+
         // The file keeps the behaviour of the Byzantine nodes among the node settings.
         let byzantine_plan = byzantine::plan_in(&self.node_config);
         byzantine_plan.and_then(|plan| plan.check(self.nodes)).or_else(invalid)?;
@@ -266,6 +271,7 @@ impl Counterexample {
         };
         // The deviations are the lines, and are left out of the header.
         let deviations = timed.as_mut().and_then(|config| config.deviations.as_mut()).map(mem::take);
+
         let header = Header {
             schema: SCHEMA.into(),
             algorithm: subject.name.into(),
@@ -278,11 +284,15 @@ impl Counterexample {
         };
         let header_line = serde_json::to_string(&header)?;
         writeln!(out, "{header_line}")?;
+
         let mut lines: Vec<String> = self.actions().iter().map(|action| action.json.clone()).collect();
         for deviation in deviations.iter().flatten() {
             lines.push(serde_json::to_string(deviation)?);
         }
-        lines.iter().try_for_each(|line| writeln!(out, "{line}"))?;
+        for line in &lines {
+            writeln!(out, "{line}")?;
+        }
+
         let end =
             End { actions: lines.len() as u64, digest: digest(&lines), header: Some(digest(&[header_line])) };
         writeln!(out, "{}", serde_json::to_string(&EndLine { end })?)
@@ -305,11 +315,13 @@ impl Counterexample {
         for (line, number) in input.lines().zip(1..) {
             lines.push(line.map_err(|source| ReplayFileError::Read { line: number, source })?);
         }
+
         let header_line = lines.first().map_or("", String::as_str);
         let mut header = parse_header(header_line)?;
         if header.algorithm != subject.name {
             return Err(ReplayFileError::OtherAlgorithm { found: header.algorithm });
         }
+
         let last_line = lines.len() as u64;
         let mut body_lines = Vec::new();
         let mut end = None;
@@ -322,11 +334,13 @@ impl Counterexample {
                 Err(_) => body_lines.push(line.as_str()),
             }
         }
+
         let bad_line = |(index, why): (usize, serde_json::Error)| {
             let line = index as u64 + 2;
-            match line == last_line && why.is_eof() {
-                true => ReplayFileError::CutShort { line },
-                false => ReplayFileError::BadAction { line, why },
+            if line == last_line && why.is_eof() {
+                ReplayFileError::CutShort { line }
+            } else {
+                ReplayFileError::BadAction { line, why }
             }
         };
         let found = body_lines.len() as u64;
@@ -349,6 +363,7 @@ impl Counterexample {
             }
             None => Schedule::Actions(subject.parse_actions(&body_lines).map_err(bad_line)?),
         };
+
         let Some(end) = end else { return Err(ReplayFileError::CutShort { line: last_line }) };
         if !edited && (end.actions != found || end.digest != digest(&body_lines)) {
             return Err(ReplayFileError::Edited { found, said: end.actions });
@@ -356,6 +371,7 @@ impl Counterexample {
         if !edited && end.header.is_some_and(|recorded| recorded != digest(&[header_line])) {
             return Err(ReplayFileError::EditedHeader);
         }
+
         header.check(subject)?;
         // A file may still name nodes of the larger cluster that it was found in.
         if edited && let Some(config) = &header.timed {
@@ -373,7 +389,6 @@ pub(super) fn check_nodes_exist(config: &Config) -> Result<(), ReplayFileError> 
     let nodes = config.nodes_and_twins();
     for (deviation, line) in config.deviations.iter().flatten().zip(2..) {
         let named = match deviation {
-            // `via` is the node that the client calls.
             Deviation::Call(call) => vec![call.via.0.into()],
             Deviation::Draw(Draw { site, a, b, .. }) => match site {
                 // Keys that are greater than the number of any node stand for clients.

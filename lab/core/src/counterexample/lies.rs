@@ -4,8 +4,8 @@
 //! identity (twins), which different peers hear in different periods. Or rules may mutate its messages to
 //! some receivers.
 //!
-//! A counterexample's schedule (`course`) is either a simulator configuration, which includes the plan, or a
-//! list of actions. With a list, the plan is stored in the JSON of the node settings (`node`).
+//! A simulator configuration includes the plan. With a list of actions, the plan is stored in the JSON of the
+//! node settings.
 use synod_protocol::liars::Liars;
 use synod_simulator::untimed::is_same;
 
@@ -71,6 +71,7 @@ pub(crate) fn shrink_byzantine_plan(algorithm: &Subject, mut found: Found) -> Fo
         found.counterexample = simpler;
         has_shrunk = true;
     }
+
     if has_shrunk
         && !found.counterexample.needs_timing()
         && let Some(shorter) = algorithm.shrink_action_list(&found.counterexample)

@@ -29,6 +29,7 @@ impl Limit {
         let mut began = None;
         let mut reported = Duration::ZERO;
         let reached = is_reached.clone();
+
         // The shrinker reports its progress to this closure, and stops when it returns `false`.
         let monitoring = Monitoring::start(move |Progress { tries, length }| {
             let spent = began.get_or_insert_with(Instant::now).elapsed();

@@ -19,11 +19,16 @@ impl Counterexample {
     /// Returns the notes on lost records. Only the rows of a replay show a loss, since a crash may find no
     /// record to lose.
     pub(super) fn lost_record_notes(&self, rows: Option<&Rows>) -> Vec<String> {
-        let Some(rows) = rows.filter(|_| self.is_violated()) else { return Vec::new() };
+        let Some(rows) = rows else { return Vec::new() };
+        if !self.is_violated() {
+            return Vec::new();
+        }
+
         let premature_outputs = rows.unsynced.examples();
         if !premature_outputs.is_empty() {
             return premature_outputs.into_iter().flat_map(premature_output_note).collect();
         }
+
         // The second hint is only for the user's invariants, and not for Synod's own safety and liveness
         // properties.
         let built_in_properties =
@@ -31,6 +36,7 @@ impl Counterexample {
         if built_in_properties.contains(&&*self.violation.property) || is_about_time(&self.violation) {
             return Vec::new();
         }
+
         // A timed run may have many crashes that play no part in the violation, so only a list of actions
         // gets the hint.
         let schedule = &self.course;
@@ -50,9 +56,10 @@ impl Counterexample {
 fn premature_output_note(
     PrematureOutput { output, is_early, crash_row, arrival_row }: PrematureOutput<'_>,
 ) -> [String; 3] {
-    let (how, remedy) = match is_early {
-        true => ("without waiting for the fsync of a record", "use `send` instead of `send_early`"),
-        false => ("and writes a record only afterwards", "write the record first"),
+    let (how, remedy) = if is_early {
+        ("without waiting for the fsync of a record", "use `send` instead of `send_early`")
+    } else {
+        ("and writes a record only afterwards", "write the record first")
     };
     [
         format!("  note: {} sends {} {}, {how}.", output.from, output.with_receiver(), output.when()),

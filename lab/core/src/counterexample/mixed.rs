@@ -25,14 +25,13 @@ impl Counterexample {
     /// Returns the lines of a report that say which settings change, and when each node gets the new values.
     pub(super) fn mixed_settings(&self) -> Vec<String> {
         let Some(config) = self.mixed_config() else { return Vec::new() };
-        // `self.node` has the nodes' settings before the change, as JSON, in which `field` looks up a dotted
-        // name.
         let mut old_settings = self.node.clone();
         let mut lines = Vec::new();
         for (setting, new) in config.new_values() {
             let old = field(&mut old_settings, setting).map(|old| format_value(old)).unwrap_or_default();
             lines.push(format!("    · node.{setting} changes from {old} to {new}"));
         }
+
         let old_or_new = |is_new: bool| if is_new { "new" } else { "old" };
         for id in (1..=config.nodes).map(NodeId) {
             let restarts = 0;
@@ -73,21 +72,23 @@ pub(super) fn simpler_mixes(config: &Config) -> Vec<Config> {
         edit(&mut candidate);
         candidates.push(candidate);
     };
+
     // The simplest candidate changes no setting on any node.
     add_candidate(&clear_mixing);
     // Each of these candidates leaves one setting at its old value.
     for (setting, _) in config.new_values() {
-        add_candidate(&|it| it.set_new_value(setting, None));
+        add_candidate(&|candidate| candidate.set_new_value(setting, None));
     }
+
     for id in (1..=config.nodes).map(NodeId) {
         let boots = config.mixed_boots(id);
         // A node with a shorter list keeps its values through the later restarts.
         for length in 0..boots.len() {
-            add_candidate(&|it| it.set_mixed_boots(id, &boots[..length]));
+            add_candidate(&|candidate| candidate.set_mixed_boots(id, &boots[..length]));
         }
         // A node that starts with its later values may not need its restart.
         for skipped in 1..boots.len() {
-            add_candidate(&|it| it.set_mixed_boots(id, &boots[skipped..]));
+            add_candidate(&|candidate| candidate.set_mixed_boots(id, &boots[skipped..]));
         }
     }
     candidates

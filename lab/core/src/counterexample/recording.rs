@@ -3,7 +3,7 @@
 //!
 //! Both stand in the file's last line, under `recording`. Earlier versions ignore that key.
 //!
-//! The algorithm under test (`subject`) replays the run, and writes its trace with one line for each step.
+//! The algorithm under test replays the run, and writes its trace with one line for each step.
 //! The recording keeps one byte of the running hash after each line: `"a1f03c"` against a replay's `"a1f0d7"`
 //! shows that the third step differs.
 use std::{
@@ -68,13 +68,15 @@ impl Recording {
         // trace hash could stand for its end.
         let limit = if run.needs_timing() { MAX_STEPS } else { usize::MAX };
         let TraceHasher { steps, hash, steps_left, .. } = TraceHasher::of(subject, run, limit);
+
         // If no steps are left, the limit may have cut the trace short, so a second run supplies the hash of
         // all steps.
         let Counterexample { course: schedule, node: node_settings, .. } = run;
         let whole = match (schedule, steps_left) {
-            (Schedule::Timed(config), 0) => {
-                subject.simulate(config, node_settings).ok().map(|it| format!("{:016x}", it.trace_hash))
-            }
+            (Schedule::Timed(config), 0) => subject
+                .simulate(config, node_settings)
+                .ok()
+                .map(|outcome| format!("{:016x}", outcome.trace_hash)),
             _ => None,
         };
         Recording { code: defining_crates(subject.type_path()), steps, digest: format!("{hash:016x}"), whole }
@@ -97,14 +99,14 @@ impl Recording {
         let whose = |code: &str| {
             if code == BUILT_IN_CODE { "Synod's own".to_owned() } else { format!("the crate `{code}`'s") }
         };
-        match self.code == current {
-            true => Ok(()),
-            false => Err(format!(
-                "this is a run of {} {name}, and this program has {} {name}",
-                whose(&self.code),
-                whose(&current)
-            )),
+        if self.code == current {
+            return Ok(());
         }
+        Err(format!(
+            "this is a run of {} {name}, and this program has {} {name}",
+            whose(&self.code),
+            whose(&current)
+        ))
     }
 
     /// Plays the run with this program's code, and returns where that first differs from the recording.
@@ -117,10 +119,13 @@ impl Recording {
         // If only the digests differ, the two digits of the last step are equal by chance.
         let fallback_step = if have_same_length { common_steps.saturating_sub(1) } else { common_steps };
         let step = old.zip(new).position(|(old, new)| old != new).unwrap_or(fallback_step);
-        match self.digest == replayed.digest {
-            true => (self.whole != replayed.whole)
-                .then_some(Difference { step: common_steps as u64, or_later: true }),
-            false => Some(Difference { step: step as u64, or_later: false }),
+
+        if self.digest != replayed.digest {
+            Some(Difference { step: step as u64, or_later: false })
+        } else if self.whole != replayed.whole {
+            Some(Difference { step: common_steps as u64, or_later: true })
+        } else {
+            None
         }
     }
 }
@@ -181,6 +186,7 @@ impl Write for TraceHasher {
                 self.is_in_header = !ends_line;
                 continue;
             }
+
             let mut hasher = FnvHasher::with_key(self.hash);
             // Stored recordings were hashed without the structured fault event of a line, so that part is
             // left out.

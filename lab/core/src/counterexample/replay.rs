@@ -58,12 +58,14 @@ fn replay_actions<A: Simulated>(
         has_liveness_phase,
         ..UntimedChecker::<A>::of(counterexample.nodes, node_config, settings_json)
     };
+
     // The diagram has a lane for each process, including any second copy of a node.
     let lanes = counterexample.places();
     let observers = RefCell::new((Diagram::<A>::new(lanes), safety_checks::<A>()));
     // A node's replaced disk may boot again as an extra process, and the diagram needs to know whose it is.
     observers.borrow_mut().0.rows.old_disk_of = counterexample.old_disk_of();
     let diagram = || Ref::map(observers.borrow(), |(diagram, _)| &diagram.rows);
+
     let scheduled_actions = actions::from_lines(lines);
     // This call boots the nodes, with the random choices that the list records for them.
     let mut cluster = untimed::Judge::world(
@@ -73,6 +75,7 @@ fn replay_actions<A: Simulated>(
         actions::random_choices(&scheduled_actions),
     );
     cluster.leaves_nodes_down = counterexample.violation.property == verdict::NON_BLOCKING;
+
     let max_rows = until.row.unwrap_or(usize::MAX);
     // This flag is set if the replay reaches `max_rows` before its last action.
     let mut stopped = false;
@@ -84,6 +87,7 @@ fn replay_actions<A: Simulated>(
         if stopped || cluster.violation().is_some() {
             break;
         }
+
         let rows_before = diagram().len();
         let content = describe_delivery::<A, _>(&cluster, action);
         let packet = if let Action::Deliver(address) = action { cluster.packet_at(address) } else { None };
@@ -91,33 +95,35 @@ fn replay_actions<A: Simulated>(
             skipped.get_or_insert((number, line.text.clone()));
             continue;
         }
+
         let extra_row = extra_row::<A, _>(&cluster, action, content);
         let is_failure = cluster.violation().is_some();
-        let drawn = &mut observers.borrow_mut().0.rows;
-        if drawn.len() == rows_before {
-            drawn.add_extra(extra_row, is_failure);
+        let rows = &mut observers.borrow_mut().0.rows;
+        if rows.len() == rows_before {
+            rows.add_extra(extra_row, is_failure);
             // A message that makes its receiver panic has arrived, although no step reports that. `unsynced`
             // needs the arrival, to point out a message that outlived a record which its sender lost in a
             // crash.
             if is_failure && let Some(packet) = packet {
-                drawn.unsynced.arrived(packet, rows_before);
+                rows.unsynced.arrived(packet, rows_before);
             }
         }
     }
+
     let state = until.state.map(|id| node_state(cluster.nodes(), id));
-    // `Judge::end` makes the final checks, and may continue the run to check liveness. The rows are copied
-    // first, to omit those steps.
+    // The final checks may continue the run to check liveness. The rows are copied first, to omit those
+    // steps.
     let mut rows = diagram().clone();
     let violation =
         if stopped { cluster.violation().cloned() } else { untimed::Judge::end(&checker, &mut cluster) };
     if violation.as_ref().is_some_and(is_liveness_failure) && rows.len() < max_rows {
         let is_failing_step = false;
         let waiting = unanswered_call_rows::<A>(&cluster.open_calls());
-        unfinished_work_rows::<A>(cluster.nodes())
-            .into_iter()
-            .chain(waiting)
-            .for_each(|row| rows.add_extra(row, is_failing_step));
+        for row in unfinished_work_rows::<A>(cluster.nodes()).into_iter().chain(waiting) {
+            rows.add_extra(row, is_failing_step);
+        }
     }
+
     // Each property first gets its verdict as if the run had ended normally. The violation, if any, is
     // entered afterwards.
     let has_answers = cluster.calls().iter().any(|call| call.returned.is_some());
@@ -125,7 +131,9 @@ fn replay_actions<A: Simulated>(
     let history = verdict::history_verdict::<A>(cluster.calls()).result();
     let (_, invariants) = &*observers.borrow();
     let mut verdicts = properties.verdicts(&end, Some(&history), &|name| invariants.not_checked(name));
-    violation.iter().for_each(|violation| verdicts.violate(violation));
+    if let Some(violation) = &violation {
+        verdicts.violate(violation);
+    }
     Replayed { rows, violation, stopped, skipped, state }.with_verdicts(verdicts)
 }
 
@@ -169,9 +177,10 @@ fn extra_row<A: Simulated, O: Observer<A::Node>>(
             let client = cluster.caller(*client);
             let asked = A::format_request(request);
             // The request either reaches the node `via` at once, or stays in flight.
-            match arrives {
-                true => row_at(via, format!("{client} asks: {asked}")),
-                false => ExtraRow { text: format!("{client} calls {via}: {asked}"), ..ExtraRow::default() },
+            if *arrives {
+                row_at(via, format!("{client} asks: {asked}"))
+            } else {
+                ExtraRow { text: format!("{client} calls {via}: {asked}"), ..ExtraRow::default() }
             }
         }
         Action::Retry { client, via, .. } => {
@@ -200,6 +209,7 @@ fn replay_timed<A: Simulated>(
     let diagram = || Ref::map(observers.borrow(), |(diagram, _)| &diagram.rows);
     let mut simulation =
         simulation::<A>(config, node_config_from_json::<A>(&counterexample.node), &observers)?;
+
     let max_rows = until.row.unwrap_or(usize::MAX);
     let mut should_continue = true;
     while should_continue && diagram().len() < max_rows {
@@ -207,37 +217,34 @@ fn replay_timed<A: Simulated>(
     }
     let state = until.state.map(|id| node_state(simulation.nodes(), id));
     let mut rows = diagram().clone();
+
     // After the last row the run may go on for a while without another one, and is checked at its end.
     while should_continue && diagram().len() == rows.len() {
         should_continue = simulation.step();
     }
     let stopped = should_continue || diagram().len() > rows.len();
+
     let mut verdicts = Verdicts::default();
     let mut unfinished = unfinished_work_rows::<A>(simulation.nodes());
     let violation = if stopped {
         None
     } else if counterexample.violation.property == DETERMINISM {
-        // One run cannot show nondeterminism, so the traces of two more runs are compared.
-        let hash = || {
-            run::<A, _>(config, node_config_from_json::<A>(&counterexample.node), ())
-                .map(|(ended, ..)| ended.trace_hash)
-        };
-        (hash()? != hash()?).then(|| counterexample.violation.clone())
+        has_nondeterministic_runs::<A>(counterexample, config)?.then(|| counterexample.violation.clone())
     } else {
         let finished = simulation.finish();
         let properties = Properties::of::<A>(&node_config_from_json::<A>(&counterexample.node));
         let (_, (invariants, short_timers)) = &*observers.borrow();
-        // `CheckedRun::of` makes the final checks. `checked.ended` is the run's result, with its first
-        // violation.
         let checked =
             CheckedRun::of::<A>(config, &properties, &finished, &|name| invariants.not_checked(name));
         verdicts = checked.verdicts;
+
         let kind = checked.failure.as_ref().map(Failure::kind);
         // A run has stalled if the healed nodes make no progress.
         rows.is_stalled = matches!(kind, Some(ViolationKind::Stalled { .. }));
         // A node that stayed cut off during the liveness phase did not cause the stall, so its pending work
         // is not shown.
         unfinished.retain(|row| !rows.is_bystander(row.at, rows.len()));
+
         if rows.len() < max_rows {
             if let Some(ViolationKind::Panic(panic)) = kind {
                 rows.add_panic(panic);
@@ -249,16 +256,26 @@ fn replay_timed<A: Simulated>(
                 let hint = short_timers.hint(config, &counterexample.node);
                 let hint = hint.map(|text| ExtraRow { text, ..ExtraRow::default() });
                 let is_failing_step = false;
-                unfinished
-                    .into_iter()
-                    .chain(waiting)
-                    .chain(hint)
-                    .for_each(|row| rows.add_extra(row, is_failing_step));
+                for row in unfinished.into_iter().chain(waiting).chain(hint) {
+                    rows.add_extra(row, is_failing_step);
+                }
             }
         }
         checked.ended.violation
     };
     Ok(Replayed { rows, violation, stopped, skipped: None, state }.with_verdicts(verdicts))
+}
+
+/// Compares the traces of two more runs, because one run cannot show nondeterminism.
+fn has_nondeterministic_runs<A: Simulated>(
+    counterexample: &Counterexample,
+    config: &Config,
+) -> Result<bool, ConfigError> {
+    let hash = || {
+        run::<A, _>(config, node_config_from_json::<A>(&counterexample.node), ())
+            .map(|(ended, ..)| ended.trace_hash)
+    };
+    Ok(hash()? != hash()?)
 }
 
 /// Returns a row for each node that is not Byzantine and has unfinished work at the end.

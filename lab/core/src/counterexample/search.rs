@@ -4,9 +4,6 @@
 //! described by its deviations (its calls, faults and unusual delays); and a seeded run with a simpler
 //! configuration. It then removes needless Byzantine behaviour. Functions that are not generic reach the
 //! algorithm through the function pointers of its `Subject`.
-//!
-//! The result is a `Found`: the shrunk counterexample, its length `before` shrinking, and the effort spent. A
-//! counterexample keeps the nodes' settings in `node`, and its actions or timed configuration in `course`.
 use std::io::BufRead;
 
 use serde_json::Value as Json;
@@ -39,8 +36,7 @@ const TIMED_STEP_BUDGET: u64 = 10_000_000;
 
 /// Runs a configuration, and shrinks its violation. Returns `None` if it violates nothing.
 pub fn investigate(subject: &Subject, config: &Config, node_config: &Json) -> Option<Found> {
-    // The first attempt reduces the run to a list of actions. `NeedsTimes` means that none applies, or none
-    // was found.
+    // The first attempt reduces the run to a list of actions.
     match subject.shrink_timed_run(config, node_config) {
         Shrunk::Holds => None,
         Shrunk::Found(found) => Some(shrink_byzantine_plan(subject, *found)),
@@ -73,6 +69,7 @@ pub(crate) fn shrink_run<A: Simulated>(config: &Config, node_config: &Json) -> S
         return Shrunk::Holds;
     };
     let Some(violation) = outcome.violation else { return Shrunk::Holds };
+
     // A list of actions has no times. It cannot show a lack of progress, and it would wrongly fail an
     // algorithm whose safety rests on timers.
     if A::TRUSTS_TIMERS || verdict::is_about_time(&violation) {
@@ -83,6 +80,7 @@ pub(crate) fn shrink_run<A: Simulated>(config: &Config, node_config: &Json) -> S
     if config.is_mixed() && why_only_timed::<A>().is_some() {
         return Shrunk::NeedsTimes(violation);
     }
+
     let list = untimed::Counterexample {
         nodes: config.nodes,
         actions: extractor.into_actions(),
@@ -98,8 +96,8 @@ pub(crate) fn shrink_run<A: Simulated>(config: &Config, node_config: &Json) -> S
 /// see which one they end in.
 pub(crate) fn shrink_actions<A: Simulated>(found: &Counterexample) -> Option<Found> {
     let list = actions::from_lines::<A::Node>(found.actions());
-    let has_times = list.iter().any(|it| it.at_us.is_some());
-    let actions = list.into_iter().map(|it| it.action).collect();
+    let has_times = list.iter().any(|scheduled| scheduled.at_us.is_some());
+    let actions = list.into_iter().map(|scheduled| scheduled.action).collect();
     let recorded_violation = Some(found.violation.clone());
     let shrunk = shrink_list::<A>(
         found.nodes,
@@ -112,6 +110,7 @@ pub(crate) fn shrink_actions<A: Simulated>(found: &Counterexample) -> Option<Fou
     if !has_times {
         return shrunk;
     }
+
     // Shrinking drops the times of a debugger's session. If the run ends differently without them, it stays
     // as it is.
     let violation = super::replay::replay::<A>(found, super::replay::Until::default()).ok()?.violation?;
@@ -131,12 +130,14 @@ pub(crate) fn shrink_trace<A: Simulated>(
     if from_json::<Config>(&header.config).is_ok_and(|config| config.is_mixed()) {
         return Ok(None);
     }
+
     let mut extractor = ActionExtractor::<A::Node>::default();
     let mut steps = trace.values();
     while let Some(step) = steps.next() {
         let step = from_json(&step?).map_err(|why| TraceFileError::BadStep { line: steps.line(), why })?;
         extractor.read(step);
     }
+
     let node_config = node_config_from_json::<A>(&header.node_config);
     let actions = extractor.into_actions();
     Ok(shrink_list::<A>(header.members(), node_config, header.liars, actions, None, Some(header.seed)))
@@ -162,6 +163,7 @@ fn shrink_list<A: Simulated>(
         // `untimed` drops the parts of the plan that need a clock.
         liars: byzantine::with_mutator::<A>(liars.untimed()),
     };
+
     // A failed assertion leaves no last step, and is found again while shrinking.
     let (replayed_violation, ()) = play(&checker, nodes, &actions, ());
     let violation = replayed_violation.or(recorded_violation)?;
@@ -190,6 +192,7 @@ pub(crate) fn shrink<A: Simulated>(
         has_liveness_phase,
         liars: liars.untimed(),
     };
+
     // The shrinker would restart the nodes that must stay down. The model checker has already shrunk such a
     // list.
     let (list, tries, is_cut_short) = if list.violation.property == verdict::NON_BLOCKING {
@@ -198,6 +201,7 @@ pub(crate) fn shrink<A: Simulated>(
         let Minimised { tale: list, tries, is_cut_short, .. } = minimise(&checker, list, action_budget)?;
         (list, tries, is_cut_short)
     };
+
     let untimed::Counterexample { nodes, actions, violation } = list;
     let resized_node_config = untimed::Judge::config(&checker, nodes);
     // A list of actions stores its Byzantine plan with the settings of the nodes.
@@ -234,7 +238,6 @@ fn shrink_mixed(subject: &Subject, config: &Config, node_config: &Json, violatio
     while let Counterexample { course: Schedule::Timed(config), node: node_config, violation, .. } =
         &found.counterexample
     {
-        // `simpler_mixes` lists the runs with fewer changed settings, or with fewer boots that get them.
         let (simpler, violation, _) =
             simplify_greedily(subject, config, node_config, violation, &simpler_mixes);
         if simpler == **config {
@@ -279,6 +282,7 @@ fn shrink_deviations(
         // This runs the seed once, and records its deviations.
         None => subject.record_deviations(config, node_config)?,
     };
+
     let nodes = config.nodes;
     // Returns the candidate's violation if it is the one being shrunk, and the number of steps spent.
     let run_candidate = |config: &Config| -> (Option<Violation>, u64) {
@@ -290,6 +294,7 @@ fn shrink_deviations(
             Err(_) => (None, 0),
         }
     };
+
     let settings = |size| subject.resized_node_settings(node_config, nodes, size);
     let smaller = |config: &Config| {
         may_remove_node(subject, config).then(|| without_last_node(subject, config, &settings))
@@ -299,6 +304,7 @@ fn shrink_deviations(
             let (same_violation, steps) = run_candidate(config);
             deviations::TrialResult { fails: same_violation.is_some(), steps }
         })?;
+
     let (Some(violation), _) = run_candidate(&config) else { return None };
     let node_config = subject.resized_node_settings(node_config, nodes, config.nodes);
     let counterexample = Counterexample::timed(config, node_config, violation);
@@ -332,8 +338,8 @@ fn without_last_node(subject: &Subject, config: &Config, settings: &dyn Fn(u32) 
 fn shrink_config(subject: &Subject, config: &Config, node_config: &Json, violation: &Violation) -> Found {
     let nodes = config.nodes;
     let settings = |size| subject.resized_node_settings(node_config, nodes, size);
-    let (config, violation, tries) = simplify_greedily(subject, config, node_config, violation, &|it| {
-        simpler_configs(subject, it, &settings)
+    let (config, violation, tries) = simplify_greedily(subject, config, node_config, violation, &|current| {
+        simpler_configs(subject, current, &settings)
     });
     let node_config = subject.resized_node_settings(node_config, nodes, config.nodes);
     let counterexample = Counterexample::timed(config, node_config, violation);
@@ -353,6 +359,7 @@ fn simplify_greedily(
     let mut config = config.clone();
     let mut violation = violation.clone();
     let mut tries = 0;
+
     'again: loop {
         for candidate in simpler(&config) {
             // This reports the progress, and stops if shrinking must end.
@@ -385,15 +392,16 @@ fn simpler_configs(subject: &Subject, config: &Config, settings: &dyn Fn(u32) ->
             simpler_configs.push(candidate);
         }
     };
+
     add_candidate(&|config| config.operations = (config.operations / 2).max(1));
     add_candidate(&|config| config.clients = (config.clients / 2).max(1));
-    // `safety` is the time limit of the phase in which faults are injected.
+    // This halves the phase in which faults are injected.
     add_candidate(&|config| config.safety /= 2);
     add_candidate(&|config| {
         if config.nodes > 3 && may_remove_node(subject, config) {
             *config = without_last_node(subject, config, settings);
         }
     });
-    simpler_configs.retain(|candidate| !candidate.safety.is_zero());
+    simpler_configs.retain(|candidate| !candidate.fault_phase().is_zero());
     simpler_configs
 }

@@ -61,8 +61,7 @@ impl Counterexample {
 
     /// Says how the run was made, if it violates nothing.
     pub(crate) fn origin(&self) -> Option<&str> {
-        let message = &self.violation.story;
-        (!self.is_violated()).then_some(message)
+        (!self.is_violated()).then_some(self.violation.message())
     }
 }
 

@@ -170,6 +170,7 @@ impl CheckReport {
             Some(violation) => Some(format!("the search ended when {} was violated", violation.property)),
             None => (!self.is_exhausted).then(|| "the search did not visit every state".to_owned()),
         };
+
         let mut verdicts = Verdicts::default();
         for property in &self.always {
             verdicts.set(property, Verdict::holds_unless_unchecked(why_incomplete.clone()));
@@ -177,6 +178,7 @@ impl CheckReport {
         for (property, reason) in &self.unchecked {
             verdicts.set(property, Verdict::NotChecked(reason.clone()));
         }
+
         if let Some(violation) = violation {
             verdicts.violate(violation);
             // The simulator names the kind of progress that is missing.

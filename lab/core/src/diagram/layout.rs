@@ -4,10 +4,6 @@
 //!         n1          n2
 //!  2      ●◀──────────┤       Vote      a `Row` with `at` = n1, `from` = n2 and `mark` = ●
 //! ```
-//!
-//! Each node has a lane, and a row's `lanes` says which nodes are up. A row `is_quiet` if it is routine, like
-//! a heartbeat: it has no record or event, and its node has handled this kind of input before. `Rows::is_up`
-//! has an entry for each lane, as of the last row.
 use std::{
     collections::{BTreeMap, BTreeSet},
     ops::Range,
@@ -51,6 +47,7 @@ impl Rows {
         let is_quiet_timer = |index: &usize| {
             self.rows[*index].is_quiet && self.rows[*index].is_timer && !pinned.contains(index)
         };
+
         // Each line stands for a range of rows.
         let mut ranges = Vec::new();
         let mut start = 0;
@@ -58,20 +55,23 @@ impl Rows {
             Vec::from_iter(0..self.len()).chunk_by(|one, next| is_quiet_timer(one) && is_quiet_timer(next))
         {
             let end = start + group.len();
-            match group.len() >= MIN_FOLDED_TIMERS {
-                true => ranges.extend([start..start + 1, start + 1..end - 1, end - 1..end]),
-                false => ranges.extend((start..end).map(|index| index..index + 1)),
+            if group.len() >= MIN_FOLDED_TIMERS {
+                ranges.extend([start..start + 1, start + 1..end - 1, end - 1..end]);
+            } else {
+                ranges.extend((start..end).map(|index| index..index + 1));
             }
             start = end;
         }
+
         // The diagram has three parts, which are split off from the end: all recent rows, the events before
         // them, and older pinned rows.
         let recent = ranges.split_off(ranges.len().saturating_sub(max));
-        // `STEP` is the symbol of an ordinary step. Other rows, such as crashes, have their own.
+        // A row with a mark of its own, such as a crash, counts as an event.
         let is_event = |index: usize| self.rows[index].has_event || self.rows[index].mark != STEP;
         ranges.retain(|rows| is_event(rows.start) || pinned.contains(&rows.start));
         let earlier_events = ranges.split_off(ranges.len().saturating_sub(MAX_EARLIER_EVENTS));
         ranges.retain(|rows| pinned.contains(&rows.start));
+
         let mut lines = vec![self.header()];
         let mut next = 0;
         for &Range { start, end } in ranges.iter().chain(&earlier_events).chain(&recent) {
@@ -106,6 +106,8 @@ impl Rows {
         if self.is_stalled {
             kept = self.without_repeats(&kept);
         }
+
+        // The surplus rows are cut just before the tail.
         let surplus = kept.len().saturating_sub(max);
         let has_any_response = self.is_answered;
         let tail_length = if has_any_response { max } else { (max / 4).max(1) };
@@ -114,6 +116,7 @@ impl Rows {
         kept.extend(self.pinned_rows());
         kept.sort_unstable();
         kept.dedup();
+
         let gap_for = |rows: Range<usize>| {
             let cut_off = rows.clone().filter(|&index| is_cut_off(index)).count();
             let gap_label = match cut_off {
@@ -125,6 +128,7 @@ impl Rows {
             };
             (!rows.is_empty()).then(|| gap_line(rows.len(), gap_label))
         };
+
         let mut lines = vec![self.header()];
         let mut next = 0;
         for index in kept {
@@ -192,6 +196,7 @@ impl Rows {
         let lane_width = self.lane_width();
         let room = WIDTH.saturating_sub(MARGIN + lane_width * self.is_up.len() + 1).max(MIN_TEXT_WIDTH);
         let style = if row.is_failure { BAD } else { Style::new() };
+
         let number = format!("{:>3}", index + 1);
         let first_prefix = format!("{DIM}{number}{DIM:#} {}", row.draw_lanes(lane_width));
         let is_up_after = self.rows.get(index + 1).map_or(&self.is_up, |next| &next.lanes);
@@ -201,6 +206,7 @@ impl Rows {
             String::from_iter(empty_lanes(is_up_after, lane_width))
         );
         let prefixes = std::iter::once(&first_prefix).chain(std::iter::repeat(&continuation_prefix));
+
         let fsync_remarks = self.unsynced.remarks(index);
         let text = format!("{}{fsync_remarks}", row.text);
         prefixes
@@ -263,6 +269,7 @@ impl Row {
         let Some(column) = self.at.map(|id| lane_column(id, lane_width)) else {
             return cells.into_iter().collect();
         };
+
         if let Some(from) = self.from.filter(|from| (1..=self.lanes.len()).contains(&(from.0 as usize))) {
             let other_column = lane_column(from, lane_width);
             let left = column.min(other_column);
@@ -282,6 +289,7 @@ impl Row {
                 std::cmp::Ordering::Equal => {}
             }
         }
+
         cells[column] = self.mark.chars().next().unwrap_or('●');
         cells.into_iter().collect()
     }

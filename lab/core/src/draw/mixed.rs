@@ -35,7 +35,7 @@ const MIXED_KEY: u64 = 1_011;
 const OTHER_SEEDS: usize = 48;
 
 /// A node may change its values in this many boots, and keeps them afterwards.
-const DRAWN_BOOTS: usize = 6;
+const RANDOM_BOOTS: usize = 6;
 
 /// Returns the mixed run for this share of the seeds, unless no setting can differ. `overrides` has the
 /// settings that the user chose.
@@ -55,15 +55,18 @@ pub(crate) fn mixed_run(
     if !draws.chance(share) || base_run.is_mixed() || !has_changeable_setting() {
         return None;
     }
+
     // These node settings are `None` unless the user's options change those that the seed draws.
     let overridden_settings = overrides.node(algorithm, base_run).ok()?;
     let old = overridden_settings.unwrap_or_else(|| algorithm.random_node_settings(base_run));
     let search = SettingsSearch { algorithm, base_run, overrides, old: &old };
+
     // In an isolating run, one node is cut off while all others restart with other values.
     let isolates = draws.chance(0.4) && isolated::is_allowed(base_run, faults, overrides);
     // The node that is cut off must trust its settings for longer than the others need to replace it, which
     // takes a large factor.
     let factor = if isolates { 8 } else { one_of(draws, &[2, 4]) };
+
     // The user may have given the new values with `mixed.node.SETTING=VALUE`.
     let has_user_values = base_run.new_values().next().is_some();
     let mut config = if has_user_values {
@@ -115,7 +118,7 @@ fn draw_boots(config: &mut Config, draws: &mut Draws) {
     let starting_new = 1 + draws.below(u64::from(config.nodes.max(2) - 1)) as usize;
     for (index, node) in nodes.into_iter().enumerate() {
         let mut is_new_at_boot = vec![index < starting_new];
-        is_new_at_boot.resize_with(DRAWN_BOOTS, || draws.chance(0.5));
+        is_new_at_boot.resize_with(RANDOM_BOOTS, || draws.chance(0.5));
         config.set_mixed_boots(node, &is_new_at_boot);
     }
 }
@@ -125,14 +128,13 @@ fn draw_boots(config: &mut Config, draws: &mut Draws) {
 /// timeout of 5 become 4 and 20, a new heartbeat meets an old timeout with a margin of less than a factor of
 /// two.
 fn may_prevent_progress(changed: &[Difference<'_>]) -> bool {
-    // `in_settings` lists the durations within a JSON value, each as a range.
     let has_duration = |value| !durations::in_settings(value).is_empty();
     let numbers: Vec<(f64, f64)> =
-        changed.iter().filter_map(|it| it.old.as_f64().zip(it.new.as_f64())).collect();
+        changed.iter().filter_map(|change| change.old.as_f64().zip(change.new.as_f64())).collect();
     let may_lose_their_margin = |(old, new): (f64, f64), (other_old, other_new): (f64, f64)| {
         old < other_old && new < other_new && 2.0 * old.max(new) > other_old.min(other_new)
     };
-    changed.iter().any(|it| has_duration(it.old) || has_duration(it.new))
+    changed.iter().any(|change| has_duration(change.old) || has_duration(change.new))
         || numbers.iter().any(|one| numbers.iter().any(|other| may_lose_their_margin(*one, *other)))
 }
 
@@ -149,7 +151,7 @@ impl SettingsSearch<'_> {
         let mut other = self.base_run.clone();
         (0..OTHER_SEEDS).find_map(|_| {
             other.seed = draws.bits();
-            let settings_of_other_seed = self.overrides.drawn_node(self.algorithm, &other);
+            let settings_of_other_seed = self.overrides.random_node_settings(self.algorithm, &other);
             self.config_changing_to(settings_of_other_seed)
         })
     }
@@ -187,6 +189,7 @@ impl SettingsSearch<'_> {
         if !draws.chance(0.25) || (1..OTHER_SEEDS as u64).any(|seed| drawn(seed) != drawn(0)) {
             return None;
         }
+
         let try_value = |setting: &str, value: Json| {
             let mut new = self.old.clone();
             *field(&mut new, setting).ok()? = value;
@@ -195,7 +198,7 @@ impl SettingsSearch<'_> {
             // The algorithm may adjust the settings to the run's clock drift and lost disks.
             self.config_changing_to((mixing_rules.adapted_to_faults)(self.base_run, &new)?)
         };
-        // `leaves` flattens nested settings to pairs of a path, such as `quorums.phase_2`, and a value.
+
         let mut settings = leaves(self.old);
         draws.shuffle(&mut settings);
         let mut config =
@@ -226,6 +229,7 @@ impl SettingsSearch<'_> {
         // The result is an error for invalid settings, and `Ok(false)` if they change the fault model or the
         // properties.
         let has_same_model = |new: &Json| (mixing_rules.has_same_model)(self.old, new, self.base_run.nodes);
+
         // A value that is invalid alone may be valid with the others. If it is not, the second candidate
         // leaves such numbers out.
         let mut all_scaled = self.old.clone();
@@ -233,8 +237,9 @@ impl SettingsSearch<'_> {
         for (setting, value) in
             leaves(self.old).into_iter().filter(|(setting, _)| mixing_rules.may_differ(setting))
         {
-            let mut scaled =
-                value.as_u64().map_or_else(|| value.clone(), |it| it.saturating_mul(factor.into()).into());
+            let mut scaled = value
+                .as_u64()
+                .map_or_else(|| value.clone(), |number| number.saturating_mul(factor.into()).into());
             durations::multiply(&mut scaled, factor);
             let mut alone = self.old.clone();
             field(&mut alone, &setting).ok()?.clone_from(&scaled);
@@ -249,12 +254,15 @@ impl SettingsSearch<'_> {
             }
             *field(&mut all_scaled, &setting).ok()? = scaled;
         }
+
         let mut config =
             [all_scaled, valid_alone].iter().filter(|new| has_same_model(new).is_ok()).find_map(|new| {
                 let new = self.with_overrides((mixing_rules.adapted_to_faults)(self.base_run, new)?)?;
                 // A lease that is scaled must not outgrow a timeout that is not.
-                (order_of_durations(&new) == order_of_durations(self.old))
-                    .then(|| self.config_changing_to(new))?
+                if order_of_durations(&new) != order_of_durations(self.old) {
+                    return None;
+                }
+                self.config_changing_to(new)
             })?;
         // The algorithm has not promised to serve in time with these values.
         skip_liveness_check(&mut config);
@@ -279,10 +287,9 @@ impl SettingsSearch<'_> {
         let new = self.with_overrides(new)?;
         let changed = differences(self.old, &new);
         // A list may name nodes, and the fault model depends on their roles.
-        if changed
-            .iter()
-            .any(|it| it.old.is_array() || it.new.is_array() || !mixing_rules.may_differ(&it.setting))
-        {
+        if changed.iter().any(|change| {
+            change.old.is_array() || change.new.is_array() || !mixing_rules.may_differ(&change.setting)
+        }) {
             return None;
         }
         self.with_new_values(&new)

@@ -44,6 +44,7 @@ impl Overrides {
             durations::in_settings(&algorithm.random_node_settings(&Config { nodes, ..Config::new(seed) }))
         };
         let samples: Vec<_> = (0..SAMPLES).map(durations_of_seed).collect();
+
         // A setting may name a duration, a part of it, or a structure that contains it.
         let is_given =
             |name: &str| self.settings().any(|(given, _)| is_within(name, given) || is_within(given, name));
@@ -52,7 +53,7 @@ impl Overrides {
     }
 
     /// Returns the node settings that the seed draws, fitted to the network.
-    pub(super) fn drawn_node(&self, algorithm: &Subject, config: &Config) -> Json {
+    pub(super) fn random_node_settings(&self, algorithm: &Subject, config: &Config) -> Json {
         let mut node_settings = algorithm.random_node_settings(config);
         if self.slows_nodes(algorithm) {
             durations::multiply(&mut node_settings, self.slowdown());

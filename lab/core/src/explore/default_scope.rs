@@ -73,6 +73,7 @@ fn scripts<A: Simulated>() -> Vec<Vec<<A::Node as Node>::Request>> {
             let mut draws = Draws::new(0, Site::Workload, client.into(), nth);
             let mut candidates: Vec<_> =
                 (0..CANDIDATES).map(|_| A::request(ClientId(client), nth, &mut draws)).collect();
+
             let chosen = candidates
                 .iter()
                 .position(|request| Some(mem::discriminant(request)) != previous_kind)

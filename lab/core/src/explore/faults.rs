@@ -57,6 +57,7 @@ pub(crate) fn with_wipes<A: Simulated>(
     let ids = (1..=scope.nodes).map(NodeId);
     faults.keep_disks =
         ids.filter(|id| !algorithm_survives_wipe::<A>(&scope.config, scope.nodes, *id)).collect();
+
     let why = if !A::FAULTS.contains(&Fault::Wipe) {
         "does not tolerate a lost disk: its `FAULTS` lack `Fault::Wipe`"
     } else if !scope.liars.is_empty() {

@@ -4,9 +4,6 @@
 //! [`Invariants`] observe the steps of a run, and the model checker emits none. Each path is therefore
 //! replayed in an [`UntimedCluster`], which does. Paths share prefixes, so that cluster is saved at each
 //! state of the path, and a state costs only one step.
-//!
-//! The scope is the configuration under check, and its opening is the fixed steps before the search. `goal`
-//! names the coverage goal to which a path is wanted, or is empty.
 use std::cell::RefCell;
 #[cfg(feature = "stateright")]
 use std::{sync::mpsc, thread};
@@ -104,15 +101,17 @@ pub(crate) fn check<A: Simulated, M: Watch<A::Node>>(
     if A::Node::clock_bound(&model.scope().config).is_some() {
         return Err(CheckError::InvariantsWithClocks);
     }
+
     let scope = model.scope().clone();
     let opening = model.opening().to_vec();
     let active_invariants = RefCell::new(invariants);
     let mut replayer = PathReplayer::<A>::new(&scope, &opening, &active_invariants);
-    // `check_paths` makes the same search, and passes each path to the closure.
+    // The search is the same, and each of its paths is also replayed.
     let searched =
         model.check_paths(goal, engine, threads, limits, progress, &mut |shared_prefix, actions| {
             replayer.check_path(shared_prefix, actions)
         });
+
     for InvariantCoverage { name, why_unchecked, .. } in replayer.coverage {
         verdicts.set(name, Verdict::holds_unless_unchecked(why_unchecked));
     }
@@ -134,7 +133,10 @@ impl InvariantCoverage {
         match after {
             _ if self.was_switched_off => {}
             None => self.why_unchecked = None,
-            Some(_) if before().is_none() => (self.was_switched_off, self.why_unchecked) = (true, after),
+            Some(_) if before().is_none() => {
+                self.was_switched_off = true;
+                self.why_unchecked = after;
+            }
             Some(_) => {}
         }
     }
@@ -173,10 +175,13 @@ impl<'a, A: Simulated> PathReplayer<'a, A> {
         let mut cluster = Self::boot(scope, active_invariants, RandomChoices::default());
         let mut translator = Translator::default();
         let mut untimed_actions = Vec::new();
-        opening.iter().for_each(|action| translator.add(scope, action, &mut untimed_actions));
+        for action in opening {
+            translator.add(scope, action, &mut untimed_actions);
+        }
         for action in &untimed_actions {
             cluster.act(action);
         }
+
         let invariants = active_invariants.borrow().clone();
         let invariant = |name| InvariantCoverage {
             name,
@@ -198,8 +203,7 @@ impl<'a, A: Simulated> PathReplayer<'a, A> {
         observer: DynObserver<'a, A::Node>,
         random_choices: RandomChoices,
     ) -> ObservedCluster<'a, A> {
-        // The liars are the scope's Byzantine nodes, whose steps `CorrectNodesOnly` hides from the
-        // invariants.
+        // The steps of the scope's Byzantine nodes are hidden from the invariants.
         UntimedCluster::with_liars(scope.nodes, scope.config.clone(), &scope.liars, observer, random_choices)
     }
 
@@ -214,6 +218,7 @@ impl<'a, A: Simulated> PathReplayer<'a, A> {
         if actions.is_empty() {
             return Some((0, self.checkpoints.first()?.cluster.violation()?.clone()));
         }
+
         self.checkpoints.truncate(shared_prefix + 1);
         let mut untimed_actions = Vec::new();
         for (action, length) in actions.iter().zip(1..).skip(shared_prefix) {
@@ -222,10 +227,10 @@ impl<'a, A: Simulated> PathReplayer<'a, A> {
             let mut translator = translator.clone();
             *self.active_invariants.borrow_mut() = invariants.clone();
             translator.add(self.scope, action, &mut untimed_actions);
+
             // This action boots the cluster anew, with other random choices.
             if let Action::Start { .. } = action {
                 *self.active_invariants.borrow_mut() = self.initial.clone();
-                // `RandomChoices::of` dictates the choices that the translated actions list.
                 cluster = Self::boot(self.scope, self.active_invariants, RandomChoices::of(&untimed_actions));
             }
             for action in untimed_actions.drain(..) {
@@ -234,6 +239,7 @@ impl<'a, A: Simulated> PathReplayer<'a, A> {
             if let Some(violation) = cluster.violation() {
                 return Some((length, violation.clone()));
             }
+
             let after = self.active_invariants.borrow().clone();
             for invariant in &mut self.coverage {
                 let name = invariant.name;

@@ -26,8 +26,6 @@ pub(super) fn plan(
     tolerance: &Tolerance,
 ) -> Result<Liars, String> {
     let mut config = Config { nodes, ..Config::new(0) };
-    // `config.liars` (a `Lying`) holds the user's settings, and its `plan` the concrete liars. The mutator
-    // alters messages.
     config.liars.plan = Liars { mutator: model.mutator, ..default_liars };
     for part in settings {
         match part.trim().split_once('=').ok_or_else(|| format!("{part}: write NAME=VALUE"))? {
@@ -37,6 +35,7 @@ pub(super) fn plan(
             (name, value) => config.set_knob(name, value).map_err(|error| error.to_string())?,
         }
     }
+
     let rng = &mut Draws::new(config.seed, Site::Swarm, 0, 0);
     // The model checker has no clock, so the misbehaviour has no end time.
     let faults_end = None;
@@ -45,6 +44,5 @@ pub(super) fn plan(
         config.liars = synod_simulator::Lying { plan, ..Default::default() };
     }
     config.check().map_err(|error| error.to_string())?;
-    // `untimed` removes the parts of the plan that depend on time.
     Ok(config.liars.plan.untimed())
 }

@@ -117,7 +117,7 @@ pub(crate) fn dead_end<A: Simulated>(
 
     // A crash in the model may have cut off outputs, which the replay has sent.
     while let Some((_, address)) =
-        cluster.in_flight().into_iter().find(|(_, it)| matches!(it.to, Place::Node(_)))
+        cluster.in_flight().into_iter().find(|(_, address)| matches!(address.to, Place::Node(_)))
     {
         let loss = untimed::Action::Drop(address);
         if !cluster.act(&loss) {

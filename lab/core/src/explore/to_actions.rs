@@ -99,8 +99,7 @@ fn translate_path<A: Simulated>(
 
 pub(super) fn name_by_age<A: Simulated>(scope: &Scope<A::Node>, actions: &mut [untimed::Action<A::Node>]) {
     let random_choices = untimed::RandomChoices::of(&*actions);
-    // A message has an age only during a run. So `world` boots a fresh cluster, in which `name_by_age`
-    // replays and rewrites the actions.
+    // A message has an age only during a run, so the actions are replayed in a fresh cluster.
     let no_observer = RefCell::new(());
     replay_checker::<A>(scope).world(scope.nodes, &no_observer, random_choices).name_by_age(actions);
 }
@@ -140,6 +139,7 @@ impl Translator {
             Some(_) => Address::new(packet.from, packet.to, packet.kind()),
             None => address_by_content(packet),
         };
+
         let action = match action {
             // This wrapper fixes the node's random choices during the inner action.
             Action::Choosing { action, node, values } => {
@@ -152,7 +152,10 @@ impl Translator {
                 for (node, values) in chosen {
                     actions.push(untimed::Action::ChooseAtStart { node: *node, values: values.clone() });
                 }
-                return opening.iter().for_each(|action| self.add(scope, action, actions));
+                for action in opening {
+                    self.add(scope, action, actions);
+                }
+                return;
             }
             Action::Deliver { packet, again } => {
                 // With `again`, a duplicate of the packet stays in flight.
@@ -160,8 +163,7 @@ impl Translator {
             }
             Action::Drop { packet } => untimed::Action::Drop(address(packet)),
             Action::Fire { node, timer } => untimed::Action::Fire { node: *node, timer: *timer },
-            // `lose` counts the unsynced records that a crash loses. The simulator has a separate action for
-            // a lost disk.
+            // The simulator has a separate action for a lost disk.
             Action::Crash { node, lose: WHOLE_DISK, .. } => {
                 actions.push(untimed::Action::Crash { node: *node, lose: 0 });
                 untimed::Action::Wipe { node: *node }

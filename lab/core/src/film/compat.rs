@@ -8,7 +8,7 @@
 pub(super) fn without_emphasis(caption: &str) -> String {
     let unstressed = |word: &str| {
         let letters = word.trim_end_matches([',', ':', ';']);
-        let is_stressed = letters.len() > 1 && letters.chars().all(|it| it.is_ascii_uppercase());
+        let is_stressed = letters.len() > 1 && letters.chars().all(|letter| letter.is_ascii_uppercase());
         if is_stressed { word.to_lowercase() } else { word.to_owned() }
     };
     caption.split(' ').map(unstressed).collect::<Vec<_>>().join(" ")

@@ -97,7 +97,7 @@ impl<N: Node> Replicas<N> {
         // The handlers must see the same Byzantine nodes and tunable thresholds as in the recorded run.
         effects.set_liars(&header.liars);
         effects.set_thresholds(
-            from_json::<Config>(&header.config).map(|it| it.thresholds()).unwrap_or_default(),
+            from_json::<Config>(&header.config).map(|run| run.thresholds()).unwrap_or_default(),
         );
         let is_from_real_nodes = header.config["real"] == true;
         if is_from_real_nodes {
@@ -132,15 +132,18 @@ impl<N: Node> Replicas<N> {
             let wipes = 0;
             self.replicas.push(Replica::new(wipes));
         }
+
         if let StepKind::Chose { choices } = &step.what {
             self.replicas[id.0 as usize].next_choices = choices.iter().map(|choice| choice.value).collect();
             return Vec::new();
         }
+
         // The renderer observes the steps, because it may show something that the node does not keep.
         self.renderer.note(id, step);
         let Replicas { config, changed_settings, renderer, replicas, effects, replaced, .. } = self;
         let replica = &mut replicas[id.0 as usize];
         effects.dictate_choices(&std::mem::take(&mut replica.next_choices));
+
         // An input from an edited trace may make the node panic.
         let node_after_step = catch_unwind(AssertUnwindSafe(|| match &step.what {
             StepKind::Booted { clock, records, view, .. } => {
@@ -174,6 +177,7 @@ impl<N: Node> Replicas<N> {
             _ => None,
         }));
         replica.node = node_after_step.unwrap_or_default();
+
         for effect in step.what.effects() {
             if let Effect::Persist(record) = effect {
                 replica.written.push_back(record.clone());
@@ -219,7 +223,10 @@ impl<N: Node> Observer<N> for RowCollector<'_, N> {
             }
             let id = NodeId(moment.node);
             let has_recorded_time = moment.at.is_none_or(|at| at == step.at.0);
-            let Some(node) = nodes.get(id).filter(|_| has_recorded_time) else { break };
+            if !has_recorded_time {
+                break;
+            }
+            let Some(node) = nodes.get(id) else { break };
             (self.on_rows)(self.next_moment, self.renderer.rows(id, node));
             self.next_moment += 1;
         }

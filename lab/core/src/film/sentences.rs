@@ -46,6 +46,7 @@ pub(super) fn join(node: NodeId, mut phrases: Vec<String>) -> Option<String> {
         phrases.truncate(MAX_PHRASES - 1);
         phrases.push("takes further actions".to_owned());
     }
+
     let mut sentences: Vec<String> = Vec::new();
     for phrase in phrases {
         match sentences.pop_if(|last| can_share_sentence(last, &phrase)) {

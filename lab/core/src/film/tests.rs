@@ -85,7 +85,6 @@ impl Simulated for WithNotes {
         match event {
             ElectionEvent::BecameCandidate => {
                 let (asks_for, epoch_name, epoch) = ("vote", "term", 4);
-                // `stands` marks the event as the start of a candidacy.
                 Note::new("stands").stands(asks_for, epoch_name, epoch).detail()
             }
             ElectionEvent::Refused => Note::new("refuses n2").refuses("it voted for n1"),
@@ -183,8 +182,6 @@ fn a_summary_has_the_important_events_and_who_elected_the_leader() {
 
 #[test]
 fn traces_have_refused_votes_and_changes_of_role() {
-    // The narrator names OpenTelemetry spans. `verdict` gives a node's reply to a request, and `turn` its
-    // change of role.
     let mut narrator = WithNotes::narrator();
     let node = NodeId(1);
     assert_eq!(narrator.verdict(node, &ElectionEvent::Refused), Some(Verdict::no("voted for n1")));

@@ -75,16 +75,21 @@ impl<M: StateMachine> MachineChecks<M> {
             return Ok(());
         };
         let Some(state) = nodes.get(id).map(N::machine) else { return Ok(()) };
+
         if let Input::Request(_, request) = &**input
             && let Some(command) = N::command_in(request)
         {
             self.check_command(state, command)?;
         }
-        let outputs = effects.iter().filter_map(|effect| match effect {
-            Effect::Reply(_, Answer::Done(response)) => N::output_in(response),
-            _ => None,
-        });
-        outputs.into_iter().try_for_each(|output| self.check_output(state, output))
+
+        for effect in effects.iter() {
+            if let Effect::Reply(_, Answer::Done(response)) = effect
+                && let Some(output) = N::output_in(response)
+            {
+                self.check_output(state, output)?;
+            }
+        }
+        Ok(())
     }
 
     fn check_command(&mut self, state: &M, command: &M::Command) -> Result<(), Violation> {
@@ -93,6 +98,7 @@ impl<M: StateMachine> MachineChecks<M> {
         if M::is_read_only(command) && is_sampled(&mut self.reads) {
             check_read(state, command).map_err(|why| Violation::new(BEHAVES_AS_DECLARED, why))?;
         }
+
         for (update, other) in self.recent.iter().flat_map(|earlier| [(earlier, command), (command, earlier)])
         {
             if !M::is_read_only(update)
@@ -103,6 +109,7 @@ impl<M: StateMachine> MachineChecks<M> {
                     .map_err(|why| Violation::new(BEHAVES_AS_DECLARED, why))?;
             }
         }
+
         self.recent.push_front(command.clone());
         self.recent.truncate(RECENT_COMMANDS);
         Ok(())
@@ -158,9 +165,10 @@ fn check_restore<M: StateMachine>(state: &M) -> Result<(), String> {
         return Err(format!("a snapshot of {} is restored as {}", quoted(state), quoted(&restored)));
     }
     let (size, restored_size) = (state.size(), restored.size());
-    (size == restored_size)
-        .then_some(())
-        .ok_or(format!("`size` is {size:?} and {restored_size:?} for two equal states"))
+    if size != restored_size {
+        return Err(format!("`size` is {size:?} and {restored_size:?} for two equal states"));
+    }
+    Ok(())
 }
 
 /// Real nodes call `write_snapshot` only for a state of more than 1 MiB, which no short run has.
@@ -175,15 +183,17 @@ fn check_write_snapshot<M: StateMachine>(state: &M) -> Result<(), String> {
     if state.size().is_none() {
         return Ok(());
     }
+
     let snapshot = state.snapshot();
     let (binary, json) = (codec::to_binary_text(&Written(state)), serde_json::to_string(&Written(state)));
     let reads_back = |text: &str| codec::from_text(text).is_ok_and(|read: M::Snapshot| read == snapshot);
     let is_same = binary == codec::to_binary_text(&snapshot)
         || reads_back(&binary)
-        || json.is_ok_and(|it| reads_back(&it));
-    is_same
-        .then_some(())
-        .ok_or_else(|| format!("`write_snapshot` differs from `snapshot` for {}", quoted(state)))
+        || json.is_ok_and(|text| reads_back(&text));
+    if !is_same {
+        return Err(format!("`write_snapshot` differs from `snapshot` for {}", quoted(state)));
+    }
+    Ok(())
 }
 
 /// Checks that the commands from `commands_after` rebuild the state. A large state is transferred as chunks
@@ -195,22 +205,26 @@ fn check_chunked_transfer<M: StateMachine>(state: &M) -> Result<(), String> {
     let mut commands = std::iter::successors(state.commands_after(None).next(), |previous| {
         state.commands_after(Some(previous)).next()
     });
+
     let mut rebuilt = M::default();
-    commands.by_ref().take(max_commands).for_each(|command| rebuilt.rebuild(&command));
+    for command in commands.by_ref().take(max_commands) {
+        rebuilt.rebuild(&command);
+    }
+
     if commands.next().is_some() {
         return Err(format!(
             "`commands_after` does not end if it resumes after each command, for {}",
             quoted(state)
         ));
     }
-    let mistake = || {
-        format!(
+    if rebuilt != *state {
+        return Err(format!(
             "`commands_after` rebuilds {} as {}, if it resumes after each command",
             quoted(state),
             quoted(&rebuilt)
-        )
-    };
-    (rebuilt == *state).then_some(()).ok_or_else(mistake)
+        ));
+    }
+    Ok(())
 }
 
 /// Checks the encoding of a snapshot.

@@ -1,9 +1,6 @@
 //! Checks that the clients' history of a user's replicated state machine is linearizable. The machine is its
 //! own sequential specification: the checker searches for an order of the commands in which one copy of it
 //! returns the observed outputs.
-//!
-//! A `Replica` is a node that replicates such a machine. `command_in` and `output_in` extract the machine's
-//! part of a request or response.
 use std::{
     marker::PhantomData,
     panic::{AssertUnwindSafe, catch_unwind},
@@ -24,8 +21,7 @@ const MAX_STEPS: u64 = 200_000;
 pub fn linearizable<N: Replica>() -> Promise<N> {
     let name = "linearizability";
     let property = "Linearizability";
-    // `own` builds a guarantee with a custom checker. The closure formats a call as a line of the history's
-    // file.
+    // The closure formats a call as a line of the history's file.
     Promise::own(name, property, check_history::<N>, |call| {
         let returned = call.returned.as_ref();
         serde_json::json!({
@@ -49,11 +45,13 @@ fn check_history<N: Replica>(calls: &[&ClientCall<N>]) -> Judged {
         Some(Call { client, call: call.called.0, op: N::command_in(&call.request)?.clone(), returned })
     };
     let calls = Vec::from_iter((0..).zip(calls).filter_map(to_checker_call));
+
     let model = SequentialSpec::<N::Machine> { panic: OnceLock::new(), machine: PhantomData };
     let verdict = check_model(&model, &calls, &Options::default().steps(MAX_STEPS));
     if let Some(panic) = model.panic.into_inner() {
         return Judged::Broken(panic);
     }
+
     match verdict {
         Ok(Verdict::Linearizable { .. }) => {
             Judged::Kept(format!("an order of all {} commands explains every output", calls.len()))
@@ -88,7 +86,9 @@ impl<M: StateMachine> Model for SequentialSpec<M> {
         let mut after = state.clone();
         match catch_unwind(AssertUnwindSafe(|| after.apply(command))) {
             Ok(output) => {
-                next_states.extend(observed.is_none_or(|observed| *observed == output).then_some(after))
+                if observed.is_none_or(|observed| *observed == output) {
+                    next_states.push(after);
+                }
             }
             Err(_) => {
                 _ = self.panic.set(format!(

@@ -88,8 +88,10 @@ impl Table {
         let row = |row: &Row| {
             let numbers =
                 self.columns.iter().map(|name| ((*name).to_owned(), json!(row.readings.mean(name))));
-            let violated =
-                row.violated.iter().map(|(seed, it)| json!({ "seed": seed, "property": it.property }));
+            let violated = row
+                .violated
+                .iter()
+                .map(|(seed, violation)| json!({ "seed": seed, "property": violation.property }));
             json!({
                 "value": row.value,
                 "numbers": numbers.collect::<Map<_, _>>(),
@@ -132,9 +134,12 @@ impl fmt::Display for Table {
 }
 
 pub(super) fn csv(lines: &[Vec<String>]) -> String {
-    let field = |text: &String| match text.contains([',', '"', '\n']) {
-        true => format!("\"{}\"", text.replace('"', "\"\"")),
-        false => text.clone(),
+    let field = |text: &String| {
+        if text.contains([',', '"', '\n']) {
+            format!("\"{}\"", text.replace('"', "\"\""))
+        } else {
+            text.clone()
+        }
     };
     lines.iter().map(|line| line.iter().map(field).collect::<Vec<_>>().join(",") + "\n").collect()
 }
@@ -143,10 +148,11 @@ pub(super) fn csv(lines: &[Vec<String>]) -> String {
 pub(super) fn write_aligned(lines: &[Vec<String>], f: &mut fmt::Formatter<'_>) -> fmt::Result {
     let width = |column: usize| lines.iter().map(|line| line[column].chars().count()).max().unwrap_or(0);
     let widths: Vec<usize> = (0..lines[0].len()).map(width).collect();
-    lines.iter().try_for_each(|line| {
+    for line in lines {
         let cells: Vec<_> = line.iter().zip(&widths).map(|(cell, width)| format!("{cell:>width$}")).collect();
-        writeln!(f, "{}", cells.join("  "))
-    })
+        writeln!(f, "{}", cells.join("  "))?;
+    }
+    Ok(())
 }
 
 /// Writes four significant digits, and all digits before the point.

@@ -55,6 +55,7 @@ pub fn over_time(
     let seeds = Seeds { to: from, ..plan.seeds };
     let mut timeline =
         Timeline { algorithm, seeds, series: Series::default(), violated: Vec::new(), undecided: Vec::new() };
+
     let mut error = None;
     let sample = |number| run(from + number).map(sample_of);
     run_in_parallel(0..count, thread_count(plan), interrupted, &sample, &mut |number, sample| {
@@ -85,6 +86,7 @@ fn sample_of(run: Run) -> Sample {
         }
         _ => None,
     };
+
     // Liveness has no verdict if so many nodes have failed permanently that the rest cannot serve.
     let is_undecided = matches!(consistency, Judged::Undecided(_))
         || matches!(run.liveness, Liveness::TooFewLeft { .. })
@@ -104,12 +106,14 @@ impl Timeline {
                 "the seeds draw runs of different lengths above an hour; set one with --sim-time".to_owned()
             );
         }
+
         if violation.is_none() || keeps_violated {
             self.series.merge(&series);
         }
         match violation {
             Some(violation) => self.violated.push((seed, violation)),
-            None => self.undecided.extend(is_undecided.then_some(seed)),
+            None if is_undecided => self.undecided.push(seed),
+            None => {}
         }
         self.seeds.to = seed + 1;
         Ok(())
@@ -143,8 +147,10 @@ impl Timeline {
             let numbers = columns.iter().map(|(name, numbers)| ((*name).to_owned(), json!(numbers[row])));
             json!({ "second": self.second(row), "numbers": numbers.collect::<Map<_, _>>() })
         };
-        let violated =
-            self.violated.iter().map(|(seed, it)| json!({ "seed": seed, "property": it.property }));
+        let violated = self
+            .violated
+            .iter()
+            .map(|(seed, violation)| json!({ "seed": seed, "property": violation.property }));
         json!({
             "schema": "synod.timeline/1",
             "algorithm": self.algorithm,
@@ -176,7 +182,9 @@ impl Timeline {
         lines.extend((0..self.series.rows()).map(|row| vec![self.second(row).to_string()]));
         for (name, numbers) in self.columns() {
             let cells = [name.to_owned()].into_iter().chain(numbers.into_iter().map(format_number));
-            lines.iter_mut().zip(cells).for_each(|(line, cell)| line.push(cell));
+            for (line, cell) in lines.iter_mut().zip(cells) {
+                line.push(cell);
+            }
         }
         lines
     }

@@ -6,8 +6,7 @@
 //! of the reported anomaly from the history and checks again, until no anomaly is left. That also uncovers
 //! anomalies which an expected one had hidden, unless they need a removed transaction.
 //!
-//! Transactions append to lists and read them, and anomalies have Adya's names: G0 is a write cycle, and G1a
-//! is a read of an aborted write.
+//! Anomalies have Adya's names: G0 is a write cycle, and G1a is a read of an aborted write.
 use std::collections::{BTreeMap, HashSet};
 
 use synod_linearizability::transactions::{
@@ -37,7 +36,9 @@ impl Anomalies {
     pub(crate) fn tally(&self, coverage: &mut Tally) {
         for (name, count) in &self.counts {
             let name = format!("anomaly_{name}");
-            (0..*count).for_each(|_| coverage.reach(&name));
+            for _ in 0..*count {
+                coverage.reach(&name);
+            }
         }
     }
 
@@ -70,13 +71,16 @@ pub(crate) fn judge(
 ) -> (Judged, Anomalies) {
     let mut found = Anomalies { counts: expected.iter().map(|name| (*name, 0)).collect(), commits: None };
     if let History::Transactions(_, all) = history {
-        let committed = all.transactions().iter().filter(|it| it.status == Status::Committed);
+        let committed =
+            all.transactions().iter().filter(|transaction| transaction.status == Status::Committed);
         found.commits = Some(committed.count() as u64);
     }
+
     let result = history.judge(max_search_steps);
     if expected.is_empty() || !matches!(result, Judged::Broken(_)) {
         return (result, found);
     }
+
     let result = match (history, found.counts.get_mut(property)) {
         (History::Transactions(model, all), _) => {
             let mut counter = AnomalyCounter { model: *model, counts: &mut found.counts };
@@ -88,8 +92,7 @@ pub(crate) fn judge(
                 )),
             }
         }
-        // The history has no transactions, and the violation of `property` is expected. It counts once for
-        // the run.
+        // Without transactions, an expected violation counts once for the run.
         (_, Some(count)) => {
             *count = 1;
             Judged::Kept(format!("only expected anomalies: {}", found.counts_as_text()))
@@ -104,7 +107,6 @@ pub(crate) fn with_verdict(history: &History, result: Judged) -> Result<History,
     let mut file = Vec::new();
     history.write(&mut file).map_err(|error| error.to_string())?;
     let lines = serde_json::Deserializer::from_slice(&file).into_iter().collect::<Result<_, _>>();
-    // `Own` holds a finished verdict, and the JSON lines of the history's file.
     Ok(History::Own(result, lines.map_err(|error| error.to_string())?))
 }
 
@@ -121,26 +123,35 @@ type SubHistory = Vec<(usize, Transaction)>;
 impl AnomalyCounter<'_> {
     /// Counts the expected anomalies, and describes the first other one.
     fn count_and_find_unexpected(&mut self, history: &TransactionHistory) -> Option<String> {
-        let first_unexpected = |counter: &Self, part: &SubHistory| {
-            let anomaly =
-                counter.anomalies(part).into_iter().find(|it| counter.expected_name(it.kind).is_none())?;
-            let numbers: Vec<_> = anomaly.transactions.iter().map(|it| format!("T{}", part[*it].0)).collect();
-            // The checker's explanation numbers transactions within the part, so it can be quoted only if the
-            // part is the whole history.
-            Some(match part.len() == history.len() {
-                true => format!("{}: {}", anomaly.kind, anomaly.explanation.join("; ")),
-                false => format!("{} among {}, behind expected anomalies", anomaly.kind, numbers.join(", ")),
-            })
-        };
         let mut all: SubHistory = history.transactions().iter().cloned().enumerate().collect();
         // An aborted read can hide the order of its list, and so any cycle through that list. Those cycles
         // are sought before the counting, which may remove one of their transactions for another anomaly.
         let without_aborted = || restricted_to(&all, &|number| all[number].1.status != Status::Aborted);
-        let message = first_unexpected(self, &all).or_else(|| first_unexpected(self, &without_aborted()));
-        message.or_else(|| {
-            self.remove_expected(&mut all);
-            first_unexpected(self, &all)
-        })
+        let message = self
+            .first_unexpected(&all, history.len())
+            .or_else(|| self.first_unexpected(&without_aborted(), history.len()));
+        if message.is_some() {
+            return message;
+        }
+
+        self.remove_expected(&mut all);
+        self.first_unexpected(&all, history.len())
+    }
+
+    /// Describes the first anomaly that is not expected in this part of a history of `history_len`
+    /// transactions.
+    fn first_unexpected(&self, part: &SubHistory, history_len: usize) -> Option<String> {
+        let anomaly =
+            self.anomalies(part).into_iter().find(|anomaly| self.expected_name(anomaly.kind).is_none())?;
+        // The checker's explanation numbers transactions within the part, so it can be quoted only if the
+        // part is the whole history.
+        if part.len() == history_len {
+            return Some(format!("{}: {}", anomaly.kind, anomaly.explanation.join("; ")));
+        }
+
+        let numbers: Vec<_> =
+            anomaly.transactions.iter().map(|index| format!("T{}", part[*index].0)).collect();
+        Some(format!("{} among {}, behind expected anomalies", anomaly.kind, numbers.join(", ")))
     }
 
     /// Removes and counts one transaction for each expected anomaly. Each half is cleaned first, so that only
@@ -158,6 +169,7 @@ impl AnomalyCounter<'_> {
                 *part = restricted_to(part, &|number| kept.contains(&number));
             }
         }
+
         while let Some((name, index)) = self.next_expected(part) {
             *self.counts.entry(name).or_default() += 1;
             let (removed, _) = part[index];
@@ -205,6 +217,7 @@ fn restricted_to(part: &SubHistory, is_kept: &dyn Fn(usize) -> bool) -> SubHisto
             removed_appends.insert((key, value));
         }
     }
+
     let keys: HashSet<_> = removed_appends.iter().map(|(key, _)| *key).collect();
     let mut kept: SubHistory = part.iter().filter(|(number, _)| is_kept(*number)).cloned().collect();
     for operation in kept.iter_mut().flat_map(|(_, transaction)| &mut transaction.operations) {

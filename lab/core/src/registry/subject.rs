@@ -17,7 +17,7 @@ use crate::{
     subject::{
         Subject,
         compat::{self, Traits, Views},
-        deviations, drawn_node_config, node_config_from_json, node_config_to_json, run, sample,
+        deviations, node_config_from_json, node_config_to_json, random_node_config, run, sample,
         table::AlgorithmTable,
         timed_run, try_node_config_from_json,
     },
@@ -29,18 +29,14 @@ impl AlgorithmTable {
     /// Collects the functions for which `Subject` has no public field.
     const fn of<A: Simulated>() -> AlgorithmTable {
         AlgorithmTable {
-            // Sweeps draw the Byzantine nodes of a run from these facts.
             byzantine: ByzantineModel::of::<A>(),
-            // These functions serve runs in which nodes restart with other settings.
             mixing: Mixing::of::<A>(),
-            // This text is the fault scenario of `synod run --lecture`.
             lecture: A::LECTURE,
             boot_debugger: live::start::<A>,
             parse_request: requests::parse::<A>,
             format_request: requests::format::<A>,
             timed_run: timed_run::<A>,
             untimed_runs: untimed_runs::violation::<A>,
-            // This function turns the first steps of a timed run into untimed actions.
             convert_steps: convert_steps::<A>,
             // `Simulated` does not require support for the model checker, so that function is absent here.
             model_check: None,
@@ -52,10 +48,9 @@ impl Subject {
     /// Erases the type of an algorithm.
     pub const fn of<A: Simulated>() -> Subject {
         // The public fields of `Subject` must keep their signatures, so these closures adapt newer functions
-        // to them. `seed` makes a seed's timed run, `moves` makes its untimed runs, and `stage` plays actions
-        // for the debugger.
+        // to them.
         let adapters = Views {
-            // `seed_view` moves the verdicts of the properties into the tally of coverage goals.
+            // The verdicts of the properties travel in the tally of coverage goals.
             seed: |config, node_config| compat::seed_view(timed_run::<A>(config, node_config)),
             // This signature has no progress callback, so `report_from_view` finds one in a thread-local.
             moves: |config| untimed_runs::violation::<A>(config, &mut compat::report_from_view),
@@ -67,11 +62,10 @@ impl Subject {
             // This field is the adapter of the absent `model_check`.
             explore: None,
         };
+
         Subject {
             name: A::NAME,
             path: type_name::<A>,
-            // The next four fields give the algorithm's kinds of fault, its smallest cluster, its time to
-            // recover after the faults end, and the failures that it tolerates.
             faults: A::FAULTS,
             least_nodes: A::MIN_NODES,
             serves_within: A::SERVES_WITHIN,
@@ -92,8 +86,7 @@ impl Subject {
             },
             // The default and the randomised node configuration, each adapted to the run's faults.
             node: |config| node_config_to_json::<A>(&adapted_to_faults::<A>(config, A::config(config.nodes))),
-            drawn_node: |config| node_config_to_json::<A>(&drawn_node_config::<A>(config)),
-            // This closure adapts a node configuration to another cluster size.
+            drawn_node: |config| node_config_to_json::<A>(&random_node_config::<A>(config)),
             resized: |node_config, old_size, new_size| {
                 node_config_to_json::<A>(&resized::<A>(
                     &node_config_from_json::<A>(node_config),
@@ -105,17 +98,13 @@ impl Subject {
             // this size.
             read_node: |node_config| try_node_config_from_json::<A>(node_config).map(drop),
             validate: |node_config, nodes| A::validate(&try_node_config_from_json::<A>(node_config)?, nodes),
-            // This closure returns how many nodes must be up to serve, if the configuration decides that.
             needed: |node_config| A::needed(&node_config_from_json::<A>(node_config)),
             seed: adapters.seed,
             moves: adapters.moves,
-            // This function shrinks a violation that the untimed runs of a seed find.
             shrink_moves: untimed_runs::shrunk_violation::<A>,
-            // This closure makes a timed run without a further observer, and keeps only its result.
             run: |config, node_config| {
                 run::<A, _>(config, node_config_from_json::<A>(node_config), ()).map(|(ended, ..)| ended)
             },
-            // This function runs a configuration and measures it.
             sample: sample::<A>,
             // Lists a run's calls, faults and unusual delays, so that the shrinker can remove some.
             deviations: deviations::<A>,
@@ -124,7 +113,6 @@ impl Subject {
             // Parse the actions of a replay file, and play them for the debugger.
             actions: actions::read_lines::<A::Node>,
             stage: adapters.stage,
-            // This closure lists the names of the checked properties.
             properties: |node_config| {
                 try_node_config_from_json::<A>(node_config)
                     .map(|node_config| properties::<A>(&node_config))

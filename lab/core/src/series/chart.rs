@@ -1,8 +1,4 @@
 //! Draws counts over time: as SVG for `synod measure` and the timeline, and as text for a terminal.
-//!
-//! Each row of a `Series` covers one interval of time. `names` lists its counters, and `per_second` gives one
-//! counter's rate in each row. `faults` gives the share of each row, from 0 to 1, during which a fault was in
-//! effect.
 use std::fmt::{self, Write};
 
 use synod_film::text::escaped;
@@ -39,6 +35,7 @@ impl Series {
         let axis_max = (max / count_step).ceil() * count_step;
         let x = |row: f64| LEFT + WIDTH * row / self.rows().max(1) as f64;
         let y = |count: f64| TOP + HEIGHT * (1.0 - count / axis_max);
+
         writeln!(
             out,
             r#"<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 1000 214" role="img" font-family="sans-serif" font-size="12" fill="currentColor">
@@ -48,6 +45,8 @@ impl Series {
 <text x="{}" y="16" text-anchor="end">{title}</text>"#,
             LEFT + WIDTH
         )?;
+
+        // Consecutive rows with the same share of faults form one band, which is darker for a larger share.
         let mut row = 0.0;
         for band in self.faults().chunk_by(|a, b| a == b) {
             let from = x(row);
@@ -62,6 +61,8 @@ impl Series {
             }
             row += band.len() as f64;
         }
+
+        // These are the grid lines and the labels of both axes.
         for count in (0..=(axis_max / count_step) as u32).map(|nth| f64::from(nth) * count_step) {
             let at = y(count);
             let label_x = LEFT - 6.0;
@@ -73,6 +74,8 @@ impl Series {
             let at = LEFT + WIDTH * second / seconds;
             writeln!(out, r#"<text x="{at:.1}" y="207" text-anchor="middle">{second} s</text>"#)?;
         }
+
+        // Each count's path begins with its sample in the legend.
         let mut legend_x = LEFT;
         for (index, (name, line)) in self.names().iter().zip(&lines).enumerate() {
             // Earlier lines are wider, so that they stay visible where later ones have the same values.
@@ -95,6 +98,7 @@ impl Series {
             writeln!(out, r#""/><text x="{}" y="16">{}</text>"#, legend_x + 23.0, escaped(name))?;
             legend_x += 38.0 + 7.0 * name.chars().count() as f64;
         }
+
         writeln!(out, r#"<path d="M{legend_x} 6h18v12h-18z" fill="gray" opacity="0.35"/>"#)?;
         writeln!(out, r#"<text x="{}" y="16">faults</text></svg>"#, legend_x + 23.0)
     }
@@ -110,6 +114,7 @@ impl Series {
         let lines: Vec<Vec<f64>> = names.iter().map(|name| cells(self.per_second(name))).collect();
         let max = lines.iter().flatten().copied().fold(f64::MIN_POSITIVE, f64::max);
         let indent = names.iter().map(|name| name.chars().count()).fold(8, usize::max);
+
         let mut text = String::new();
         for (name, line) in names.iter().zip(&lines) {
             // Only a count of zero has no bar.
@@ -117,6 +122,7 @@ impl Series {
             let bars: String = line.iter().map(bar).collect();
             text += &format!("{name:>indent$}  {bars}  {:.0}/s at the end\n", line.last().unwrap_or(&0.0));
         }
+
         let faults: String =
             cells(self.faults()).iter().map(|share| if *share > 0.0 { '░' } else { ' ' }).collect();
         if faults.contains('░') {

@@ -1,8 +1,5 @@
 //! Finds settings that change nothing, by making the run with and without each. This needs no list of which
 //! setting depends on which, so it also covers the settings of a user's algorithm.
-//!
-//! An `Override` is a setting's name and value. A scenario is a script of fault rules, and lists its own
-//! overrides in `knobs`.
 use serde_json::Value as Json;
 use synod_simulator::{Config, Override, Scenario};
 
@@ -51,8 +48,10 @@ pub fn without_effect(
 ) -> Vec<Override> {
     let mut candidates: Vec<&Override> = Vec::new();
     // A scenario may fix the load at its default, so that the seeds of a sweep draw no other.
-    let of_scenario =
-        scenario.into_iter().flat_map(|it| &it.knobs).filter(|(name, _)| !name.starts_with("load."));
+    let of_scenario = scenario
+        .into_iter()
+        .flat_map(|scenario| &scenario.knobs)
+        .filter(|(name, _)| !name.starts_with("load."));
     // A setting `target.…` chooses the victims of a fault, which may equal the random ones by chance.
     let of_scenario = of_scenario.filter(|(name, _)| !name.starts_with("target."));
     // A scripted call (`client.call.N`) always has an effect, and a scenario may have thousands.
@@ -66,19 +65,19 @@ pub fn without_effect(
             candidates.insert(0, setting);
         }
     }
+
     let has_no_effect = |(name, _): &&Override| {
         let other_settings = |all: &[Override]| {
             all.iter().filter(|(other_name, _)| other_name != name).cloned().collect::<Vec<_>>()
         };
-        let scenario_without = scenario.map(|it| Scenario { knobs: other_settings(&it.knobs), ..it.clone() });
+        let scenario_without =
+            scenario.map(|scenario| Scenario { knobs: other_settings(&scenario.knobs), ..scenario.clone() });
         let mut is_default = true;
         let runs_are_alike = seeds.iter().all(|seed| {
-            let both = configure(scenario, command_line, *seed).zip(configure(
-                scenario_without.as_ref(),
-                &other_settings(command_line),
-                *seed,
-            ));
-            let Some((with, mut without)) = both else { return false };
+            let with = configure(scenario, command_line, *seed);
+            let without = configure(scenario_without.as_ref(), &other_settings(command_line), *seed);
+            let (Some(with), Some(mut without)) = (with, without) else { return false };
+
             // The scenarios differ by the removed setting, which must not count as a difference between the
             // configurations.
             let (config_with, _) = &with;
@@ -113,9 +112,10 @@ pub fn are_alike(algorithm: &Subject, one: &(Config, Json), other: &(Config, Jso
         let ended = algorithm
             .simulate(&config, node_settings)
             .ok()
-            .filter(|it| !config.reached_step_limit(&it.counts, it.end))?;
+            .filter(|ended| !config.reached_step_limit(&ended.counts, ended.end))?;
         Some((ended.violation, ended.counts, ended.end))
     };
+
     let (_, one_node_settings) = one;
     let (_, other_node_settings) = other;
     algorithm.property_names(one_node_settings) == algorithm.property_names(other_node_settings)

@@ -231,7 +231,9 @@ pub(crate) fn invariant_names<A: Simulated>(config: &ConfigOf<A>) -> Vec<&'stati
     if names.is_empty() && !(*A::invariants()).is_nobody() {
         names.push(UNNAMED);
     }
-    names.extend(A::confirmed_reads().map(|_| CONFIRMED_READS));
+    if A::confirmed_reads().is_some() {
+        names.push(CONFIRMED_READS);
+    }
     names
 }
 
@@ -240,8 +242,11 @@ pub(crate) fn invariant_names<A: Simulated>(config: &ConfigOf<A>) -> Vec<&'stati
 pub(crate) fn properties<A: Simulated>(config: &ConfigOf<A>) -> Vec<&'static str> {
     let mut properties = invariant_names::<A>(config);
     let consistency_model = A::promise();
-    properties.extend((!consistency_model.is_nothing()).then(|| consistency_model.property()));
-    let convergence_check = A::disagreement();
-    properties.extend(convergence_check.map(|_| synod_simulator::CONVERGENCE));
+    if !consistency_model.is_nothing() {
+        properties.push(consistency_model.property());
+    }
+    if A::disagreement().is_some() {
+        properties.push(synod_simulator::CONVERGENCE);
+    }
     properties
 }

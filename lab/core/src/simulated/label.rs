@@ -19,6 +19,7 @@ fn inner_message_first(text: &str, kind: &str) -> Option<String> {
     let start = text.match_indices(kind).map(|(at, _)| at).find(is_whole_name)?;
     let (before, rest) = text.split_at(start);
     let (inner, after) = rest.split_at(value_length(rest)?);
+
     // The envelope loses the name of the field too, and one of the commas around it.
     let before = before.trim_end_matches(|c| c != '(' && c != ' ');
     let envelope = match (before.strip_suffix(", "), after.strip_prefix(", ")) {

@@ -70,6 +70,7 @@ impl Mixing {
                 ));
             }
         }
+
         let Some(new) = new else { return Ok(None) };
         if (self.alternatives)(old).contains(&new) {
             let is_new = |node: &NodeId| config.mixed_boots(*node).contains(&true);
@@ -78,6 +79,7 @@ impl Mixing {
                 None => Ok(Some(new)),
             };
         }
+
         match (self.has_same_model)(old, &new, config.nodes) {
             Ok(true) => Ok(Some(new)),
             Ok(false) => {
@@ -123,8 +125,6 @@ fn has_same_model<A: Simulated>(old: &Json, new: &Json, nodes: u32) -> Result<bo
     let old = &parse_settings::<A>(old)?;
     let new = &parse_settings::<A>(new)?;
     A::validate(new, nodes)?;
-    // `needed` counts the nodes that must be up, and `groups`, such as shards, each need members of their
-    // own. `reconnected` is set if links work like TCP.
     Ok(A::properties(old) == A::properties(new)
         && A::needed(old) == A::needed(new)
         && A::groups(old) == A::groups(new)

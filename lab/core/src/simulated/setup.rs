@@ -82,7 +82,6 @@ pub fn simulation_of<'a, A: Simulated>(
     load: Load<A::Node>,
     observer: &'a RefCell<dyn Observer<A::Node> + 'a>,
 ) -> Result<SimulationOf<'a, A>, ConfigError> {
-    // With `ASKS_IN_ORDER`, a client's request depends on its earlier ones, as the release of a lock does.
     if A::ASKS_IN_ORDER {
         refuse_open_loop(config)?;
     }
@@ -125,28 +124,24 @@ pub(crate) fn with_hooks<A: Simulated>(simulation: SimulationOf<'_, A>) -> Simul
         Some(convergence_check) => simulation.disagreement(convergence_check),
         None => simulation,
     };
-    let must_always_recover = A::must_restart;
-    let replica_groups = A::groups;
-    let describe_unfinished_work = A::pending_work;
-    let counts_as_progress = A::takes_effect;
-    let which_calls_must_succeed = A::liveness();
+
     simulation
         // Synod's own algorithms encode their disk records without field names.
         .built_in(A::IS_BUILT_IN)
-        // Fault injection prefers the favourites, which are usually the leaders.
+        // Fault injection prefers these nodes, which are usually the leaders.
         .fault_targets(A::is_fault_target)
         .predicates(A::predicates())
         // No disk is wiped while another node is still recovering its data.
         .has_rejoined(A::has_rejoined)
-        .must_restart(must_always_recover)
-        .groups(replica_groups)
+        .must_restart(A::must_restart)
+        .groups(A::groups)
         .max_down(A::max_down)
         .has_leader(A::HAS_LEADER)
-        .liveness(which_calls_must_succeed)
+        .liveness(A::liveness())
         // The algorithm's consistency model tells writes from reads.
         .writes(|call| A::promise().is_write(call))
-        .pending_work(describe_unfinished_work)
-        .takes_effect(counts_as_progress)
+        .pending_work(A::pending_work)
+        .takes_effect(A::takes_effect)
         // The simulator replaces a client after a response that ends its session.
         .ends_session(A::ends_session)
 }

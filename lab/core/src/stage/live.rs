@@ -34,8 +34,6 @@ const STRICT_SERIALIZABILITY: &str = "Strict Serializability";
 
 /// Boots the nodes of a run, and executes none of its actions.
 pub fn boot(subject: &Subject, run: &Counterexample) -> Box<dyn Cluster> {
-    // `subject` is an algorithm without its type, and this entry of its function table is `start` for that
-    // algorithm.
     (subject.table().boot_debugger)(run)
 }
 
@@ -45,6 +43,7 @@ pub(crate) fn start<A: Simulated>(run: &Counterexample) -> Box<dyn Cluster> {
     let node_config = node_config_from_json::<A>(node_config_json);
     let properties = Properties::of::<A>(&node_config);
     let checker = UntimedChecker::<A>::of(run.nodes, node_config, node_config_json);
+
     let mut trace = Vec::new();
     // Creating the writer puts the trace's header into the buffer. Writing to memory cannot fail.
     let _ = Writer::new(&mut trace as &mut dyn Write, &super::trace_header(A::NAME, run));
@@ -55,6 +54,7 @@ pub(crate) fn start<A: Simulated>(run: &Counterexample) -> Box<dyn Cluster> {
         timers: Vec::new(),
         invariants: Some(safety_checks::<A>()),
     })));
+
     let random_choices = actions::random_choices(&actions::from_lines::<A::Node>(run.actions()));
     let recorder = &*recorder;
     // The nodes boot in a cluster without a scheduler, where only the session's actions make anything happen.
@@ -93,10 +93,11 @@ impl<N: Node> Observer<N> for Recorder<N> {
             // The broken line must end, so that the reader reports it.
             self.trace.push(b'\n');
         }
+
         if let Place::Node(node) = step.place {
             let disarm = |timers: &mut Vec<Timer>, timer: &N::Timer| {
                 let value = to_json(timer).unwrap_or_default();
-                timers.retain(|it| it.node != node || it.value != value);
+                timers.retain(|armed| armed.node != node || armed.value != value);
                 value
             };
             match &step.what {
@@ -106,6 +107,7 @@ impl<N: Node> Observer<N> for Recorder<N> {
                 }
                 _ => {}
             }
+
             for (index, effect) in step.what.effects().iter().enumerate() {
                 let (Effect::SetTimer(timer, _) | Effect::CancelTimer(timer)) = effect else { continue };
                 let value = disarm(&mut self.timers, timer);
@@ -116,6 +118,7 @@ impl<N: Node> Observer<N> for Recorder<N> {
                 }
             }
         }
+
         self.invariants.as_mut().map_or(Ok(()), |invariants| invariants.observe(step, nodes))
     }
 
@@ -129,13 +132,12 @@ impl<A: Simulated> TypedCluster<A> {
     fn unwritten_values(&self) -> impl Iterator<Item = i64> {
         let mut written = BTreeSet::new();
         for call in self.cluster.calls() {
-            // `renumber` maps each value that a request writes. Here it only visits them.
+            // This renumbers a copy of the request, only to visit the values that it writes.
             A::renumber(&mut call.request.clone(), &mut |value| {
                 written.insert(value);
                 value
             });
         }
-        // `promise` returns the algorithm's consistency model.
         // A value can be appended to a list only once, so the workload of transactions leaves the single
         // digits to the user.
         let first = if A::promise().is_of_transactions() { 10 } else { 1 };
@@ -152,6 +154,7 @@ impl<A: Simulated> Cluster for TypedCluster<A> {
         if !scheduled.execute(&mut self.cluster) {
             return None;
         }
+
         let answered_calls = self.cluster.calls().iter().filter(|call| call.returned.is_some()).count();
         // Only a new call or a new answer changes the history, so other actions need no new check.
         if answered_calls != self.answered_calls || matches!(scheduled.action, Action::Request { .. }) {
@@ -182,14 +185,11 @@ impl<A: Simulated> Cluster for TypedCluster<A> {
         if let (Some((caller, answer)), Place::Client(client)) =
             (self.cluster.answer_on_its_way(packet), packet.to)
         {
-            let id = caller.client;
-            let number = caller.number;
-            let is_open = self
-                .cluster
-                .calls()
-                .iter()
-                .any(|it| (it.client, it.number, &it.returned) == (id, number, &None));
+            let is_open = self.cluster.calls().iter().any(|call| {
+                call.client == caller.client && call.number == caller.number && call.returned.is_none()
+            });
             let is_current_attempt = is_open && self.cluster.node_of_open_call(client) == Some(caller.via);
+
             let (text, redirect) = match answer {
                 Answer::Done(response) => {
                     let text = captions.and_then(|captions| captions.response(response));
@@ -201,6 +201,7 @@ impl<A: Simulated> Cluster for TypedCluster<A> {
             };
             return Some(Content { text, redirect, ..Content::default() });
         }
+
         match self.cluster.input_in_flight(packet)? {
             Input::Message(_, message) => Some(Content {
                 text: A::label(message),
@@ -234,11 +235,12 @@ impl<A: Simulated> Cluster for TypedCluster<A> {
         // The random numbers depend only on the seed, the client and the number of its call.
         let mut draws = Draws::new(seed, Site::Workload, client.0.into(), nth);
         let mut request = A::request(client, nth, &mut draws);
+
         // The workload's long values are replaced by small ones, which are easier to read.
         let mut unwritten = self.unwritten_values();
         A::renumber(&mut request, &mut |value| unwritten.next().unwrap_or(value));
-        // Some requests quote an earlier response, such as a fencing token. `repeating` takes that response
-        // from the calls so far.
+
+        // Some requests quote an earlier response, such as a fencing token.
         if let Some(insert_response) = A::reuse_response() {
             request = repeating(insert_response, request, client, self.cluster.calls(), &mut draws);
         }
@@ -261,8 +263,7 @@ impl<A: Simulated> Cluster for TypedCluster<A> {
         if !violates_only_real_time_order {
             return Some(violation);
         }
-        let message = violation.story;
-        Some(Violation::new(STRICT_SERIALIZABILITY, message))
+        Some(Violation::new(STRICT_SERIALIZABILITY, violation.message()))
     }
 
     fn verdicts(&self) -> Verdicts {
@@ -275,6 +276,7 @@ impl<A: Simulated> Cluster for TypedCluster<A> {
             requirements: None,
             has_answers: self.answered_calls > 0,
         };
+
         let why_not_checked = |name: &str| self.recorder.borrow().invariants.as_ref()?.not_checked(name);
         let mut verdicts = self.properties.verdicts(&end, Some(&self.consistency.result()), &why_not_checked);
         if let Some(violation) = self.shown_violation() {

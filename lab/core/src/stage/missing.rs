@@ -37,8 +37,7 @@ struct Undelivered<N: Node> {
 /// flight at the end. The second time shows when each of them was sent, and which others were lost.
 pub(super) fn missing<A: Simulated>(counterexample: &Counterexample) -> Vec<Missing> {
     let settings_json = &counterexample.node;
-    // The checker serves only to boot fresh clusters (`world`). It reads the plan of any Byzantine nodes from
-    // the JSON.
+    // The checker serves only to boot fresh clusters. It reads the plan of any Byzantine nodes from the JSON.
     let checker = UntimedChecker::<A>::of(
         counterexample.nodes,
         node_config_from_json::<A>(settings_json),
@@ -48,10 +47,11 @@ pub(super) fn missing<A: Simulated>(counterexample: &Counterexample) -> Vec<Miss
     // to be compiled.
     let no_observer = RefCell::new(());
     let observer: DynObserver<'_, A::Node> = &no_observer;
-    // Each `Scheduled` is an action with an optional time, `at_us`.
     let schedule = actions::from_lines::<A::Node>(counterexample.actions());
     let random_choices = actions::random_choices(&schedule);
     let boot = || checker.world(counterexample.nodes, observer, random_choices.clone());
+
+    // The first pass finds the messages that are still in flight at the end.
     let mut cluster = boot();
     for scheduled in &schedule {
         scheduled.execute(&mut cluster);
@@ -66,13 +66,15 @@ pub(super) fn missing<A: Simulated>(counterexample: &Counterexample) -> Vec<Miss
         _ => None,
     });
     let mut undelivered: Vec<Undelivered<A::Node>> = in_flight.collect();
+
+    // The second pass finds when each of them was sent, and which others were dropped.
+    let mut cluster = boot();
+
     // Each entry has the number of actions before the delivery, whether the message was dropped, and its
     // label.
     let mut descriptions = Vec::new();
     let mut deliveries = Vec::new();
-    let mut cluster = boot();
-    // `after` is the number of actions that have been executed.
-    for after in 0..=schedule.len() {
+    for executed in 0..=schedule.len() {
         for Undelivered { address, input, sent_at } in &mut undelivered {
             if cluster.input_in_flight(address) != Some(input) {
                 // The message that was in flight before was an equal one, which has arrived. This one is sent
@@ -82,10 +84,10 @@ pub(super) fn missing<A: Simulated>(counterexample: &Counterexample) -> Vec<Miss
                 // A replay file selects a message by age instead: `older` counts the newer ones of its kind
                 // on the link.
                 let older = cluster.age(address).unwrap_or_default();
-                *sent_at = Some((after, Address { older, digest: None, ..address.clone() }));
+                *sent_at = Some((executed, Address { older, digest: None, ..address.clone() }));
             }
         }
-        let Some(scheduled) = schedule.get(after) else { break };
+        let Some(scheduled) = schedule.get(executed) else { break };
         if let Action::Drop(address) = &scheduled.action
             && let Some(Input::Message(_, message)) = cluster.input_in_flight(address)
         {
@@ -94,10 +96,11 @@ pub(super) fn missing<A: Simulated>(counterexample: &Counterexample) -> Vec<Miss
                 at_us: scheduled.at_us,
             });
             let was_lost = true;
-            descriptions.push((after, was_lost, A::label(message)));
+            descriptions.push((executed, was_lost, A::label(message)));
         }
         scheduled.execute(&mut cluster);
     }
+
     for Undelivered { input, sent_at, .. } in undelivered {
         if let (Some((after, address)), Input::Message(_, message)) = (sent_at, input) {
             // The message arrives at the time of the action that sent it.
@@ -107,6 +110,7 @@ pub(super) fn missing<A: Simulated>(counterexample: &Counterexample) -> Vec<Miss
             descriptions.push((after, was_lost, A::label(&message)));
         }
     }
+
     // A line has the action as JSON for a replay file, and as text for people.
     let lines = deliveries.iter().map(Scheduled::line);
     let missing = descriptions.into_iter().zip(lines).map(|((after, was_lost, label), line)| Missing {

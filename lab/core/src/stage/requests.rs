@@ -1,7 +1,6 @@
 //! Parses and formats the requests that a user enters in the debugger, such as `x=1`.
 //!
-//! A request becomes an `ActionLine`: one action of a replay file, as JSON and as text. In `typed_request`
-//! and in the algorithm's parser `A::parse_request`, "typed" means entered at a keyboard.
+//! A request becomes one action of a replay file, as JSON and as text.
 use synod_protocol::{ClientId, NodeId};
 use synod_simulator::untimed::Action;
 

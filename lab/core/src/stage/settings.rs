@@ -47,6 +47,7 @@ fn byzantine_settings(plan: &Liars) -> Vec<Changed> {
     let first_byzantine_node = plan.twins.first().or(plan.mutations.first().map(|rule| &rule.liar));
     let peers_of_twins =
         plan.splits.first().map(|split| split.side.iter().map(ToString::to_string).collect::<Vec<_>>());
+
     let settings = [
         ("twins", unless_zero(plan.twins.len()), "0"),
         ("mutations", unless_zero(corrupting_nodes.len()), "0"),

@@ -36,6 +36,7 @@ pub(crate) fn convert_steps<A: Simulated>(config: &Config, node_config: &Json, s
         run.run();
     }
     let PrefixRecorder { extractor, losses, views, .. } = recorder.into_inner();
+
     let no_observer = RefCell::new(());
     // The replay boots with the run's random choices, and has the same Byzantine nodes (liars), without the
     // times in their plan.
@@ -48,6 +49,7 @@ pub(crate) fn convert_steps<A: Simulated>(config: &Config, node_config: &Json, s
         &no_observer,
         random_choices,
     );
+
     let mut executed = Vec::new();
     let mut lost = losses.lost.into_iter().peekable();
     let mut execute = |mut action: Action<A::Node>| {
@@ -70,6 +72,7 @@ pub(crate) fn convert_steps<A: Simulated>(config: &Config, node_config: &Json, s
             execute(Action::Drop(address));
         }
     }
+
     let mut diverged = None;
     for (id, view) in (1..).map(NodeId).zip(views) {
         if cluster.nodes().get(id).map(Node::view) != view {
@@ -108,12 +111,12 @@ impl<N: Node> Observer<N> for PrefixRecorder<N> {
             return Err(Violation::new("Recording", "no further step is needed"));
         }
         self.extractor.observe(step, nodes)?;
+
         let Losses { waiting, in_flight, lost } = &mut self.losses;
         if let Place::Node(id) = step.place {
             self.views[id.0 as usize - 1] = nodes.get(id).map(Node::view);
             for (effect, number) in step.what.effects().iter().zip(0..) {
                 let Effect::Send(to, message) = effect else { continue };
-                // An `Address` names a message in flight, and `with_content` adds the hash of its content.
                 let address = Address::new(step.place, Place::Node(*to), message.kind());
                 waiting.insert(
                     (step.number, number),
@@ -121,16 +124,21 @@ impl<N: Node> Observer<N> for PrefixRecorder<N> {
                 );
             }
         }
+
         match &step.what {
             StepKind::Sent { packet, cause, effect, .. } => {
-                in_flight.extend(waiting.remove(&(*cause, *effect)).map(|address| (*packet, address)));
+                if let Some(address) = waiting.remove(&(*cause, *effect)) {
+                    in_flight.insert(*packet, address);
+                }
             }
             // The duplicate of a lost message may still arrive.
-            StepKind::Duplicated { packet, .. } => drop(in_flight.remove(packet)),
+            StepKind::Duplicated { packet, .. } => {
+                in_flight.remove(packet);
+            }
             StepKind::Dropped { packet, .. } => {
-                lost.extend(
-                    in_flight.remove(packet).map(|address| (self.extractor.actions().len(), address)),
-                );
+                if let Some(address) = in_flight.remove(packet) {
+                    lost.push((self.extractor.actions().len(), address));
+                }
             }
             _ => {}
         }

@@ -159,9 +159,8 @@ impl Subject {
         violation
     }
 
-    /// Converts the first steps of a timed run to actions. `run.course` is its schedule, and `run.node` has
-    /// the settings of its nodes. A node has `diverged` if the actions leave it in another state than the
-    /// timed run does.
+    /// Converts the first steps of a timed run to actions. A node has `diverged` if the actions leave it in
+    /// another state than the timed run does.
     #[doc(hidden)]
     pub fn convert_steps(&self, run: &Counterexample, steps: u64) -> ConvertedSteps {
         if let Schedule::Timed(config) = &run.course
@@ -169,11 +168,15 @@ impl Subject {
         {
             return (self.table().convert_steps)(config, &run.node, steps);
         }
+
         // The released signature carries the step count in `most`, and the diverged node, such as `n2`, as a
-        // violation's message (`story`).
+        // violation's message.
         let first_steps = AutoSteps { most: steps as usize, ..AutoSteps::default() };
         let (scene, actions) = (self.stage)(run, &first_steps, &mut io::sink());
-        let diverged = scene.violation.and_then(|it| it.story.strip_prefix('n')?.parse().ok()).map(NodeId);
+        let diverged = scene
+            .violation
+            .and_then(|violation| violation.message().strip_prefix('n')?.parse().ok())
+            .map(NodeId);
         ConvertedSteps { actions, diverged }
     }
 

@@ -41,6 +41,7 @@ pub(crate) fn sample<A: Simulated>(config: &Config, node: &Json, bytes: bool) ->
     let sampler = RefCell::new(sampler);
     let finished = simulation::<A>(config, node, &sampler)?.run_to_end();
     let Sampler { meter, messages, bytes, .. } = sampler.into_inner();
+
     let mut readings = Readings::default();
     if let Some(mut meter) = meter {
         meter.report(finished.outcome.end, &mut readings);

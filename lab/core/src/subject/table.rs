@@ -2,10 +2,6 @@
 //!
 //! The public struct `Subject` serves the same purpose, but it is released and cannot get more fields. A new
 //! function that needs the algorithm's type therefore goes here.
-//!
-//! A timed run is a simulation in virtual time. An untimed run executes actions, such as deliveries and
-//! crashes, without a clock, and an `ActionLine` is one action without the algorithm's types. Each `Json`
-//! below holds the settings of the nodes.
 use serde_json::Value as Json;
 use synod_model_check::Counts;
 use synod_protocol::{ClientId, NodeId, Violation};

@@ -94,13 +94,16 @@ impl RunSummary {
             let verbose = false;
             return self.text(verbose);
         }
+
         let mut text = Vec::new();
         let mut first_events = self.first_events.lines.iter().peekable();
         for ((at, line), index) in self.lines.iter().zip(0..) {
             while let Some((_, at, first)) = first_events.next_if(|(before, ..)| *before <= index) {
                 text.push(format!("{at:>8}  {}", first.text));
             }
-            text.extend((!line.is_detail).then(|| format!("{at:>8}  {}", line.text)));
+            if !line.is_detail {
+                text.push(format!("{at:>8}  {}", line.text));
+            }
         }
         text.extend(first_events.map(|(_, at, first)| format!("{at:>8}  {}", first.text)));
         text

@@ -84,22 +84,31 @@ impl Leaders {
     /// and why a leader resigns.
     pub fn line(&mut self, at: Time, node: NodeId, mut note: Note) -> Option<Line> {
         let previous_role = self.update_role(at, node, &note);
-        let text = note.text.as_deref().filter(|_| note.importance != Importance::Minor)?;
+        if note.importance == Importance::Minor {
+            return None;
+        }
+        let text = note.text.as_deref()?;
+
         let extended_text = match (&note.role, previous_role) {
             (Some(RoleChange::Leads(_)), Some(ElectionRole::Candidate { since, voters, .. })) => {
                 let voters: Vec<String> = voters.iter().map(NodeId::to_string).collect();
-                match voters.is_empty() {
+                if voters.is_empty() {
                     // A candidate that won at once, and without votes, needed no other node.
-                    true => (since == at).then(|| format!("{text}, alone")),
-                    false => Some(format!("{text}, elected by {}", voters.join(" "))),
+                    (since == at).then(|| format!("{text}, alone"))
+                } else {
+                    Some(format!("{text}, elected by {}", voters.join(" ")))
                 }
             }
-            (Some(RoleChange::Resigns { why }), Some(ElectionRole::Leader(term))) => match *why == text {
-                true => Some(format!("{why} and gives up {term}")),
-                false => lacks_reason(&note).then(|| format!("{why} and {text}")),
-            },
+            (Some(RoleChange::Resigns { why }), Some(ElectionRole::Leader(term))) => {
+                if *why == text {
+                    Some(format!("{why} and gives up {term}"))
+                } else {
+                    lacks_reason(&note).then(|| format!("{why} and {text}"))
+                }
+            }
             _ => None,
         };
+
         if let Some(extended_text) = extended_text {
             note.text = Some(extended_text.into());
         }
@@ -113,8 +122,9 @@ impl Leaders {
         let (Some(RoleChange::Resigns { why }), Some(ElectionRole::Leader(_))) = (&note.role, previous_role)
         else {
             // Other events get their text and reason as a caption only if the note asks for one.
-            return note.text_with_reason().filter(|_| note.shown == Shown::Everywhere);
+            return if note.shown == Shown::Everywhere { note.text_with_reason() } else { None };
         };
+
         let text = note.text_with_reason().unwrap_or_else(|| (*why).to_owned());
         // A text with a reason has the form `what: reason`.
         Some(match split_reason(&text) {
@@ -147,7 +157,7 @@ impl Leaders {
     pub fn to_json(&self) -> Value {
         let entry = |Elected { at, node, term }: &Elected| {
             let number = term.number.parse::<u64>().map_or_else(|_| json!(term.number), Value::from);
-            // `term.unit` is the algorithm's word for a term, such as `ballot`.
+            // The key is the algorithm's word for a term, such as `ballot`.
             json!({ "at": at, (term.unit): number, "leader": node.to_string() })
         };
         self.elected.iter().map(entry).collect()

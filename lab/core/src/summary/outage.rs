@@ -29,9 +29,10 @@ impl fmt::Display for LongestOutage {
         if self.faults.len() > MAX_NAMED {
             named.push(format!("{} more", self.faults.len() - MAX_NAMED));
         }
-        match named.is_empty() {
-            true => write!(f, "{}, with no fault active", self.period),
-            false => write!(f, "{}, during: {}", self.period, named.join("; ")),
+        if named.is_empty() {
+            write!(f, "{}, with no fault active", self.period)
+        } else {
+            write!(f, "{}, during: {}", self.period, named.join("; "))
         }
     }
 }
@@ -89,6 +90,7 @@ impl FaultPeriods {
                 None => overlaps.push((fault, to - from)),
             }
         }
+
         overlaps.sort_by_key(|(_, overlap)| std::cmp::Reverse(*overlap));
         let mut faults: Vec<InjectedFault> = overlaps.into_iter().map(|(fault, _)| fault).collect();
         if self.healed_at.is_none_or(|healed_at| period.from < healed_at) {
@@ -108,8 +110,7 @@ impl<N: Node> Observer<N> for FaultPeriods {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
         match (&step.what, step.place) {
             (StepKind::Crashed { .. } | StepKind::Ended { .. }, Place::Node(node)) => {
-                // `Ended` is a permanent disk failure. The node may be down already, and must not count
-                // twice.
+                // A node whose disk fails permanently may be down already, and must not count twice.
                 self.close(&crash(node), step.at);
                 self.open.push((crash(node), step.at));
             }

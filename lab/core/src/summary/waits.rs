@@ -68,9 +68,9 @@ impl<R: Clone> Waits<R> {
     /// Records that this node is now the leader.
     pub fn leads(&mut self, node: NodeId) {
         if let Some(before) = self.leader.replace(node).filter(|before| *before != node) {
-            self.open.values_mut().for_each(|call| {
+            for call in self.open.values_mut() {
                 call.leader_change.get_or_insert((before, node));
-            });
+            }
         }
     }
 

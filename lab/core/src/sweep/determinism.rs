@@ -1,4 +1,4 @@
-//! A sweep's check that the algorithm under test (`Subject`) is deterministic: some seeds run twice, and
+//! A sweep's check that the algorithm under test is deterministic: some seeds run twice, and
 //! their traces must have equal hashes. Otherwise no failure could be repeated, and a seed that passes today
 //! might fail tomorrow.
 use serde_json::Value as Json;
@@ -40,7 +40,6 @@ pub(super) fn counterexample_of(subject: &Subject, config: &Config, node_config:
         return None;
     }
     let counterexample = Counterexample::timed(config.clone(), node_config.clone(), violation(subject));
-    // A run that does not repeat cannot be shrunk, so there is no length `before` shrinking, and no shrinking
-    // `effort`.
+    // A run that does not repeat cannot be shrunk.
     Some(Found { counterexample, before: None, effort: Default::default() })
 }

@@ -30,6 +30,7 @@ pub fn run_in_parallel<R: Send>(
         }
         seeds.lock().ok()?.next()
     };
+
     thread::scope(|scope| {
         let (to_main, results) = mpsc::sync_channel(64 * threads);
         for _ in 0..threads {
@@ -44,6 +45,7 @@ pub fn run_in_parallel<R: Send>(
             });
         }
         drop(to_main);
+
         // Seeds that were done before an earlier one wait for it.
         let mut out_of_order = BTreeMap::new();
         for (index, seed, result) in results {

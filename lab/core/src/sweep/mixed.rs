@@ -3,10 +3,6 @@
 //! Each seed has one ordinary simulation, its timed run. A share of the seeds add a mixed run, in which nodes
 //! restart with new values of some settings while the others keep the old ones. Only settings that the
 //! algorithm declares free to change are varied.
-//!
-//! `subject` is the algorithm under test, and `overrides` has the user's scenario and settings. A
-//! configuration's `extra().mixed` holds its settings `mixed.*`, and `new_values` lists the node settings
-//! that change in its run.
 use std::{collections::BTreeSet, ops::Range};
 
 use synod_simulator::Config;
@@ -33,16 +29,11 @@ impl Options {
     #[doc(hidden)]
     pub fn mixed_config(&self, subject: &Subject, timed: &Config) -> Option<Config> {
         // A user who chooses the faults does not expect this further one.
-        let has_all_faults =
-            self.overrides.scenario.is_none() && subject.faults.iter().all(|it| self.faults.contains(it));
+        let has_all_faults = self.overrides.scenario.is_none()
+            && subject.faults.iter().all(|fault| self.faults.contains(fault));
         let default_share = if has_all_faults || asks_for_mixing(timed) { DEFAULT_SHARE } else { 0.0 };
-        mixed_run(
-            subject,
-            timed,
-            &self.faults,
-            &self.overrides,
-            timed.extra().mixed.share.unwrap_or(default_share),
-        )
+        let share = timed.extra().mixed.share.unwrap_or(default_share);
+        mixed_run(subject, timed, &self.faults, &self.overrides, share)
     }
 
     /// Draws the mixed runs of this sweep, without running them.
@@ -66,10 +57,17 @@ impl Options {
 
     /// Tells a user who has set `mixed.share` which free settings the mixed runs leave alone.
     pub(super) fn mixed_note(&self, subject: &Subject) -> Option<String> {
-        self.overrides.set.iter().find(|(name, _)| name.starts_with(MIXED_PREFIX))?;
+        if !self.overrides.set.iter().any(|(name, _)| name.starts_with(MIXED_PREFIX)) {
+            return None;
+        }
+
         // No note is needed if mixed runs are off, or if the settings already give the new values.
         let (timed, _) = try_draw(subject, 0, &self.faults, &self.overrides).ok()?;
-        timed.extra().mixed.share.filter(|share| *share > 0.0 && timed.new_values().next().is_none())?;
+        let mixing_is_on = timed.extra().mixed.share.is_some_and(|share| share > 0.0);
+        if !mixing_is_on || timed.new_values().next().is_some() {
+            return None;
+        }
+
         if (subject.table().mixing.declared)().free().next().is_none() {
             return Some(
                 "there are no mixed runs, because `Simulated::deployment` declares no free setting"

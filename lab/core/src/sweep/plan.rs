@@ -54,10 +54,10 @@ impl FromStr for Seeds {
         let (from, to) = text.split_once("..").ok_or(HOW)?;
         let number = |text: &str| text.replace('_', "").parse::<u64>().map_err(|_| HOW.to_owned());
         let seeds = Seeds { from: number(from)?, to: number(to)? };
-        match seeds.from < seeds.to {
-            true => Ok(seeds),
-            false => Err(format!("there is no seed from {from} up to but excluding {to}")),
+        if seeds.from >= seeds.to {
+            return Err(format!("there is no seed from {from} up to but excluding {to}"));
         }
+        Ok(seeds)
     }
 }
 
@@ -74,10 +74,10 @@ impl FromStr for Shard {
         let (index, of) = text.split_once('/').ok_or(HOW)?;
         let number = |text: &str| text.parse::<u64>().map_err(|_| HOW.to_owned());
         let shard = Shard { index: number(index)?, of: number(of)? };
-        match shard.index < shard.of {
-            true => Ok(shard),
-            false => Err(format!("there is no part {index} of {of}: they are counted from 0, {HOW}")),
+        if shard.index >= shard.of {
+            return Err(format!("there is no part {index} of {of}: they are counted from 0, {HOW}"));
         }
+        Ok(shard)
     }
 }
 

@@ -79,7 +79,7 @@ impl Log {
             return;
         }
         *next_line_at = elapsed + elapsed.min(MAX_PAUSE);
-        // `grouped` adds thousands separators.
+
         let done = grouped(self.done.load(Ordering::Relaxed));
         let mut line = format!("{done} of {} seeds after {} s", grouped(self.seeds), elapsed.as_secs());
         if let Some((seed, steps)) = search {
@@ -105,7 +105,9 @@ mod tests {
         let seconds = AtomicU64::new(1);
         Arc::get_mut(&mut progress.log).unwrap().elapsed =
             Box::new(move || Duration::from_secs(seconds.fetch_add(1, Ordering::Relaxed)));
-        (1..=50).for_each(|runs| progress.done(runs, None));
+        for runs in 1..=50 {
+            progress.done(runs, None);
+        }
         let monitor = progress.search_monitor();
         assert!((1..=100).all(|steps| monitor(50, steps)));
         insta::assert_snapshot!(Vec::from_iter(lines.try_iter()).join("\n"), @"

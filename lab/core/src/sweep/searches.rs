@@ -61,6 +61,7 @@ pub(super) fn run_and_count(
         progress_writer.set(Some((searched, may_continue)));
         may_continue
     }));
+
     let Some((searched, may_continue)) = latest_progress.get() else { return Ok(violation) };
     let values = [
         (SEARCHES, 1),
@@ -87,6 +88,7 @@ impl Tally {
             grouped(steps),
             grouped(states)
         );
+
         // A larger budget is worthwhile if the late states are more than 2% of the kept ones.
         let is_still_finding_states = 50 * late_states > states;
         let advice = if seeds_at_memory_limit > 0 {

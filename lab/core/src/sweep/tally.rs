@@ -94,8 +94,13 @@ pub struct Failure<'a> {
 impl fmt::Display for Failure<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:>9} × {}", self.seeds.len(), self.property)?;
-        self.place.iter().try_for_each(|place| write!(f, " at {place}"))?;
-        self.seeds.first().map_or(Ok(()), |seed| write!(f, ", first in seed {seed}"))
+        if let Some(place) = self.place {
+            write!(f, " at {place}")?;
+        }
+        if let Some(seed) = self.seeds.first() {
+            write!(f, ", first in seed {seed}")?;
+        }
+        Ok(())
     }
 }
 
@@ -183,24 +188,27 @@ impl Tally {
         self.runs += 1;
         self.left -= 1;
         self.virtual_ns += u128::from(run.virtual_ns);
-        self.undecided.extend(run.is_undecided.then_some(run.seed));
+        if run.is_undecided {
+            self.undecided.push(run.seed);
+        }
         self.add_counts(&run.counts);
         self.sometimes += &run.sometimes;
         for (name, _) in run.sometimes.reached() {
             self.reached_first(name, run.seed);
         }
         self.add_hash(run.trace_hash);
-        self.violated.extend(run.violation.map(|violation| Violated {
-            seed: run.seed,
-            property: violation.property.into_owned(),
-            story: violation.story,
-        }));
+        if let Some(violation) = run.violation {
+            let property = violation.property.into_owned();
+            self.violated.push(Violated { seed: run.seed, property, story: violation.story });
+        }
     }
 
     fn reached_first(&mut self, goal: &str, seed: u64) {
         match self.first_seeds.get_mut(goal) {
             Some(first) => *first = seed.min(*first),
-            None => drop(self.first_seeds.insert(goal.to_owned(), seed)),
+            None => {
+                self.first_seeds.insert(goal.to_owned(), seed);
+            }
         }
     }
 
@@ -249,18 +257,18 @@ impl Tally {
         let mut parts = parts.into_iter();
         let mut whole = parts.next().ok_or("there is nothing to merge")?;
         let mut knows_first_seeds = whole.knows_first_seeds();
+
         for part in parts {
-            let sweep = |tally: &Tally| {
-                let Tally { algorithm, seeds, faults, asked, .. } = tally;
-                format!("{algorithm} {seeds} {} {}", faults.join(","), asked.join(" ")).trim_end().to_owned()
-            };
-            let this = sweep(&whole);
-            let other = sweep(&part);
+            let this = whole.describe_sweep();
+            let other = part.describe_sweep();
             if this != other {
                 return Err(format!("these are parts of different sweeps: {this} and {other}"));
             }
+
             knows_first_seeds &= part.knows_first_seeds();
-            part.first_seeds.iter().for_each(|(name, seed)| whole.reached_first(name, *seed));
+            for (name, seed) in &part.first_seeds {
+                whole.reached_first(name, *seed);
+            }
             whole.runs += part.runs;
             whole.left += part.left;
             whole.virtual_ns += part.virtual_ns;
@@ -271,23 +279,9 @@ impl Tally {
             whole.sometimes += &part.sometimes;
             whole.add_hash(u64::from_str_radix(&part.hashes, 16).unwrap_or(0));
         }
-        let of = whole.shards.first().map_or(1, |shard| shard.of);
-        let mut present = BTreeSet::new();
-        for shard in &whole.shards {
-            if shard.of != of || !present.insert(shard.index) {
-                return Err(format!("part {shard} does not fit: give each of the {of} parts once"));
-            }
-        }
-        if whole.shards.len() < count && count > 1 {
-            return Err("one of these is a whole sweep already, and has no other parts".into());
-        }
-        if !whole.shards.is_empty() && (present.len() as u64) < of {
-            let missing = (0..of).filter(|index| !present.contains(index));
-            let missing: Vec<String> =
-                missing.take(MAX_MISSING).map(|index| format!("{index}/{of}")).collect();
-            let count = of - present.len() as u64;
-            return Err(format!("{count} of {of} parts are missing: {}", missing.join(" ")));
-        }
+
+        whole.check_all_shards_present(count)?;
+
         whole.shards.clear();
         if !knows_first_seeds {
             whole.first_seeds.clear();
@@ -295,5 +289,34 @@ impl Tally {
         whole.undecided.sort_unstable();
         whole.violated.sort();
         Ok(whole)
+    }
+
+    /// Describes the options that all shards of one sweep share.
+    fn describe_sweep(&self) -> String {
+        let Tally { algorithm, seeds, faults, asked, .. } = self;
+        format!("{algorithm} {seeds} {} {}", faults.join(","), asked.join(" ")).trim_end().to_owned()
+    }
+
+    /// Checks that the reports which were merged into this one have each shard of the sweep exactly once.
+    fn check_all_shards_present(&self, merged_reports: usize) -> Result<(), String> {
+        let of = self.shards.first().map_or(1, |shard| shard.of);
+        let mut present = BTreeSet::new();
+        for shard in &self.shards {
+            if shard.of != of || !present.insert(shard.index) {
+                return Err(format!("part {shard} does not fit: give each of the {of} parts once"));
+            }
+        }
+
+        if self.shards.len() < merged_reports && merged_reports > 1 {
+            return Err("one of these is a whole sweep already, and has no other parts".into());
+        }
+        if !self.shards.is_empty() && (present.len() as u64) < of {
+            let missing = (0..of).filter(|index| !present.contains(index));
+            let missing: Vec<String> =
+                missing.take(MAX_MISSING).map(|index| format!("{index}/{of}")).collect();
+            let count = of - present.len() as u64;
+            return Err(format!("{count} of {of} parts are missing: {}", missing.join(" ")));
+        }
+        Ok(())
     }
 }

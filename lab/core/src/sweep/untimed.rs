@@ -1,7 +1,7 @@
 //! Decides whether a sweep makes untimed runs, and writes the notes that tell the user what the options skip
 //! or change.
 //!
-//! Each seed simulates the algorithm (the `Subject`) once in virtual time. Normally it adds untimed runs,
+//! Each seed simulates the algorithm once in virtual time. Normally it adds untimed runs,
 //! which order deliveries and timers freely. Only those can boot an old disk: one that was replaced, and
 //! comes back beside its replacement.
 use synod_simulator::{Config, Fault};
@@ -23,12 +23,12 @@ impl Options {
             notes.push(format!("the untimed runs are skipped{search}, because {why}"));
         }
         notes.extend(self.old_disk_note(subject));
+
         if let factor @ 2.. = self.overrides.slowdown() {
-            let nodes = match self.overrides.slows_nodes(subject) {
-                true => "and so are the nodes' timeouts",
-                false => {
-                    "but the nodes' timeouts are not drawn; if they are too short, raise them with the settings node.*"
-                }
+            let nodes = if self.overrides.slows_nodes(subject) {
+                "and so are the nodes' timeouts"
+            } else {
+                "but the nodes' timeouts are not drawn; if they are too short, raise them with the settings node.*"
             };
             notes.push(format!(
                 "the drawn times of clients and faults are multiplied by {factor} to fit network.delay, {nodes}"
@@ -43,19 +43,27 @@ impl Options {
     /// Tells a user who has asked for old disks what the sweep makes of that.
     fn old_disk_note(&self, subject: &Subject) -> Option<String> {
         let (name, value) = self.overrides.set.iter().rfind(|(name, _)| name == Config::OLD_DISK_SHARE)?;
+
         // A scratch configuration parses the value, which is the share of the seeds that add a run with an
         // old disk.
         let mut parsed = Config::new(0);
         parsed.set_knob(name, value).ok()?;
-        parsed.extra().old_disk_share.filter(|share| *share > 0.0)?;
+        let asks_for_old_disks = parsed.extra().old_disk_share.is_some_and(|share| share > 0.0);
+        if !asks_for_old_disks {
+            return None;
+        }
+
         let why_no_disk_is_lost =
             (!subject.faults.contains(&Fault::Wipe)).then_some("the algorithm tolerates no lost disk");
         if let Some(why) = why_no_disk_is_lost.or(subject.why_only_timed()) {
             return Some(format!("no old disk boots, because {why}"));
         }
+
         // A note is needed only if the other untimed runs are skipped.
-        self.why_untimed_runs_are_skipped(subject)?;
-        Some("the untimed runs with an old disk are still made; they draw their own settings, crashes and delays".to_owned())
+        let are_others_skipped = self.why_untimed_runs_are_skipped(subject).is_some();
+        are_others_skipped.then(|| {
+            "the untimed runs with an old disk are still made; they draw their own settings, crashes and delays".to_owned()
+        })
     }
 
     /// Returns whether the user has given a `search.*` setting, which configures the guided search.
@@ -94,10 +102,11 @@ impl Options {
     #[doc(hidden)]
     pub fn untimed_config(&self, subject: &Subject, timed: &Config) -> Option<Config> {
         let only_old_disk = self.why_untimed_runs_are_skipped(subject).is_some();
-        if only_old_disk {
-            // No timed run has an old disk, so a user who asks for one gets the untimed run that has.
-            timed.extra().old_disk_share?;
+        // No timed run has an old disk, so a user who asks for one gets the untimed run that has.
+        if only_old_disk && timed.extra().old_disk_share.is_none() {
+            return None;
         }
+
         // Each untimed run draws its own number of nodes, unless the user has set one. The configuration
         // carries both restrictions.
         let keeps_size = self.overrides.set.iter().any(|(name, _)| name == "nodes");

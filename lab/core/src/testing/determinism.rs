@@ -25,6 +25,7 @@ fn first_difference(first_run: &[StepText], second_run: &[StepText]) -> Option<S
     if first.input != second.input {
         return Some(format_difference("The first step that differs:", &first.input, &second.input));
     }
+
     let nothing = "nothing more".to_owned();
     let index = first.effects.iter().zip(&second.effects).take_while(|(one, other)| one == other).count();
     let at = |effects: &[String]| effects.get(index).unwrap_or(&nothing).clone();

@@ -1,9 +1,4 @@
 //! Runs a model check as a test, and reports how far an incomplete search got.
-//!
-//! A `Budget` limits the faults, timers and requests on one path. A script is one client's list of requests,
-//! and a `Scope` combines both with a cluster and an optional opening of fixed first steps.
-//!
-//! `Test` identifies the calling `#[test]` function, for messages and files.
 use std::sync::Once;
 
 use synod_model_check::{Budget, Counterexample, Counts, Engine, LOST_A_DISK, Limits, Scope, WalkPlan};
@@ -78,10 +73,10 @@ pub(super) fn run_check<A: Simulated>(check: &ModelCheck<A>, test: &Test) -> Res
     let memory = MemoryLimit::new(check.max_memory);
     let outcome = search(check, test, &memory)?;
     let budget = check.scope_with_faults()?.0.budget;
-    let count_states = |budget, most| {
+    let count_states = |budget, max_states| {
         let mut other = ModelCheck::<A>::of_scope(Scope { budget, ..check.scope.clone() });
         other.wipes = check.wipes.min(budget.crashes);
-        other.search_limits = SearchLimits { first: most, walked: 0, most };
+        other.search_limits = SearchLimits { first: max_states, walked: 0, most: max_states };
         search(&other, test, &memory)
     };
 
@@ -115,24 +110,24 @@ fn search<A: Simulated>(
     test: &Test,
     memory: &MemoryLimit,
 ) -> Result<SearchOutcome, String> {
-    let SearchLimits { first, walked, most } = check.search_limits;
+    let SearchLimits { first: min_states, walked: walk_steps, most: max_states } = check.search_limits;
     let (scope, faults) = check.scope_with_faults()?;
     let model = invariants::with_stateless::<A, ()>(cluster::<A, ()>(scope.clone()).with_faults(faults));
-    let walks = WalkPlan { steps: walked, min_states: first, outlasts_search: true };
+    let walks = WalkPlan { steps: walk_steps, min_states, outlasts_search: true };
     let model = check.add_properties(model)?.with_walks(Some(walks));
     let coverage = model.coverage();
 
     let announcement = Once::new();
     let should_continue = |Counts { unique, .. }| {
-        if walked > 0 && (LONG_SEARCH..most).contains(&unique) {
+        if walk_steps > 0 && (LONG_SEARCH..max_states).contains(&unique) {
             let name = &test.name;
             announcement.call_once(|| {
-                print_uncaptured(&format!("{name}: {unique} states checked; continuing up to {most}"))
+                print_uncaptured(&format!("{name}: {unique} states checked; continuing up to {max_states}"))
             });
         }
         memory.has_room()
     };
-    let limits = Limits { states: Some(most.max(first)), ..Limits::default() };
+    let limits = Limits { states: Some(max_states.max(min_states)), ..Limits::default() };
     let mut verdicts = Verdicts::default();
     let (no_goal, threads) = ("", 1);
     let (checked, _path_to_goal) = invariants::check::<A, ()>(
@@ -209,11 +204,10 @@ fn missed_goals<A: Simulated>(check: &ModelCheck<A>, outcome: &SearchOutcome) ->
 
     if is_missed(CALL_RETURNED) && !A::promise().is_nothing() {
         if budget.requests > 0 {
-            let remedy = match outcome.is_exhausted {
-                true => "If a leader must be elected first, allow timers: timers=2",
-                false => {
-                    "The search was incomplete: raise `max_states` or `max_memory`, or allow timers for an election"
-                }
+            let remedy = if outcome.is_exhausted {
+                "If a leader must be elected first, allow timers: timers=2"
+            } else {
+                "The search was incomplete: raise `max_states` or `max_memory`, or allow timers for an election"
             };
             return Err(format!(
                 "no client was ever answered, so the consistency check tested nothing. The budget is {budget}. {remedy}"
@@ -314,6 +308,7 @@ fn smaller_budget(
             None if *requests > 1 => *requests -= 1,
             None => return Ok(None),
         }
+
         let searched = search(budget, max)?;
         if searched.is_exhausted {
             let parts = budget.parts().into_iter().filter(|(_, number)| *number > 0);

@@ -71,6 +71,7 @@ pub(super) fn sweep(
 ) -> Result<(Swept, Coverage), u64> {
     let (beat, beats) = mpsc::channel();
     let mut unfinished_seed = options.seeds.from;
+
     // The thread takes the test's name, so that a panic is reported under it.
     let name = thread::current().name().unwrap_or("main").to_owned();
     // The new thread inherits the test's `tracing` subscriber, and the thread-local value that may describe
@@ -89,6 +90,7 @@ pub(super) fn sweep(
         .name(name)
         .spawn(move || with_default(&subscriber, || context::with(context, sweep)))
         .expect("the machine has a thread left");
+
     let mut idle_polls = 0;
     while idle_polls < MAX_IDLE_POLLS {
         match beats.recv_timeout(poll_interval) {
@@ -117,15 +119,16 @@ pub(super) fn last_step(
     let steps: Arc<Mutex<Vec<StepText>>> = Arc::default();
     let shared_steps = steps.clone();
     let context = context::current();
-    // `collect_steps` runs the configuration, and appends each step to the list when that step has finished.
     thread::spawn(move || context::with(context, || collect_steps(&config, &shared_steps)));
+
     let mut previous_count = 0;
     let mut idle_polls = 0;
     // The run has reached the handler that hangs once its list of steps stops growing.
     while idle_polls < MAX_IDLE_POLLS / 10 {
         thread::park_timeout(poll_interval);
         let count = steps.lock().ok()?.len();
-        (previous_count, idle_polls) = (count, if count == previous_count { idle_polls + 1 } else { 0 });
+        idle_polls = if count == previous_count { idle_polls + 1 } else { 0 };
+        previous_count = count;
     }
     let last = steps.lock().ok()?.pop()?;
     Some(last.input)

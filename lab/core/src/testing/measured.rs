@@ -29,13 +29,13 @@ pub(super) fn try_measure(
         Ok((name.trim().to_owned(), value.trim().to_owned()))
     };
     let fixed: Vec<Override> = fixed.iter().map(parse_setting).collect::<Result<_, String>>()?;
+
     let seeds = Seeds { from: seeds.start, to: seeds.end };
     // The runs also count the bytes of messages, and use all cores. A run with a violation is left out of the
     // averages.
     let plan = Plan { over: varied, seeds, bytes: true, keeps_violated: false, jobs: None };
     let setting = &plan.over.setting;
-    // The closure returns the simulator's and the nodes' configuration for one run of the algorithm
-    // `subject`.
+
     let configure_run = |value: &str, seed| {
         let mut settings = Settings::new(RunDefaults::default());
         settings.faults = Some(Vec::new());
@@ -46,6 +46,7 @@ pub(super) fn try_measure(
         );
         settings.resolve(subject, seed)
     };
+
     let interrupted = AtomicBool::new(false);
     let mut on_progress = || {};
     let table = table(subject, &plan, &configure_run, &interrupted, &mut on_progress)?;

@@ -58,13 +58,13 @@ impl<A: Simulated> ModelCheck<A> {
         // Recovery is tried only in such states, so a model without them must not pass.
         let size = self.scope.nodes as usize;
         if self.recovery.is_some() {
-            model = model.with_sometimes("a state is quiescent with all nodes up", move |it| {
-                it.is_quiescent() && it.nodes().count() == size
+            model = model.with_sometimes("a state is quiescent with all nodes up", move |cluster| {
+                cluster.is_quiescent() && cluster.nodes().count() == size
             });
         }
         if self.recovery == Some(Recovery::NonBlocking) {
-            model = model.with_sometimes("a state is quiescent with a node down", move |it| {
-                it.is_quiescent() && it.nodes().count() + 1 == size
+            model = model.with_sometimes("a state is quiescent with a node down", move |cluster| {
+                cluster.is_quiescent() && cluster.nodes().count() + 1 == size
             });
         }
         self.add_properties(model)

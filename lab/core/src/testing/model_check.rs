@@ -1,7 +1,4 @@
 //! A model check with typed options.
-//!
-//! A `Scope` is the configuration to check: the cluster, the budget, a script of requests for each client,
-//! and an opening of fixed first steps. The module `explored` runs the search.
 use synod_model_check::{Budget, Cluster, ClusterView, Opening, Scope, StateProperty};
 use synod_protocol::{ConfigOf, Node};
 
@@ -66,7 +63,8 @@ impl<A: Simulated> ModelCheck<A> {
     /// # enum Timer { Election }
     /// # fn test<Raft: Simulated<Node: Node<Timer = Timer>>>() {
     /// let budget = Budget { crashes: 1, timers: 1, ..Budget::default() };
-    /// let mut scope = Scope::new("takeover", "n1 leads, and one node times out", 3, Raft::config(3), budget);
+    /// let about = "n1 leads, and one node times out";
+    /// let mut scope = Scope::new("takeover", about, 3, Raft::config(3), budget);
     /// scope.opening = vec![Opening::Fire(NodeId(1), Timer::Election), Opening::Settle];
     /// ModelCheck::<Raft>::of_scope(scope).check();
     /// # }
@@ -120,7 +118,9 @@ impl<A: Simulated> ModelCheck<A> {
     /// # use synod_lab_core::prelude::*;
     /// # fn test<Counter: Simulated<Node: Node<View = usize>>>(check: ModelCheck<Counter>) {
     /// check
-    ///     .always("Counts Only Calls", |cluster| cluster.nodes().all(|(_, node)| node.view() <= cluster.calls().len()))
+    ///     .always("Counts Only Calls", |cluster| {
+    ///         cluster.nodes().all(|(_, node)| node.view() <= cluster.calls().len())
+    ///     })
     ///     .sometimes("two messages race", |cluster| cluster.messages().count() >= 2)
     ///     .check();
     /// # }
@@ -245,6 +245,7 @@ pub(super) fn validate<A: Simulated>(scope: &Scope<A::Node>) -> Result<(), Strin
     if scope.scripts.len() > 255 {
         return Err("a model check takes at most 255 clients; two or three find most bugs".to_owned());
     }
+
     // The checker skips an impossible step of an opening, so the search would start from a state that the
     // user did not intend.
     let mut played = Scope { opening: Vec::new(), ..scope.clone() };
@@ -256,6 +257,7 @@ pub(super) fn validate<A: Simulated>(scope: &Scope<A::Node>) -> Result<(), Strin
         }
         played.opening.push(step.clone());
     }
+
     let opening_calls = scope.opening.iter().filter(|step| matches!(step, Opening::Call(..))).count();
     // The opening makes its calls outside the budget, so such a check is useful even without `requests`.
     if opening_calls > 0 && scope.budget.requests == 0 {

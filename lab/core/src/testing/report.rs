@@ -21,8 +21,6 @@ pub(super) fn report(
     file: Option<(&Path, io::Result<()>)>,
 ) -> String {
     let mut lines = vec![String::new()];
-    // `subject` is the algorithm without its type. The counterexample is replayed on it, for the headline's
-    // notes and for the diagram.
     lines.extend(counterexample.replayed_headline(subject, unshrunk_length));
     lines.extend(note);
     lines.push(String::new());
@@ -30,6 +28,7 @@ pub(super) fn report(
     lines.extend(diagram);
     lines.push(String::new());
     lines.extend(repeat_command.map(|command| format!("  again: {command}")));
+
     match file {
         Some((path, Ok(()))) => {
             let timeline = timeline_path(path);

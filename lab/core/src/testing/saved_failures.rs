@@ -1,6 +1,4 @@
 //! Saves failures as replay files beside `Cargo.toml`, which later sweeps try first.
-//!
-//! A `Subject` is the algorithm under test, with its types erased.
 use std::{
     env, fs, io,
     path::{Path, PathBuf},
@@ -84,13 +82,13 @@ impl SavedFailure {
     pub(super) fn read(&self, subject: &Subject) -> Result<Counterexample, String> {
         let text = fs::read(&self.path).map_err(|error| error.to_string())?;
         let read = |accepts_edits| Counterexample::read(subject, &mut text.as_slice(), accepts_edits);
-        // A wrong checksum counts as a rename if the file still has as many actions (`found`) as its end
-        // marker says (`said`).
+        // A wrong checksum counts as a rename if the file still has as many actions as its end marker says.
         let was_renamed = |error: &ReplayFileError| match error {
             ReplayFileError::Edited { found, said } => found == said,
             ReplayFileError::EditedHeader => true,
             _ => false,
         };
+
         match read(false) {
             Err(error) if was_renamed(&error) => read(true),
             read => read,

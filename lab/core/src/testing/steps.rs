@@ -6,7 +6,7 @@ use synod_simulator::Config;
 
 use crate::{
     simulated::{Simulated, simulation},
-    subject::drawn_node_config,
+    subject::random_node_config,
 };
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,7 +22,7 @@ pub(super) type CollectSteps = fn(&Config, &Mutex<Vec<StepText>>);
 /// thread read them while a handler hangs.
 pub(super) fn collect<A: Simulated>(config: &Config, lines: &Mutex<Vec<StepText>>) {
     let collector = RefCell::new(StepCollector::<A>(lines, PhantomData));
-    if let Ok(run) = simulation::<A>(config, drawn_node_config::<A>(config), &collector) {
+    if let Ok(run) = simulation::<A>(config, random_node_config::<A>(config), &collector) {
         run.run();
     }
 }
@@ -52,6 +52,7 @@ impl<A: Simulated> Observer<A::Node> for StepCollector<'_, A> {
             }
             _ => return Ok(()),
         };
+
         let format_effect = |effect: &Effect<A::Node>| crate::readable(effect);
         let line = StepText { input: what, effects: step.what.effects().iter().map(format_effect).collect() };
         // No thread panics while it holds the lock.

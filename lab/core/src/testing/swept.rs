@@ -30,6 +30,7 @@ use crate::{
     step_log,
     sweep::{
         MAX_REPORTS, Options, Swept,
+        coverage::Coverage,
         plan::Seeds,
         tally::{Tally, Violated},
     },
@@ -259,11 +260,12 @@ impl Sweep {
         // An algorithm that is not deterministic fails in another way each time, so this comes first.
         self.check_determinism(seeds.start)?;
         let saved = self.test.saved_failures().iter().try_for_each(|saved| self.replay_saved_failure(saved));
-        match self.keep_going {
+        if self.keep_going {
             // A failure that was kept must not hide the others.
-            true => self.seeds(seeds).and(saved),
-            false => saved.and_then(|()| self.seeds(seeds)),
+            return self.seeds(seeds).and(saved);
         }
+        saved?;
+        self.seeds(seeds)
     }
 
     /// Runs these seeds, up to the first violation unless the sweep [keeps going](Sweep::keep_going).
@@ -275,15 +277,16 @@ impl Sweep {
         if start >= end {
             return Err(format!("the seed range {start}..{end} is empty: nothing would be tested"));
         }
+
         let subject = self.subject;
         let options = Options { keep_going: self.keep_going, ..self.options(start, end)? };
-        // `hung::sweep` runs the seeds under a watchdog. `coverage` says how many seeds have checked each
-        // property.
+        // The seeds run under a watchdog, because a handler may never return.
         let (Swept { tally, refused: invalid_config }, coverage) =
             match hung::sweep(subject, options.clone(), self.poll_interval) {
                 Ok(swept) => swept,
                 Err(hung_seed) => return Err(self.hang_report(hung_seed, &options)),
             };
+
         if let Some((seed, error)) = invalid_config {
             return Err(format!("seed {seed} has an invalid configuration: {error}"));
         }
@@ -297,23 +300,41 @@ impl Sweep {
         if self.must_vary_all_settings {
             options.check_all_settings_vary(subject)?;
         }
+
         if undecided > 0 {
             println!("{undecided} of {} seeds could not be checked", tally.runs);
         }
+        self.print_notes(&tally, &options);
+        self.print_gaps(&tally, &coverage, &options);
+        Ok(())
+    }
+
+    /// Prints what a user should know about a sweep that has passed.
+    fn print_notes(&self, tally: &Tally, options: &Options) {
         // The first notes say how the settings have changed the sweep, for example that its untimed runs were
         // skipped.
-        let mut notes = options.notes(subject);
+        let mut notes = options.notes(self.subject);
         // A cluster is overloaded if, after the heal, it served only once the load had stopped. That is no
         // violation.
         notes.extend(tally.overloads().map(|seeds| format!("overloaded: {seeds}")));
-        let guided_search_summary = tally.searches();
-        if options.has_search_settings() {
-            notes.extend(guided_search_summary);
-        } else {
-            guided_search_summary.iter().for_each(|summary| println!("{summary}"));
+        if let Some(guided_search_summary) = tally.searches() {
+            if options.has_search_settings() {
+                notes.push(guided_search_summary);
+            } else {
+                println!("{guided_search_summary}");
+            }
         }
-        notes.iter().for_each(|note| print_uncaptured(&format!("note: {}: {note}", self.test.name)));
-        let is_unchecked = |name| coverage.iter().any(|it| it.property == name && it.seeds() == 0);
+
+        for note in notes {
+            print_uncaptured(&format!("note: {}: {note}", self.test.name));
+        }
+    }
+
+    /// Prints the properties, faults and coverage goals that a passing sweep has hardly tested, or not at
+    /// all.
+    fn print_gaps(&self, tally: &Tally, coverage: &Coverage, options: &Options) {
+        let is_unchecked =
+            |name| coverage.iter().any(|checked| checked.property == name && checked.seeds() == 0);
         let unchecked =
             Vec::from_iter(self.optional_properties.iter().filter(|&&(name, _)| is_unchecked(name)));
         if !unchecked.is_empty() {
@@ -321,12 +342,15 @@ impl Sweep {
                 Vec::from_iter(unchecked.iter().map(|(name, needs)| format!("{name} (needs {needs})")));
             print_uncaptured(&format!("note: {}: not checked: {}", self.test.name, names.join(", ")));
         }
+
         // The last warning counts the failures that a guided search found, but could not reproduce.
         for warning in coverage.warnings(tally.runs).into_iter().chain(tally.unrepeated_failures()) {
             if !unchecked.iter().any(|(name, _)| warning.starts_with(name)) {
                 print_uncaptured(&format!("warning: {}: {warning}", self.test.name));
             }
         }
+
+        let subject = self.subject;
         let can_lose_a_disk = |nodes: u32| {
             let tolerance = subject.fault_tolerance(&Default::default(), nodes);
             (1..=nodes).any(|node| tolerance_allows_wipe(&tolerance, nodes, NodeId(node)))
@@ -337,11 +361,11 @@ impl Sweep {
                 subject.name
             ));
         }
+
         let unreached_goals: Vec<_> = tally.sometimes.unreached().collect();
         if !unreached_goals.is_empty() {
             println!("untested: no seed reached {}", unreached_goals.join(", "));
         }
-        Ok(())
     }
 
     /// Validates the settings, because a run would silently ignore an unknown one.
@@ -349,7 +373,8 @@ impl Sweep {
         let faults = self.faults.clone().unwrap_or_else(|| self.subject.faults.to_vec());
         // A scratch configuration validates the simulator's settings. Drawing the first seed's configuration
         // then validates those of the nodes.
-        for (name, value) in self.overrides.set.iter().filter(|it| !node_knobs::is_node_setting(it)) {
+        for (name, value) in self.overrides.set.iter().filter(|setting| !node_knobs::is_node_setting(setting))
+        {
             Config::new(0).set_knob(name, value).map_err(|error| format!("{name}={value}: {error}"))?;
         }
         if !self.overrides.set.is_empty() {
@@ -365,18 +390,18 @@ impl Sweep {
     /// Says how many seeds have no verdict, and what the first of them left unchecked.
     fn undecided_report(&self, tally: &Tally, options: &Options) -> String {
         let (undecided, runs) = (tally.undecided.len() as u64, tally.runs);
-        let mut report = match undecided == runs {
-            true => format!("none of the {runs} seeds could be checked"),
-            false => {
-                format!("{undecided} of {runs} seeds could not be checked, which is more than a quarter")
-            }
+        let mut report = if undecided == runs {
+            format!("none of the {runs} seeds could be checked")
+        } else {
+            format!("{undecided} of {runs} seeds could not be checked, which is more than a quarter")
         };
+
         let first = tally.undecided.iter().copied().min().unwrap_or_default();
         let only_first_seed =
             Options { seeds: Seeds { from: first, to: first.saturating_add(1) }, ..options.clone() };
         if let Ok((_, coverage)) = hung::sweep(self.subject, only_first_seed, self.poll_interval) {
-            let unchecked = coverage.iter().filter(|it| it.not_checked > 0);
-            report.extend(unchecked.map(|it| format!("\n  {}: {}", it.property, it.reason())));
+            let unchecked = coverage.iter().filter(|checked| checked.not_checked > 0);
+            report.extend(unchecked.map(|checked| format!("\n  {}: {}", checked.property, checked.reason())));
         }
         report
             + "\nFewer `clients` or `operations` make a history easier to check. `Simulated::tolerance` says how many nodes may fail for good"
@@ -391,8 +416,10 @@ impl Sweep {
             counts.extend(failures.iter().map(|failure| format!("{failure}\n")));
             (self.print_violation)(counts.trim_end());
         }
-        let is_first =
-            |violated: &&Violated| failures.iter().any(|it| it.seeds.first() == Some(&violated.seed));
+
+        let is_first = |violated: &&Violated| {
+            failures.iter().any(|failure| failure.seeds.first() == Some(&violated.seed))
+        };
         let firsts = tally.violated.iter().filter(is_first).take(MAX_REPORTS);
         counts + &firsts.map(|violated| self.report_failure(violated, options)).collect::<Vec<_>>().join("\n")
     }
@@ -406,6 +433,7 @@ impl Sweep {
         if let Err(report) = self.check_determinism(seed) {
             return report;
         }
+
         (self.print_violation)(&format!(
             "\n{}, seed {seed}: {}: {message}\n  shrinking its counterexample",
             self.test.name,
@@ -415,6 +443,7 @@ impl Sweep {
         let config = draw(subject, seed, &options.faults, &options.overrides);
         let overridden_settings = options.overrides.node(subject, &config).ok().flatten();
         let node_settings = overridden_settings.unwrap_or_else(|| subject.random_node_settings(&config));
+
         // Any of the seed's runs may have failed, so they are repeated in turn: timed, untimed and mixed.
         let found = search::investigate(subject, &config, &node_settings)
             .or_else(|| search::investigate_untimed(subject, &options.untimed_config(subject, &config)?))
@@ -427,6 +456,7 @@ impl Sweep {
             // differing step to show.
             return determinism::report(seed, None);
         };
+
         let path = self.test.file(seed);
         let saved = save_failure(subject, &counterexample, &path);
         // The note warns if shrinking stopped early, so that a shorter counterexample may exist.
@@ -463,9 +493,11 @@ impl Sweep {
     /// Returns the lines between the headline and the diagram: the settings if they are wanted, and a note on
     /// shrinking.
     fn notes(&self, counterexample: &Counterexample, note: Option<String>) -> Option<String> {
-        let Some(settings) = counterexample.node.as_object().filter(|_| self.shows_settings) else {
+        if !self.shows_settings {
             return note;
-        };
+        }
+        let Some(settings) = counterexample.node.as_object() else { return note };
+
         let settings: Vec<_> = settings.iter().map(|(name, value)| format!("{name}={value}")).collect();
         Some(format!(
             "  settings: {}{}",
@@ -511,11 +543,10 @@ impl Sweep {
                 return Err(saved.unreadable(&why));
             }
         };
-        // The default `Until` replays to the end. If the user has turned on the log of steps, `logged` labels
-        // them with the seed.
         let replay = || self.subject.replay_until(&counterexample, Until::default());
         let replayed =
             step_log::logged(counterexample.seed, "replay", replay).map_err(|error| error.to_string())?;
+
         if let Some(violation) = replayed.violation {
             let _muted = step_log::mute();
             let counterexample = Counterexample { violation, ..counterexample };

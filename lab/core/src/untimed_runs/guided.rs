@@ -39,13 +39,14 @@ pub(super) fn search<A: Simulated>(config: &Config, progress: SearchProgress<'_>
     let step_budget =
         settings.search_steps.or(default_nodes.map(|_| DEFAULT_STEPS)).filter(|steps| *steps > 0)?;
     let memory_bytes = settings.search_memory_mib.unwrap_or(DEFAULT_MEMORY_MIB).saturating_mul(1 << 20);
-    // The search draws its cluster and workload from a random stream of its own, which `Site::Swarm` and
-    // `SEARCH_KEY` select.
+
+    // The search draws its cluster and workload from a random stream of its own.
     let setup = Setup::<A>::for_search(
         config,
         default_nodes,
         &mut Draws::new(config.seed, Site::Swarm, SEARCH_KEY, 0),
     );
+
     let mut guide = Guide::new(config.seed, step_budget, memory_bytes);
     while let Some(Plan { start, branches }) = guide.plan() {
         let branches_per_boot = if A::CAN_BE_CLONED { branches.len() } else { 1 };
@@ -72,6 +73,7 @@ fn walk_branches<A: Simulated>(
     let mut walker = Walker::recording_features();
     setup.walk(&mut cluster, &mut walker, start);
     guide.spend(cluster.steps());
+
     let invariants_at_start = (branches.len() > 1).then(|| invariants.borrow().clone());
     // The last branch takes the cluster itself, so a single branch needs no clone.
     for (branch, (mut cluster, mut walker)) in
@@ -81,12 +83,14 @@ fn walk_branches<A: Simulated>(
         setup.walk(&mut cluster, &mut walker, &[*branch]);
         let steps_after_branch = cluster.steps();
         guide.spend(steps_after_branch - steps_at_start + STEPS_PER_BRANCH);
+
         // Only a new state is worth the cost of the liveness check.
         let found_new_state = guide.learn(start, *branch, &walker);
         let checks = if found_new_state { Checks::SafetyAndLiveness } else { Checks::Safety };
         // The list of actions stays empty here, because `walk_from_boot` records it after a failure.
         let fails = setup.check(&mut cluster, Vec::new(), checks).is_some();
         guide.spend(cluster.steps() - steps_after_branch);
+
         if fails {
             match walk_from_boot(setup, &[start, &[*branch]].concat()) {
                 // A failure that only a clone shows is counted, and not reported as a violation.

@@ -54,23 +54,23 @@ pub(super) struct Setup<A: Simulated> {
 impl<A: Simulated> Setup<A> {
     /// Draws the setup of the random walks.
     pub(super) fn for_walks(timed_config: &Config, draws: &mut Draws) -> Self {
-        let nodes = drawn_size(timed_config, draws);
+        let nodes = random_size(timed_config, draws);
         let loses_disks = Self::may_lose_disks(timed_config) && draws.chance(0.75);
         Setup::new(timed_config, nodes, loses_disks, draws.bits(), draws)
-            .with_drawn_or_default_workload(draws)
+            .with_random_or_default_workload(draws)
     }
 
     /// Draws the setup of a guided search. A sweep has few searches, so each may lose disks if the algorithm
     /// tolerates that.
     pub(super) fn for_search(timed_config: &Config, nodes: Option<u32>, draws: &mut Draws) -> Self {
-        let nodes = nodes.unwrap_or_else(|| drawn_size(timed_config, draws));
+        let nodes = nodes.unwrap_or_else(|| random_size(timed_config, draws));
         Setup::new(timed_config, nodes, Self::may_lose_disks(timed_config), draws.bits(), draws)
-            .with_drawn_or_default_workload(draws)
+            .with_random_or_default_workload(draws)
     }
 
     /// A drawn workload may spread its calls over more keys than a walk has calls, so half of the walks take
     /// the default one.
-    fn with_drawn_or_default_workload(self, draws: &mut Draws) -> Self {
+    fn with_random_or_default_workload(self, draws: &mut Draws) -> Self {
         if draws.chance(0.5) { Setup { load: Load::new(A::request), ..self } } else { self }
     }
 
@@ -90,7 +90,7 @@ impl<A: Simulated> Setup<A> {
             let nodes = [3, 3, 4, 5, 5, 7][draws.below(6) as usize];
             let loses_disks = true;
             Self::new(timed_config, nodes, loses_disks, draws.bits(), draws)
-                .with_drawn_or_default_workload(draws)
+                .with_random_or_default_workload(draws)
         };
         for _ in 0..8 {
             let setup = draw();
@@ -125,18 +125,21 @@ impl<A: Simulated> Setup<A> {
         let liars = timed_config.liars.plan.untimed();
         let has_fixed_size = UntimedLimits::of(timed_config).keeps_size || !liars.is_empty();
         let nodes = if has_fixed_size { timed_config.nodes } else { nodes.max(A::MIN_NODES) };
+
         // The drawn parameters may include settings of the simulator, which `workload` filters out.
         let mut params =
             Config { load: A::random_workload(nodes, draws), ..Config::new(timed_config.seed) }.workload();
         // A drawn workload may ask for a cluster size of its own.
         let size_for_workload = take_size(&mut params);
-        let nodes = size_for_workload.filter(|_| !has_fixed_size).unwrap_or(nodes);
+        let nodes = if has_fixed_size { nodes } else { size_for_workload.unwrap_or(nodes) };
+
         let mut tolerance = A::tolerance_under(&params, nodes);
         if !A::FAULTS.contains(&Fault::Crash) {
             let nodes_and_twins = liars.nodes_and_twins(nodes);
             let never_crash = &mut tolerance.spared;
             never_crash.extend((1..=nodes_and_twins).map(NodeId));
         }
+
         let load = A::load(&params).unwrap_or_else(|_| Load::new(A::request));
         let config = A::random_config(nodes, draws);
         // The algorithm adapts its node settings to the run's faults: disks may be lost, and clocks do not
@@ -144,6 +147,7 @@ impl<A: Simulated> Setup<A> {
         let no_drift = Some(0);
         let config =
             A::with_clock_drift(if loses_disks { A::losing_disks(config) } else { config }, no_drift);
+
         let checker = UntimedChecker { nodes, config, has_liveness_phase: false, liars };
         Setup {
             checker,
@@ -161,7 +165,8 @@ impl<A: Simulated> Setup<A> {
             self.checker.world(self.checker.nodes, invariants, RandomChoices::seeded(self.choice_seed));
         // If nodes count ticks, the schedulers fire the tick timer as often as a node needs to act. Some bugs
         // need timeouts that have only partly passed, so one run in four fires single ticks instead.
-        cluster.tick_and_flush = A::TICK_AND_FLUSH.filter(|_| self.choice_seed % 4 != 2);
+        let fires_single_ticks = self.choice_seed % 4 == 2;
+        cluster.tick_and_flush = if fires_single_ticks { None } else { A::TICK_AND_FLUSH };
         cluster.may_duplicate = A::FAULTS.contains(&Fault::Duplication);
         cluster
     }
@@ -172,8 +177,6 @@ impl<A: Simulated> Setup<A> {
         walker: &mut Walker,
         segments: &[WalkSegment],
     ) -> Vec<Action<A::Node>> {
-        // An algorithm may build a client's request from an earlier response. `A::reuse_response` returns the
-        // function that does so.
         let reuse_response = A::reuse_response();
         self.run_scheduler(&mut |options, lost_disks| {
             walker.walk(cluster, segments, options, reuse_response, lost_disks)
@@ -237,7 +240,7 @@ impl<A: Simulated> Setup<A> {
         checks: Checks,
     ) -> Option<FailingRun<A>> {
         let checker = &self.checker;
-        // `end` returns a violated invariant, or else checks the clients' history.
+        // This returns a violated invariant, or else checks the clients' history.
         let safety_violation = checker.end(cluster);
         let violation = safety_violation.or_else(|| {
             // With more Byzantine nodes than the algorithm tolerates, it owes no progress.
@@ -246,9 +249,10 @@ impl<A: Simulated> Setup<A> {
             {
                 return None;
             }
+
             let (later_violation, later_actions) = UntimedChecker::<A>::run_liveness_phase(cluster);
             let later_violation =
-                later_violation.filter(|it| self.checks_liveness || !is_liveness_failure(it));
+                later_violation.filter(|violation| self.checks_liveness || !is_liveness_failure(violation));
             // The responses of this phase may reveal an earlier loss of data, so the clients' history is
             // checked again.
             let violation = later_violation.or_else(|| checker.verdict(cluster.calls()))?;
@@ -265,7 +269,7 @@ impl<A: Simulated> Setup<A> {
 
 /// Most bugs show soonest with three nodes. Some need four or five, and a few the size of the timed run,
 /// which may be larger.
-fn drawn_size(timed_config: &Config, draws: &mut Draws) -> u32 {
+fn random_size(timed_config: &Config, draws: &mut Draws) -> u32 {
     [3, 3, 3, 3, 3, 3, 4, 5, 5, timed_config.nodes][draws.below(10) as usize]
 }
 

@@ -94,11 +94,11 @@ impl Properties {
                 Verdict::holds_unless_unchecked(why_not_checked(name).or_else(|| why_ended_early.clone())),
             );
         }
+
         if let Some(name) = self.consistency {
-            // The history has `Kept` or `Broken` the guarantee, or the checker could not decide.
             let verdict = match history {
                 None => Verdict::NotChecked(ended_by_violation_of(
-                    end.violation.map_or("a property", |it| &it.property),
+                    end.violation.map_or("a property", |violation| &violation.property),
                 )),
                 Some(Judged::Broken(message)) => {
                     Verdict::Violated(message.lines().next().unwrap_or_default().into())
@@ -116,13 +116,16 @@ impl Properties {
             };
             verdicts.set(name, verdict);
         }
+
         for (name, verdict) in end.requirements.into_iter().flat_map(Verdicts::iter) {
             verdicts.set(name, why_ended_early.clone().map_or_else(|| verdict.clone(), Verdict::NotChecked));
         }
         if let Some(liveness) = end.liveness {
             self.add_liveness(&mut verdicts, liveness, why_ended_early, why_not_checked);
         }
-        end.violation.into_iter().for_each(|violation| verdicts.violate(violation));
+        if let Some(violation) = end.violation {
+            verdicts.violate(violation);
+        }
         verdicts
     }
 
@@ -149,6 +152,7 @@ impl Properties {
             // The nodes serve new calls, but one of them has not finished its earlier work.
             Liveness::Unsettled { .. } => (None, Some(TERMINATION)),
         };
+
         verdicts.set(
             LIVENESS,
             Verdict::holds_unless_unchecked(why_unchecked.clone().or_else(|| why_not_checked(LIVENESS))),

@@ -22,7 +22,7 @@ pub(super) fn is_allowed(config: &Config, faults: &[Fault], overrides: &Override
         name == "nodes"
             || [node_knobs::PREFIX, byzantine::PREFIX, SEARCH_PREFIX, MIXED_PREFIX, OLD_DISK_PREFIX]
                 .iter()
-                .any(|it| name.starts_with(it))
+                .any(|prefix| name.starts_with(prefix))
     };
     let has_planned_switch = |id: u32| !config.mixed_boots(NodeId(id)).is_empty();
     faults.contains(&Fault::Crash)
@@ -45,7 +45,9 @@ pub(super) fn run(
     config.network.priorities = None;
     let nodes: Vec<NodeId> = (1..=config.nodes).map(NodeId).collect();
     let has_new_settings_by_boot = [starts_with_new_settings, !starts_with_new_settings];
-    nodes.iter().for_each(|id| config.set_mixed_boots(*id, &has_new_settings_by_boot));
+    for id in &nodes {
+        config.set_mixed_boots(*id, &has_new_settings_by_boot);
+    }
 
     // Some runs are stretched, for algorithms whose timeouts are seconds.
     let stretch = one_of(draws, &[1, 1, 1, 5]);
