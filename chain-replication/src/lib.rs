@@ -127,3 +127,8 @@ pub use watch::Watch;
 pub use synod_protocol::{
     Answer, Caller, ClientId, Durable, Effect, Effects, Input, Node, NodeId, StateMachine, Time,
 };
+
+/// The example of the README is compiled and run.
+#[cfg(doctest)]
+#[doc = include_str!("../README.md")]
+struct Readme;

@@ -14,6 +14,7 @@ const INTERNAL: &[&str] = &[
     "hot",
     "kv",
     "lecture",
+    "library_cluster_path",
     "Listing",
     "memory",
     "node_knobs",

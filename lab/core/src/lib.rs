@@ -13,12 +13,10 @@
 
 // Each module uses only those above it; `tests/it/layers.rs` checks that.
 
-// `context` is a thread-local value that a sweep passes on to its workers.
 #[doc(hidden)]
 pub mod context;
 
-// These modules print text. `excerpt` shortens long traces, and `round_trip` explains timeouts that expire
-// before any answer can arrive.
+// These modules print text.
 pub mod styles;
 pub mod commands;
 #[doc(hidden)]
@@ -29,9 +27,7 @@ mod durations;
 mod node_fields;
 mod round_trip;
 
-// An algorithm describes itself with these modules: its workload (`load`), metrics (`meter`), consistency
-// guarantee (`promise`) and fault scripts for a class (`lecture`). `monitor` checks linearizability during a
-// run, `differing` compares replicas, and `endless` detects message loops.
+// An algorithm describes its workload, properties and presentation with these modules.
 pub mod load;
 #[cfg(feature = "proptest")]
 mod strategy;
@@ -53,8 +49,7 @@ pub mod key_value;
 mod simulated;
 mod byzantine;
 
-// These modules check and render one run, and erase the algorithm's type. `data` has the types of
-// counterexamples and replays, and `liars` the items for Byzantine nodes.
+// These modules check and render one run, and erase the algorithm's type.
 pub mod verdict;
 pub mod diagram;
 pub mod state;
@@ -63,8 +58,7 @@ mod data;
 pub mod subject;
 pub mod liars;
 
-// These modules search for violations and shrink them. `node_knobs` applies options such as
-// `--set node.window=8`.
+// These modules search for violations and shrink them.
 pub mod node_knobs;
 pub mod draw;
 pub mod counterexample;
@@ -75,8 +69,7 @@ pub mod explore;
 pub mod memory;
 pub mod conform;
 
-// These modules show runs to people: `walk` steps through a replay in a terminal, `stage` is the debugger,
-// and `film` the timeline.
+// These modules show runs to people: in a terminal, in the debugger, and as timelines.
 pub mod run;
 pub mod settings;
 pub mod record;
@@ -92,8 +85,7 @@ pub mod real;
 #[cfg(feature = "nodes")]
 pub mod restore;
 
-// The program and users' tests enter here. `machine` replicates a user's state machine, and `forward`
-// delegates trait methods. `hot` has an algorithm's hot loops compiled with optimisation.
+// The program and users' tests enter here.
 mod registry;
 #[doc(hidden)]
 pub mod testing;

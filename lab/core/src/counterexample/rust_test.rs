@@ -5,11 +5,30 @@ use crate::subject::Subject;
 /// Returns the source of a test that embeds the replay file, and passes once the algorithm `subject` no
 /// longer fails on it. The test's header lists the schedule, and `found_by`, the command that found it.
 pub(super) fn text(counterexample: &Counterexample, subject: &Subject, found_by: Option<&str>) -> String {
-    let violation = &counterexample.violation;
-    let mut text = format!("//! {violation}\n");
+    let header = header(counterexample, found_by);
+    let name = test_name(counterexample, subject);
+    let replay_file = raw_string(&counterexample.text(subject));
+
+    let replay = match (subject.table.library_cluster_path)() {
+        Some(cluster) => format!(
+            "// This must be the `Cluster` whose `entry` the program runs.\n    {cluster}().replay(FOUND)"
+        ),
+        None => format!("synod::check_replay::<{}>(FOUND)", public_path(subject.type_path())),
+    };
+
+    format!(
+        "{header}\n#[test]\nfn {name}() {{\n    const FOUND: &str = {replay_file};\n    \
+         {replay}.expect(\"the replay violates nothing\");\n}}\n"
+    )
+}
+
+/// Returns the comment at the top of the test.
+fn header(counterexample: &Counterexample, found_by: Option<&str>) -> String {
+    let mut text = format!("//! {}\n", counterexample.violation);
     if let Some(command) = found_by {
         text += &format!("//!\n//! Found by `{command}`.\n");
     }
+
     let schedule = &counterexample.course;
     if let Schedule::Actions(actions) = schedule {
         text += "//!\n//! ```text\n";
@@ -18,6 +37,7 @@ pub(super) fn text(counterexample: &Counterexample, subject: &Subject, found_by:
         }
         text += "//! ```\n";
     }
+
     if let Some(deviations) = counterexample.deviations() {
         text += "//!\n//! The failure depends on timing. The run has these faults and delays:\n//!\n//! ```text\n";
         for deviation in deviations {
@@ -25,24 +45,32 @@ pub(super) fn text(counterexample: &Counterexample, subject: &Subject, found_by:
         }
         text += "//! ```\n";
     }
-    let name: String = format!("{} {}", subject.name, violation.property)
+    text
+}
+
+fn test_name(counterexample: &Counterexample, subject: &Subject) -> String {
+    let mut name: String = format!("{} {}", subject.name, counterexample.violation.property)
         .chars()
         .map(|c| if c.is_ascii_alphanumeric() { c.to_ascii_lowercase() } else { '_' })
         .collect();
+
     // The name of a function cannot begin with a digit, as `2pc` does.
-    let name = if name.starts_with(|c: char| c.is_ascii_digit()) { format!("in_{name}") } else { name };
-    let seed = counterexample.seed.map(|seed| format!("_seed_{seed}")).unwrap_or_default();
-    let replay_file = counterexample.text(subject);
-    let path = public_path(subject.type_path());
-    // The raw string needs more `#` signs than follow any quotation mark in the file.
-    let fence =
-        (1..).map(|count| "#".repeat(count)).find(|fence| !replay_file.contains(&format!("\"{fence}")));
-    let fence = fence.unwrap_or_default();
-    text += &format!(
-        "\n#[test]\nfn {name}{seed}() {{\n    const FOUND: &str = r{fence}\"{replay_file}\"{fence};\n    \
-         synod::check_replay::<{path}>(FOUND).expect(\"the replay violates nothing\");\n}}\n"
-    );
-    text
+    if name.starts_with(|c: char| c.is_ascii_digit()) {
+        name.insert_str(0, "in_");
+    }
+    if let Some(seed) = counterexample.seed {
+        name += &format!("_seed_{seed}");
+    }
+    name
+}
+
+/// Returns a raw string literal. It needs more `#` signs than follow any quotation mark in the text.
+fn raw_string(text: &str) -> String {
+    let mut fence = "#".to_owned();
+    while text.contains(&format!("\"{fence}")) {
+        fence.push('#');
+    }
+    format!("r{fence}\"{text}\"{fence}")
 }
 
 /// The crate `synod` re-exports the modules of all lab crates, so a test needs no other dependency to name

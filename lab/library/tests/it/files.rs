@@ -1,13 +1,11 @@
 //! Tests the files that a sweep of a third-party library writes: the replay file and timeline of a failure,
 //! and the spans of a run.
 //!
-//! The library is a toy Paxos, and with `DecidesAlone` each node applies proposals without consensus.
-//! `sweep_seeds(cluster, n)` runs `n` seeds, and saves a failure in `failure_folder()` as a replay file
-//! (`.jsonl`) and an HTML timeline, the film. Spans are OpenTelemetry's.
-use std::fs;
+//! The library is a toy Paxos. With the bug `DecidesAlone`, each node applies proposals without consensus.
+use std::{fs, sync::LazyLock};
 
 use insta::assert_snapshot;
-use synod_lab_core::{record::RecordOptions, simulator::Config};
+use synod_lab_core::{Counterexample, Entry, record::RecordOptions, simulator::Config};
 use synod_telemetry::trace_file::Header;
 use synod_tests_child::lines_labelled;
 
@@ -16,6 +14,9 @@ use crate::{
     logs::{self, Bug},
     sweep_seeds,
 };
+
+/// A process may register only one library.
+static ENTRY: LazyLock<Entry> = LazyLock::new(|| crate::cluster().entry());
 
 /// Returns the line of a report that introduces a counterexample of two actions, and so begins with the word
 /// `2`.
@@ -51,9 +52,19 @@ fn a_failure_is_shrunk_kept_filmed_and_replayed() {
 }
 
 #[test]
+fn the_generated_regression_test_is_the_one_that_compiles_here() {
+    let compiled = include_str!("generated.rs");
+    let replay_file = compiled.split("r#\"").nth(1).and_then(|rest| rest.split("\"#").next()).unwrap();
+    assert!(logs::cluster(Bug::DecidesAlone).replay(replay_file).is_err(), "the test must find the bug");
+
+    let accepts_edits = false;
+    let counterexample = Counterexample::read(&ENTRY.subject, &mut replay_file.as_bytes(), accepts_edits);
+    assert_eq!(counterexample.unwrap().rust_test(&ENTRY.subject, None), compiled);
+}
+
+#[test]
 fn a_run_has_spans_with_the_names_of_the_library() {
-    // The `Entry` has the library's type-erased functions, such as the one that records a run.
-    let entry = logs::cluster(Bug::None).entry();
+    let entry = *ENTRY;
     let seed = 1;
     let config = Config { nodes: 3, operations: 5, ..Config::new(seed) };
     let default_node_settings = entry.subject.node;

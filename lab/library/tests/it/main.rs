@@ -16,6 +16,15 @@ mod edits;
 mod misuse;
 mod files;
 
+// A sweep wrote this test, when `DecidesAlone` was planted. It calls `cluster` at the root of its crate.
+#[rustfmt::skip]
+mod generated;
+extern crate self as it;
+
+fn cluster() -> Cluster {
+    logs::cluster(logs::Bug::None)
+}
+
 // The adapter that `synod new --library` writes names this crate as `synod::library`.
 extern crate self as synod;
 use synod_lab_library as library;
