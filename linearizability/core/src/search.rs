@@ -203,6 +203,7 @@ impl<'a, K: Mask> Search<'a, K> {
         self.at = Position::start(slots);
         self.open.slots = K::empty(slots);
         self.unanswered = Unanswered::new(kinds.count(), stage == Stage::Unlimited);
+
         let memory = match (stage.memory(), kinds.operations()) {
             (_, 0) => Memory::Alike,
             // A set of fewer than 64 operations fits a word. Larger sets are kept as counts.
@@ -240,6 +241,7 @@ impl<'a, K: Mask> Search<'a, K> {
                 break;
             }
         }
+
         self.furthest.reached(self.at.event, self.at.state);
         let first = self.candidates.list.len();
         let is_new = self.is_new();
@@ -248,6 +250,7 @@ impl<'a, K: Mask> Search<'a, K> {
             self.list_candidates();
             is_incomplete = self.rules.sequence != Sequence::EarliestCall && self.may_take_unanswered();
         }
+
         self.frames.push(Frame {
             at: self.at.clone(),
             order: self.order.len(),
@@ -306,12 +309,14 @@ impl<'a, K: Mask> Search<'a, K> {
         self.at.linearized.clone_from(&frame.at.linearized);
         self.at.state = frame.at.state;
         self.at.in_a_row = frame.at.in_a_row;
+
         for &operation in &self.order[frame.order..] {
             if self.window.is_unanswered(operation) {
                 self.unanswered.put_back(self.window.slots[operation as usize]);
             }
         }
         self.order.truncate(frame.order);
+
         while self.at.event > target {
             self.at.event -= 1;
             match self.window.events[self.at.event] {
@@ -369,16 +374,17 @@ impl<'a, K: Mask> Search<'a, K> {
         let before = self.order.len();
         let linearized = self.at.linearized.clone();
         let Search { open, window, transitions, order, steps, rules, at, .. } = self;
-        let mut done = linearized.clone();
+        let mut extended = linearized.clone();
         open.slots.for_each_not_in(&linearized, |slot| {
             let operation = open.holder[slot as usize];
             let class = window.classes[operation as usize];
             if may_go_at_once(rules.eager, transitions, at.state, class, steps) {
-                done.insert(slot);
+                extended.insert(slot);
                 order.push(operation);
             }
         });
-        self.at.linearized = done;
+
+        self.at.linearized = extended;
         let is_any = self.order.len() > before;
         if is_any {
             self.at.in_a_row = 0;
@@ -398,23 +404,27 @@ impl<'a, K: Mask> Search<'a, K> {
                 candidates.push(operation);
             }
         });
+
         let deadline = |operation: &u32| self.window.deadlines[*operation as usize];
         match self.rules.representative {
             Representative::EarliestReturn => candidates[first..].sort_unstable_by_key(deadline),
             #[cfg(test)]
             Representative::EarliestCall => candidates[first..].sort_unstable(),
         }
+
+        // Keep the first candidate of each class.
         let mut kept = first;
         for index in first..candidates.len() {
             let class = self.window.classes[candidates[index] as usize] as usize;
-            if std::mem::replace(&mut self.candidates.offered[class], self.candidates.configurations)
-                != self.candidates.configurations
-            {
+            let last_offered =
+                std::mem::replace(&mut self.candidates.offered[class], self.candidates.configurations);
+            if last_offered != self.candidates.configurations {
                 candidates[kept] = candidates[index];
                 kept += 1;
             }
         }
         candidates.truncate(kept);
+
         if self.rules.sequence == Sequence::EarliestCall {
             if self.may_take_unanswered() {
                 self.list_unanswered();
@@ -457,25 +467,30 @@ impl<K: Mask + Send> AnySearch for Search<'_, K> {
                 }
                 continue;
             }
+
             let Some(operation) = self.next_candidate() else {
                 self.leave();
                 continue;
             };
+
             let frame = self.frames.last_mut().expect("it has a candidate");
             self.steps += 1;
             let step =
                 self.transitions.step(frame.at.state, self.window.classes[operation as usize], frame.branch);
-            (frame.next, frame.branch) = match step {
-                Some((_, More::Yes)) => (frame.next, frame.branch + 1),
-                _ => (frame.next + 1, 0),
-            };
+            if let Some((_, More::Yes)) = step {
+                frame.branch += 1;
+            } else {
+                frame.next += 1;
+                frame.branch = 0;
+            }
+
             if let Some((state, _)) = step {
                 self.return_to_last();
                 self.linearize(operation, state);
                 if self.enter() {
                     return Outcome::Found;
                 }
-                if self.transitions.states() > self.stages.most_states {
+                if self.transitions.states() > self.stages.max_states {
                     self.give_up_stage();
                 }
             }

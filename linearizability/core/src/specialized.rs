@@ -91,11 +91,18 @@ impl Relay<'_> {
     fn has_stalled(&mut self) -> bool {
         let furthest = self.general.stuck().unwrap_or(0);
         let steps = self.general.steps();
-        if furthest > self.progress.0 {
+        let (known, _) = self.progress;
+        if furthest > known {
             self.progress = (furthest, steps);
         }
-        let allowed = STALL_STEPS + self.progress.1.min(GENERAL_STEPS * u64::from(self.progress.0));
-        steps > if self.operations.history.is_read_whole() { WHOLE_SET_STEPS } else { allowed }
+
+        let (passed, steps_until_then) = self.progress;
+        let allowed = if self.operations.history.is_read_whole() {
+            WHOLE_SET_STEPS
+        } else {
+            STALL_STEPS + steps_until_then.min(GENERAL_STEPS * u64::from(passed))
+        };
+        steps > allowed
     }
 }
 
@@ -104,12 +111,14 @@ impl AnySearch for Relay<'_> {
         if matches!(self.backup, Backup::Waiting) && self.has_stalled() {
             self.backup = specialist(self.operations).map_or(Backup::Gone, Backup::Running);
         }
+
         // Unless the specialist makes good progress, the search that has had fewer steps runs next.
         let is_due = self.runs_alone() || self.steps < self.general.steps();
         let specialist = match &mut self.backup {
             Backup::Running(specialist) if is_due => specialist,
             _ => return self.general.run(steps),
         };
+
         let until = self.steps.saturating_add(steps);
         while self.steps < until {
             let Some(end) = specialist.advance(&mut self.steps) else { continue };
@@ -152,7 +161,7 @@ impl AnySearch for Relay<'_> {
     }
 
     fn bytes(&self) -> usize {
-        self.general.bytes()
-            + if let Backup::Running(specialist) = &self.backup { specialist.bytes() } else { 0 }
+        let backup = if let Backup::Running(specialist) = &self.backup { specialist.bytes() } else { 0 };
+        self.general.bytes() + backup
     }
 }

@@ -43,7 +43,9 @@ mod tests {
         const FULL: u32 = 7 << 14;
         let mut transitions = Transitions::new(&Count, vec![((), None)]);
         let mut bytes_after = |states: std::ops::Range<u32>| {
-            states.for_each(|state| assert!(transitions.step(state, 0, 0).is_some()));
+            for state in states {
+                assert!(transitions.step(state, 0, 0).is_some());
+            }
             transitions.bytes()
         };
         let before = bytes_after(0..FULL - 500);

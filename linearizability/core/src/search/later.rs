@@ -1,7 +1,6 @@
 //! A search that is set up lazily, because the previous search decides most objects.
 //!
-//! Two searches may compete for a linearization of one object. `Later` builds its search at the first `run`,
-//! and forwards every method to it. Until then it reports no steps, no memory and no result.
+//! Until its first run, it reports no steps, no memory and no result.
 use crate::search::{Outcome, turns::AnySearch};
 
 pub(crate) struct Later<'a> {

@@ -21,15 +21,19 @@ impl Mask for u64 {
         debug_assert!(slots <= 64, "the caller picks a mask that is wide enough");
         0
     }
+
     fn contains(&self, slot: u32) -> bool {
         self >> slot & 1 == 1
     }
+
     fn insert(&mut self, slot: u32) {
         *self |= 1 << slot;
     }
+
     fn remove(&mut self, slot: u32) {
         *self &= !(1 << slot);
     }
+
     fn for_each_not_in(&self, other: &Self, mut visit: impl FnMut(u32)) {
         let mut rest = self & !other;
         while rest != 0 {
@@ -37,6 +41,7 @@ impl Mask for u64 {
             rest &= rest - 1;
         }
     }
+
     fn heap_bytes(&self) -> usize {
         0
     }
@@ -47,20 +52,25 @@ impl Mask for Box<[u64]> {
     fn empty(slots: usize) -> Self {
         vec![0; slots.div_ceil(64)].into()
     }
+
     fn contains(&self, slot: u32) -> bool {
         self[slot as usize / 64].contains(slot % 64)
     }
+
     fn insert(&mut self, slot: u32) {
         self[slot as usize / 64].insert(slot % 64);
     }
+
     fn remove(&mut self, slot: u32) {
         self[slot as usize / 64].remove(slot % 64);
     }
+
     fn for_each_not_in(&self, other: &Self, mut visit: impl FnMut(u32)) {
         for (index, (mine, theirs)) in self.iter().zip(other).enumerate() {
             mine.for_each_not_in(theirs, |slot| visit(index as u32 * 64 + slot));
         }
     }
+
     fn heap_bytes(&self) -> usize {
         self.len() * 8
     }

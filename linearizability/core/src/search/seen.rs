@@ -80,7 +80,9 @@ impl<K: Mask> Seen<K> {
                 let left = unanswered.left().collect::<Box<[u32]>>();
                 let size = block(size_of_val(&*left));
                 let is_new = set.insert((configuration, left));
-                *bytes += if is_new { size } else { 0 };
+                if is_new {
+                    *bytes += size;
+                }
                 is_new
             }
             Configurations::Fewest { counts, bytes } => {
@@ -91,6 +93,7 @@ impl<K: Mask> Seen<K> {
                 if known.iter().any(|fewer| is_within(fewer, taken)) {
                     return false;
                 }
+
                 let size = |known: &Vec<Box<[u32]>>| {
                     block(known.capacity() * size_of::<Box<[u32]>>())
                         + known.len() * block(size_of_val(taken))
@@ -114,6 +117,7 @@ impl<K: Mask> Seen<K> {
                 if is_within(*first, taken) || others.iter().any(|&fewer| is_within(fewer, taken)) {
                     return false;
                 }
+
                 *bytes -= block(others.capacity() * size_of::<u64>());
                 others.retain(|&more| !is_within(taken, more));
                 if is_within(taken, *first) {

@@ -1,9 +1,7 @@
 //! The order in which a search tries candidates, and the cases that its early stages skip.
 //!
 //! The search for a linearization may let each unanswered operation take effect or not, which is exponential.
-//! So it runs in *stages*: cheap approximations first, and the exact search only if they do not decide. A
-//! *configuration* is a node of the search, and `Memory` says what the memo records about unanswered
-//! operations: nothing (`Alike`), those that remain (`Left`), or the minimal sets used (`Fewest`).
+//! So it runs in *stages*: cheap approximations first, and the exact search only if they do not decide.
 use crate::search::seen::Memory;
 
 /// Which candidate is tried first. No sequence is best for all histories.
@@ -71,22 +69,26 @@ pub(super) struct Stages {
     /// Whether the current stage has left out something that may lead to an order.
     pub(super) is_held_back: bool,
     /// The current stage is given up when the model has more states than this.
-    pub(super) most_states: usize,
+    pub(super) max_states: usize,
 }
 
 impl Stages {
     pub(super) fn new(sequence: Sequence, unanswered: usize) -> Self {
         let left = sequence.stages(unanswered);
-        Stages { current: Stage::Everything, left, is_held_back: true, most_states: usize::MAX }
+        Stages { current: Stage::Everything, left, is_held_back: true, max_states: usize::MAX }
     }
 
     /// Moves to the next stage, if the current one left anything out. The model has reached this many
     /// `states`.
     pub(super) fn advance(&mut self, states: usize) -> Option<Stage> {
-        let (&current, left) = self.left.split_first().filter(|_| self.is_held_back)?;
+        if !self.is_held_back {
+            return None;
+        }
+        let (&current, left) = self.left.split_first()?;
+
         // Repeating an increment or an append creates states without end, so this stage needs a cap.
-        let most_states = if current == Stage::Unlimited { 2 * states + 1_000 } else { usize::MAX };
-        *self = Stages { current, left, is_held_back: false, most_states };
+        let max_states = if current == Stage::Unlimited { 2 * states + 1_000 } else { usize::MAX };
+        *self = Stages { current, left, is_held_back: false, max_states };
         Some(current)
     }
 }

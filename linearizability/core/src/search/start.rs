@@ -1,8 +1,4 @@
 //! Sets up searches. The type of the model ends in [`Transitions`], so all of this is compiled once.
-//!
-//! A search looks for a linearization of one object. A `Sequence` says which candidate operation it tries
-//! first. `slot_count` is the largest number of answered operations that are open at once, and
-//! `kinds.operations()` counts the unanswered ones.
 use super::{
     Search, Sequence,
     later::Later,

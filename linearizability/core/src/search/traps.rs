@@ -1,9 +1,5 @@
 //! Plants two reductions that look sound and are not. The tests' histories must expose them, or the tests
 //! would not catch the same mistake in the real search.
-//!
-//! `Eager` says which operations the search linearizes without branching; only read-only ones are safe.
-//! `Representative` says which of several equal open operations it tries; only the one that returns first is
-//! safe. `Exhausted` means that it found no linearization.
 use crate::{
     Call, DataType, History, Op, Operation, Output,
     generate::{Random, Workload, operations},
@@ -73,6 +69,7 @@ fn no_sequence_knows_better() {
             Some(Output::Bool(was_set)) => *was_set = !*was_set,
             _ => {}
         }
+
         let call = |(client, operation): (u64, Operation)| Call {
             client,
             call: operation.call,
@@ -81,11 +78,15 @@ fn no_sequence_knows_better() {
         };
         let calls = Vec::from_iter((0..).zip(operations.clone()).map(call));
         let expected = wgl::linearize(&KeyValue::default(), &calls).expect("each client calls once");
+
         // Unanswered writes after the last response change no verdict, but this many make the search go
         // through its stages.
         let late_write = |client| Operation::called(client, 1_000_000, Op::Write(0.into()));
-        operations.extend((100..125).filter(|_| seed % 2 == 0).map(late_write));
+        if seed % 2 == 0 {
+            operations.extend((100..125).map(late_write));
+        }
         let history = History::new(operations).expect("only an answer was changed");
+
         let [one, other] = [Sequence::EarliestReturn, Sequence::EarliestCall]
             .map(|sequence| outcome(&history, sequence, Eager::Reads, Representative::EarliestReturn));
         assert_eq!(one, other, "seed {seed}");

@@ -5,8 +5,6 @@
 //! second search, which tries candidates in another sequence: no sequence is best for all histories, and the
 //! first to come to an end decides. Within a turn objects and searches are spread over the cores; what one of
 //! them does never depends on another, and of two that end in the same turn the first counts.
-//!
-//! An *object* is an independent part of a history, such as one key, and its *order* is a linearization.
 use std::{
     sync::{
         Mutex,
@@ -121,6 +119,7 @@ impl<'a, C: Cases<'a>> Scheduler<'a, '_, C> {
                 let limit = self.options.steps.unwrap_or(u64::MAX);
                 return self.unknown(Why::Steps(limit));
             }
+
             let is_later = turn > FIRST_TURN;
             let used = match self.run(&open, steps, is_later) {
                 Ok(used) => used,
@@ -137,6 +136,7 @@ impl<'a, C: Cases<'a>> Scheduler<'a, '_, C> {
                     return Decision::Refuted { object, refutation };
                 }
             };
+
             *spent += used;
             left -= used.min(left);
             open.retain(|&object| {
@@ -144,6 +144,7 @@ impl<'a, C: Cases<'a>> Scheduler<'a, '_, C> {
             });
             turn = turn.saturating_mul(10);
         }
+
         let orders = self.objects.into_iter().map(|object| match object.into_inner().expect(NOT_POISONED) {
             Some(Progress::Found(order)) => order,
             _ => unreachable!("no object is open"),
@@ -165,15 +166,19 @@ impl<'a, C: Cases<'a>> Scheduler<'a, '_, C> {
             has_rivals: steps > RIVALS_FROM,
             has_idle_cores: open.len() < cores,
         };
+
         let workers = cores.min(open.len());
         if workers > 1 {
             thread::scope(|scope| {
                 let workers = (0..workers).map(|_| scope.spawn(|| self.work(&turn))).collect::<Vec<_>>();
-                workers.into_iter().for_each(|worker| worker.join().expect("a worker does not panic"));
+                for worker in workers {
+                    worker.join().expect("a worker does not panic");
+                }
             });
         } else {
             self.work(&turn);
         }
+
         if let Some(halt) = turn.halt.into_inner().expect(NOT_POISONED) {
             return Err(halt);
         }
@@ -208,6 +213,7 @@ impl<'a, C: Cases<'a>> Scheduler<'a, '_, C> {
                 };
             }
         }
+
         match progress {
             Progress::Refuted(_) => Err(Halt::Refuted(object)),
             Progress::Found(_) => {
@@ -231,6 +237,7 @@ impl<'a, C: Cases<'a>> Scheduler<'a, '_, C> {
         let is_decided = AtomicBool::new(false);
         let count = if searches[0].runs_alone() { 1 } else { searches.len() };
         let searches = &mut searches[..count];
+
         // Under a limit on the steps, a head start could leave none for the second search.
         if C::HAS_HEAD_START && count > 1 && self.options.steps.is_none() {
             let lost_at = STEPS_PER_OPERATION * self.cases.operations(object) as u64;
@@ -241,23 +248,10 @@ impl<'a, C: Cases<'a>> Scheduler<'a, '_, C> {
                 return Ok(Some((0, outcome)));
             }
         }
+
         match searches {
             [first, second] if turn.has_idle_cores => {
-                let ((one, steps), (other, others_steps)) = thread::scope(|scope| {
-                    let rival =
-                        scope.spawn(|| self.advance(object, 1, &mut **second, turn.steps, turn, &is_decided));
-                    let one =
-                        self.advance(object, 0, &mut **first, turn.steps, turn, &AtomicBool::new(false));
-                    is_decided.store(matches!(one.0, Ok(Some(_))), Ordering::Relaxed);
-                    (one, rival.join().expect("a search does not panic"))
-                });
-                turn.used.fetch_add(steps, Ordering::Relaxed);
-                if let Some(outcome) = one? {
-                    // The steps of the second search depend on the timing of threads, so they must not count.
-                    return Ok(Some((0, outcome)));
-                }
-                turn.used.fetch_add(others_steps, Ordering::Relaxed);
-                Ok(other?.map(|outcome| (1, outcome)))
+                self.compete_in_parallel(object, &mut **first, &mut **second, turn)
             }
             _ => {
                 for (index, search) in searches.iter_mut().enumerate() {
@@ -271,6 +265,32 @@ impl<'a, C: Cases<'a>> Scheduler<'a, '_, C> {
                 Ok(None)
             }
         }
+    }
+
+    /// Continues two searches on a thread each. The first never stops for the second, so that the result does
+    /// not depend on the timing of the threads.
+    fn compete_in_parallel(
+        &self,
+        object: usize,
+        first: &mut dyn AnySearch,
+        second: &mut dyn AnySearch,
+        turn: &Turn<'_>,
+    ) -> Result<Option<(usize, Outcome)>, Halt> {
+        let is_decided = AtomicBool::new(false);
+        let ((first_outcome, first_steps), (second_outcome, second_steps)) = thread::scope(|scope| {
+            let rival = scope.spawn(|| self.advance(object, 1, second, turn.steps, turn, &is_decided));
+            let (outcome, steps) = self.advance(object, 0, first, turn.steps, turn, &AtomicBool::new(false));
+            is_decided.store(matches!(outcome, Ok(Some(_))), Ordering::Relaxed);
+            ((outcome, steps), rival.join().expect("a search does not panic"))
+        });
+
+        turn.used.fetch_add(first_steps, Ordering::Relaxed);
+        if let Some(outcome) = first_outcome? {
+            // The steps of the second search depend on the timing of threads, so they must not count.
+            return Ok(Some((0, outcome)));
+        }
+        turn.used.fetch_add(second_steps, Ordering::Relaxed);
+        Ok(second_outcome?.map(|outcome| (1, outcome)))
     }
 
     /// Continues one search for `steps` at most. Returns its outcome, if it ended, and the steps that it
@@ -290,8 +310,13 @@ impl<'a, C: Cases<'a>> Scheduler<'a, '_, C> {
             bound = self.options.exceeded(self.record_bytes(&self.bytes[object][index], bytes));
             bound.is_none() && !turn.is_over(object) && !is_decided.load(Ordering::Relaxed)
         });
-        let outcome = Some(outcome).filter(|outcome| *outcome != Outcome::OutOfSteps);
-        (bound.map_or(Ok(outcome), |why| Err(Halt::Bound(why))), search.steps() - since)
+
+        let result = match (bound, outcome) {
+            (Some(why), _) => Err(Halt::Bound(why)),
+            (None, Outcome::OutOfSteps) => Ok(None),
+            (None, outcome) => Ok(Some(outcome)),
+        };
+        (result, search.steps() - since)
     }
 
     /// Notes how many bytes one search holds, and returns how many all hold together.

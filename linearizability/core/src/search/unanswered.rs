@@ -1,8 +1,7 @@
 //! Tracks the unanswered operations that can still take effect at one point of a search.
 //!
 //! An unanswered operation may take effect at any time after its call, or never. Those with the same request
-//! are interchangeable, and form a *kind*. The search calls `call` when it passes such a call, and `take`
-//! when it linearizes one. `take_back_call` and `put_back` undo these when it backtracks.
+//! are interchangeable, and form a *kind*. Each change has an inverse, for backtracking.
 
 /// Counts by kind: see [`Kinds`](super::window::Kinds).
 #[derive(Clone, Debug)]
@@ -53,18 +52,17 @@ impl Unanswered {
         let taken = &mut self.taken[index];
         // The pair says whether some of the kind are left, and whether the kind is used up.
         let state = |called: u32, taken: u32| (called > taken, called > 0 && called <= taken);
-        let before = state(*called, *taken);
+        let (was_left, was_used_up) = state(*called, *taken);
         change(called, taken);
-        let after = state(*called, *taken);
-        if before != after {
-            let moved = |count: &mut u32, before: bool, after: bool| {
-                *count = *count + u32::from(after) - u32::from(before);
-            };
-            moved(&mut self.kinds_left, before.0, after.0);
-            moved(&mut self.used_up, before.1, after.1);
+        let (is_left, is_used_up) = state(*called, *taken);
+
+        if (was_left, was_used_up) != (is_left, is_used_up) {
+            self.kinds_left = self.kinds_left + u32::from(is_left) - u32::from(was_left);
+            self.used_up = self.used_up + u32::from(is_used_up) - u32::from(was_used_up);
         }
+
         let bit = 1 << (index % 64);
-        if after.0 || self.is_unlimited && *called > 0 {
+        if is_left || self.is_unlimited && *called > 0 {
             self.left[index / 64] |= bit;
         } else {
             self.left[index / 64] &= !bit;

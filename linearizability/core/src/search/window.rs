@@ -33,6 +33,7 @@ pub(crate) struct Window {
     pub(crate) deadlines: Vec<u32>,
     /// How many operations returned.
     returned: u32,
+    /// The largest number of answered operations that are open at once.
     pub(crate) slot_count: usize,
     pub(crate) kinds: Kinds,
 }
@@ -121,6 +122,8 @@ impl Window {
         if self.returned as usize == intervals.len() {
             return;
         }
+
+        // Number the kinds in the order of their first calls, and count the operations of each.
         let classes = intervals.iter().map(|interval| interval.class + 1).max().unwrap_or(0);
         let mut kind_of_class = vec![u32::MAX; classes as usize];
         let mut sizes = Vec::new();
@@ -140,6 +143,8 @@ impl Window {
             self.deadlines[operation as usize] = self.returned + unanswered.len() as u32;
             unanswered.push(operation);
         }
+
+        // A counting sort keeps each kind in call order.
         let mut end = 0;
         let mut next = Vec::with_capacity(sizes.len());
         for size in sizes {

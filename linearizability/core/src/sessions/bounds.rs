@@ -1,8 +1,7 @@
 //! The limits of a running check.
 //!
 //! The consistency checks build a precedence *relation* between operations, and store it in tables of vector
-//! clocks. Work on these tables is converted into search steps. Methods return `Some(why)` once the step,
-//! time or memory limit is reached; `met(0, 0)` asks without adding any cost.
+//! clocks. Work on these tables is converted into search steps.
 use std::cell::Cell;
 
 use crate::{Options, Why};
@@ -62,7 +61,8 @@ impl Bounds {
         steps || self.options.timeout.is_some_and(|limit| self.options.elapsed() >= limit / 2)
     }
 
-    /// Returns the first bound that is reached by a search that took `steps` and holds `bytes`.
+    /// Returns the first bound that is reached by a search that took `steps` and holds `bytes`. With zero for
+    /// both, it asks whether a bound is reached already.
     pub fn met(&self, steps: u64, bytes: usize) -> Option<Why> {
         let steps = self.options.steps.filter(|limit| self.steps().saturating_add(steps) >= *limit);
         steps.map(Why::Steps).or_else(|| self.options.exceeded(bytes.saturating_add(self.held.get())))

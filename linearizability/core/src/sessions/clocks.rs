@@ -1,9 +1,6 @@
 //! Represents the predecessors of each event in a relation as vector clocks.
 //!
-//! An *event* is an operation that certainly took effect, and its `place` is its index among its client's
-//! events. `Facts` lists the events, with the write that each read saw. The relation says which events must
-//! precede which. Its node `facts.len()` is the *beginning*, which stands for the initial state. A `Proof`
-//! shows that no order exists.
+//! The clock of an event counts, for each client, how many of its events must precede that one.
 use super::{
     contradiction::Proof,
     facts::{Facts, Source},
@@ -58,7 +55,9 @@ impl Clocks {
 
     fn merge_into(&mut self, from: u32, to: u32, client: u32, count: u32) {
         let (later, earlier) = two_rows(&mut self.counts, self.clients, to, from);
-        later.iter_mut().zip(earlier).for_each(|(later, earlier)| *later = (*later).max(*earlier));
+        for (later, earlier) in later.iter_mut().zip(earlier) {
+            *later = (*later).max(*earlier);
+        }
         later[client as usize] = later[client as usize].max(count);
     }
 }

@@ -2,11 +2,6 @@
 //!
 //! An operation may be removed together with all operations that read its value. Each remaining read keeps
 //! its write, and no further write has to be visible to it. So the cut cannot create a violation.
-//!
-//! The cycle lies in the relation of which events (operations that took effect) must precede which. Its
-//! *beginning* stands for the initial state. A `Demand` is an edge that a read forces: by `Visible` or
-//! `Missed`, a write that precedes the read must precede the write that was read; by `Overwritten`, the read
-//! must precede a later write. `bounds.met(0, 0)` returns the limit that is already reached, if any.
 use std::collections::BTreeSet;
 
 use super::{
@@ -15,7 +10,7 @@ use super::{
     facts::Facts,
     relation::{Link, Relation, Rule, Step},
 };
-use crate::{History, explain::found::mistake, sort};
+use crate::{History, Why, explain::found::mistake, sort};
 
 /// A proof that no order exists.
 pub struct Proof {
@@ -36,6 +31,8 @@ struct Pair {
     demand: Option<Demand>,
 }
 
+/// An edge that a read forces. By `Visible` or `Missed`, a write that precedes the read must precede the
+/// write that was read. By `Overwritten`, the read must precede a later write.
 struct Demand {
     reader: u32,
     rule: Rule,
@@ -84,13 +81,17 @@ fn events_behind(relation: &Relation<'_>, steps: &[Step], via: Via<'_>) -> BTree
     let mut events = BTreeSet::new();
     let mut seen = BTreeSet::new();
     let mut left = steps.to_vec();
+
     // A proof that takes too long to write down is not used.
-    while let Some(step) = left.pop().filter(|_| relation.bounds.met(0, 0).is_none()) {
+    while let Some(step) = left.pop()
+        && relation.bounds.met(0, 0).is_none()
+    {
         events.extend([step.from, step.to]);
         let Link::Derived(number) = step.link else { continue };
         if !seen.insert(number) {
             continue;
         }
+
         let pair = relation.derived[number as usize];
         let source = relation.source(pair.reader).expect("a reader read something");
         events.extend([pair.reader, source]);
@@ -104,6 +105,7 @@ fn events_behind(relation: &Relation<'_>, steps: &[Step], via: Via<'_>) -> BTree
         };
         left.extend(behind.into_iter().flatten());
     }
+
     events.remove(&relation.beginning());
     with_what_they_need(relation, events)
 }
@@ -115,9 +117,11 @@ fn with_what_they_need(relation: &Relation<'_>, mut events: BTreeSet<u32>) -> BT
         let source = relation.source(event).filter(|source| *source != relation.beginning());
         let is_open = relation.facts.get(event).is_open;
         let readers = if is_open { relation.readers(event) } else { &[] };
-        left.extend(
-            source.into_iter().chain(readers.iter().copied()).filter(|needed| events.insert(*needed)),
-        );
+        for needed in source.into_iter().chain(readers.iter().copied()) {
+            if events.insert(needed) {
+                left.push(needed);
+            }
+        }
     }
     events
 }
@@ -135,8 +139,30 @@ pub fn contradiction(
     if let Some(why) = bounds.met(0, 0) {
         return Judgement::Unknown(why);
     }
-    let mut kept = facts.only(&events);
-    // Remove events in ever smaller chunks, as long as the rest is still refuted.
+
+    let kept = match minimized(facts.only(&events), bounds, &refute) {
+        Ok(kept) => kept,
+        Err(why) => return Judgement::Unknown(why),
+    };
+
+    let Some(proof) = refute(&kept) else {
+        return Judgement::Unknown(
+            bounds.met(0, 0).expect("each cut was checked, so only a bound can stop this"),
+        );
+    };
+
+    let mut numbers = kept.events.iter().map(|event| event.number as usize).collect::<Vec<_>>();
+    sort::by_key(&mut numbers, |&number| (history.packed()[number].call, number));
+    Judgement::violated(Explainer { history, facts: &kept }.sentence(&proof.reason), numbers)
+}
+
+/// Removes events in ever smaller chunks, as long as the rest is still refuted. Fails with the bound that was
+/// reached.
+fn minimized(
+    mut kept: Facts,
+    bounds: &Bounds,
+    refute: impl Fn(&Facts) -> Option<Proof>,
+) -> Result<Facts, Why> {
     let mut chunk = kept.events.len().div_ceil(2).max(1);
     loop {
         let before = kept.events.len();
@@ -145,7 +171,7 @@ pub fn contradiction(
             let end = (start + chunk).min(kept.events.len()) as u32;
             let rest = (0..start as u32).chain(end..kept.len()).collect::<Vec<_>>();
             if let Some(why) = bounds.spend(COST * kept.events.len()) {
-                return Judgement::Unknown(why);
+                return Err(why);
             }
             let fewer = kept.only(&rest);
             if refute(&fewer).is_some() {
@@ -154,19 +180,12 @@ pub fn contradiction(
                 start += chunk;
             }
         }
+
         if chunk == 1 && kept.events.len() == before {
-            break;
+            return Ok(kept);
         }
         chunk = (chunk / 2).max(1);
     }
-    let Some(proof) = refute(&kept) else {
-        return Judgement::Unknown(
-            bounds.met(0, 0).expect("each cut was checked, so only a bound can stop this"),
-        );
-    };
-    let mut numbers = kept.events.iter().map(|event| event.number as usize).collect::<Vec<_>>();
-    sort::by_key(&mut numbers, |&number| (history.packed()[number].call, number));
-    Judgement::violated(Explainer { history, facts: &kept }.sentence(&proof.reason), numbers)
 }
 
 /// Returns the verdict of a history without a violation, but with an operation that is not understood.
@@ -195,12 +214,14 @@ impl Explainer<'_> {
             Reason::Unwritten(read) => return self.unwritten(*read),
             Reason::Cycle(pairs) => pairs,
         };
+
         let demanded = pairs.iter().position(|pair| pair.demand.is_some());
         let demands = pairs.iter().filter(|pair| pair.demand.is_some()).count();
         let Some(index) = demanded else {
             let steps = pairs.iter().map(|pair| self.step(pair)).collect::<Vec<_>>();
             return format!("a value was read before it was written: {}", steps.join("; "));
         };
+
         let (earlier, rest) = pairs.split_at(index);
         let (first, later) = rest.split_first().expect("it has a place");
         let demand = first.demand.as_ref().expect("it was looked for");
@@ -211,6 +232,7 @@ impl Explainer<'_> {
         if first.step.to == self.facts.len() {
             return format!("{reader} missed the write of {missed} ({reason}) and found the initial value");
         }
+
         let back = later.iter().chain(earlier).map(|pair| self.step(pair)).collect::<Vec<_>>().join("; ");
         if demands > 1 || demand.reader == first.step.from {
             let first = self.step(first);

@@ -1,8 +1,5 @@
 //! Extracts the certain facts from a history of registers: the writer of each value, and the write that each
 //! read saw.
-//!
-//! An event's *place* is its index among its client's events. An operation's `class` holds its function, its
-//! interned arguments and its answer. A `Symbol` is an interned value.
 use super::order::{Time, in_session_order};
 use crate::{
     History,
@@ -130,33 +127,12 @@ impl Facts {
     /// Returns the facts about these events alone, given in ascending order. Reads whose write is missing are
     /// left out, and so are events without a response that no other event shows to have taken effect.
     pub(crate) fn only(&self, kept: &[u32]) -> Facts {
-        let mut is_kept = vec![false; self.events.len()];
-        kept.iter().for_each(|&event| is_kept[event as usize] = true);
-        let readers = self.readers();
-        let mut orphans = (0..self.len()).filter(|&event| !is_kept[event as usize]).collect::<Vec<_>>();
-        while let Some(gone) = orphans.pop() {
-            for &reader in &readers[gone as usize] {
-                if std::mem::replace(&mut is_kept[reader as usize], false) {
-                    orphans.push(reader);
-                }
-            }
-        }
-        let mut took_effect = vec![false; self.events.len()];
-        for &event in kept.iter().filter(|&&event| is_kept[event as usize] && !self.get(event).is_open) {
-            let mut next = Some(event);
-            while let Some(event) =
-                next.filter(|&event| !std::mem::replace(&mut took_effect[event as usize], true))
-            {
-                next = match self.get(event).source {
-                    Some(Source::Event(write)) => Some(write),
-                    _ => None,
-                };
-            }
-        }
-        let kept = kept.iter().map(|&event| *self.get(event)).zip(kept);
-        let kept = kept.filter(|(_, event)| took_effect[**event as usize]).collect::<Vec<_>>();
-        let renumbered = kept.iter().zip(0..).map(|((_, old), new)| (**old, new)).collect::<FastMap<_, _>>();
-        let events = kept.into_iter().map(|(event, _)| Event {
+        let has_its_write = self.without_orphans(kept);
+        let took_effect = self.shown_by_responses(kept, &has_its_write);
+        let kept = kept.iter().copied().filter(|&event| took_effect[event as usize]).collect::<Vec<_>>();
+
+        let renumbered = kept.iter().copied().zip(0..).collect::<FastMap<u32, u32>>();
+        let events = kept.into_iter().map(|event| *self.get(event)).map(|event| Event {
             source: event.source.map(|source| match source {
                 Source::Event(write) => Source::Event(renumbered[&write]),
                 other => other,
@@ -166,12 +142,46 @@ impl Facts {
         Facts::new(events.collect(), self.time)
     }
 
+    /// Marks these events, except those whose write is missing, directly or through a chain of swaps.
+    fn without_orphans(&self, kept: &[u32]) -> Vec<bool> {
+        let mut is_kept = vec![false; self.events.len()];
+        for &event in kept {
+            is_kept[event as usize] = true;
+        }
+
+        let readers = self.readers();
+        let mut orphans = (0..self.len()).filter(|&event| !is_kept[event as usize]).collect::<Vec<_>>();
+        while let Some(gone) = orphans.pop() {
+            for &reader in &readers[gone as usize] {
+                if std::mem::replace(&mut is_kept[reader as usize], false) {
+                    orphans.push(reader);
+                }
+            }
+        }
+        is_kept
+    }
+
+    /// Marks the answered events among `events` that are kept, and the chain of writes that each of them
+    /// read.
+    fn shown_by_responses(&self, events: &[u32], is_kept: &[bool]) -> Vec<bool> {
+        let mut took_effect = vec![false; self.events.len()];
+        for &answered in events.iter().filter(|&&event| is_kept[event as usize] && !self.get(event).is_open) {
+            let mut event = answered;
+            while !std::mem::replace(&mut took_effect[event as usize], true) {
+                let Some(Source::Event(write)) = self.get(event).source else { break };
+                event = write;
+            }
+        }
+        took_effect
+    }
+
     /// Returns, for each event, the first event of each other client that was called after it returned,
     /// unless that follows from the next event of its own client. Empty if real time does not count.
     pub(crate) fn later_in_time(&self) -> Vec<Vec<u32>> {
         if self.time == Time::Ignored {
             return Vec::new();
         }
+
         let mut later = vec![Vec::new(); self.events.len()];
         for client in 0..self.clients() as u32 {
             for other in (0..self.clients() as u32).filter(|&other| other != client) {
@@ -203,6 +213,7 @@ impl Facts {
             last = Some(event.client);
             event.client = starts.len() as u32 - 1;
             event.place = index as u32 - starts[event.client as usize];
+
             if writers.len() <= event.key as usize {
                 writers.resize(event.key as usize + 1, Vec::new());
             }
@@ -214,6 +225,7 @@ impl Facts {
                 }
             }
         }
+
         starts.push(events.len() as u32);
         starts.dedup();
         Facts { events, starts, writers, unclear: None, time }
@@ -283,6 +295,7 @@ impl<'a> FactsBuilder<'a> {
         for operation in packed {
             writers.entry((operation.key.0, initial.0)).or_insert_with(|| vec![None]);
         }
+
         for &number in &order {
             let Packed { key, class, .. } = packed[number as usize];
             match Effect::of(class) {
@@ -319,24 +332,30 @@ impl<'a> FactsBuilder<'a> {
         let mut keys = FastMap::<u32, u32>::default();
         let mut indices = FastMap::<u32, u32>::default();
         let mut events = Vec::new();
+
         for number in std::mem::take(&mut self.order) {
             let packed @ Packed { client, key, class, .. } = self.packed[number as usize];
             if !took_effect[number as usize] {
                 continue;
             }
+
             let effect = Effect::of(class).unwrap_or_else(|why| {
                 self.unclear.get_or_insert((number, why));
                 Effect { reads: None, writes: None }
             });
-            let source =
-                effect.reads.map(|value| self.source(number, value)).transpose().unwrap_or_else(|why| {
+            let source = match effect.reads.map(|value| self.source(number, value)) {
+                Some(Ok(source)) => Some(source),
+                Some(Err(why)) => {
                     self.unclear.get_or_insert((number, why));
                     None
-                });
+                }
+                None => None,
+            };
             let writes = effect.writes.is_some();
             if source.is_none() && !writes {
                 continue;
             }
+
             let next = keys.len() as u32;
             let key = *keys.entry(key.0).or_insert(next);
             indices.insert(number, events.len() as u32);
@@ -352,6 +371,7 @@ impl<'a> FactsBuilder<'a> {
                 returned: packed.returned,
             });
         }
+
         // Each write has its index among the events now, which replaces its number in the history.
         for event in &mut events {
             if let Some(Source::Event(write)) = &mut event.source {

@@ -3,9 +3,8 @@
 //! A node is an event, or the beginning, which comes before all of them. There is an order that respects the
 //! whole relation if and only if it has no cycle.
 //!
-//! An *event* is an operation that certainly took effect; `Facts` lists them, with the write that each read
-//! saw. Derived pairs are numbered as they are added, so a bound `known` selects the relation as it was at an
-//! earlier point.
+//! Derived pairs are numbered as they are added, so their count selects the relation as it was at an earlier
+//! point.
 use std::collections::VecDeque;
 
 use super::{
@@ -104,16 +103,26 @@ impl<'f> Relation<'f> {
     /// Calls `visit` for each step from this node. Only the first `known` derived pairs count.
     fn for_each_step(&self, from: u32, known: u32, mut visit: impl FnMut(Link, u32)) {
         if from == self.beginning() {
-            let clients = 0..self.facts.clients() as u32;
-            clients.for_each(|client| visit(Link::Beginning, self.facts.of_client(client).start));
+            for client in 0..self.facts.clients() as u32 {
+                visit(Link::Beginning, self.facts.of_client(client).start);
+            }
         } else {
-            self.facts.next(from).into_iter().for_each(|next| visit(Link::Session, next));
-            let later = self.later.get(from as usize).into_iter().flatten();
-            later.for_each(|&later| visit(Link::Time, later));
-            self.readers[from as usize].iter().for_each(|&reader| visit(Link::Read, reader));
+            if let Some(next) = self.facts.next(from) {
+                visit(Link::Session, next);
+            }
+            if let Some(later) = self.later.get(from as usize) {
+                for &event in later {
+                    visit(Link::Time, event);
+                }
+            }
+            for &reader in &self.readers[from as usize] {
+                visit(Link::Read, reader);
+            }
         }
-        let derived = self.outgoing[from as usize].iter().take_while(|number| **number < known);
-        derived.for_each(|&number| visit(Link::Derived(number), self.derived[number as usize].to));
+
+        for &number in self.outgoing[from as usize].iter().take_while(|number| **number < known) {
+            visit(Link::Derived(number), self.derived[number as usize].to);
+        }
     }
 
     /// Calls `visit` for each node that directly follows.
@@ -134,10 +143,11 @@ impl<'f> Relation<'f> {
         for node in 0..nodes as u32 {
             self.for_each_step(node, self.known(), |_, to| waits_for[to as usize] += 1);
         }
+
         let mut ready = (0..nodes as u32).filter(|node| waits_for[*node as usize] == 0).collect::<Vec<_>>();
-        let mut done = 0;
-        while let Some(&node) = ready.get(done) {
-            done += 1;
+        let mut visited = 0;
+        while let Some(&node) = ready.get(visited) {
+            visited += 1;
             self.for_each_step(node, self.known(), |_, to| {
                 waits_for[to as usize] -= 1;
                 if waits_for[to as usize] == 0 {
@@ -145,7 +155,8 @@ impl<'f> Relation<'f> {
                 }
             });
         }
-        if done < nodes {
+
+        if visited < nodes {
             return Err((0..nodes as u32).filter(|node| waits_for[*node as usize] > 0).collect());
         }
         ready.retain(|node| *node != self.beginning());
@@ -158,6 +169,7 @@ impl<'f> Relation<'f> {
             Ok(order) => return Ok(order),
             Err(left) => left,
         };
+
         let together = self.one_component(&left);
         let is_together = |node: u32| together[node as usize];
         let derived = self.derived.iter().map(|pair| (pair.from, pair.to));
@@ -176,39 +188,37 @@ impl<'f> Relation<'f> {
     fn one_component(&self, left: &[u32]) -> Vec<bool> {
         let nodes = self.facts.events.len() + 1;
         let mut is_left = vec![false; nodes];
-        left.iter().for_each(|&node| is_left[node as usize] = true);
-        // `steps[0]` has each node's successors, and `steps[1]` its predecessors.
-        let mut steps = [vec![Vec::new(); nodes], vec![Vec::new(); nodes]];
+        for &node in left {
+            is_left[node as usize] = true;
+        }
+
+        let mut successors = vec![Vec::new(); nodes];
+        let mut predecessors = vec![Vec::new(); nodes];
         for &from in left {
             self.for_each_successor(from, |to| {
                 if is_left[to as usize] {
-                    steps[0][from as usize].push(to);
-                    steps[1][to as usize].push(from);
+                    successors[from as usize].push(to);
+                    predecessors[to as usize].push(from);
                 }
             });
         }
+
         // Every node that is left has another one before it, so walking back leads to a cycle.
         let mut was_here = vec![false; nodes];
         let mut node = left[0];
         while !std::mem::replace(&mut was_here[node as usize], true) {
-            node = steps[1][node as usize][0];
+            node = predecessors[node as usize][0];
         }
-        let [ahead, behind] = steps.map(|steps| {
-            let mut found = vec![false; nodes];
-            let mut walk = vec![node];
-            while let Some(node) = walk.pop() {
-                if !std::mem::replace(&mut found[node as usize], true) {
-                    walk.extend(&steps[node as usize]);
-                }
-            }
-            found
-        });
+
+        let ahead = reachable(&successors, node);
+        let behind = reachable(&predecessors, node);
         ahead.iter().zip(behind).map(|(ahead, behind)| *ahead && behind).collect()
     }
 
     /// Returns a shortest path, of at least one step. Consecutive steps in session order count as one.
     pub fn path(&self, from: u32, to: u32, known: u32) -> Option<Vec<Step>> {
         self.bounds.spend(NODE_COST * self.outgoing.len() + PAIR_COST * self.derived.len());
+
         // Each node has two indices: reached in session order, and reached otherwise.
         let index_of = |node: u32, link: Link| node as usize * 2 + usize::from(link == Link::Session);
         let mut visits = vec![Visit { cost: u32::MAX, before: START, step: None }; self.outgoing.len() * 2];
@@ -222,6 +232,7 @@ impl<'f> Relation<'f> {
             if current != START && node == to {
                 return Some(walk_back(&visits, current));
             }
+
             self.for_each_step(node, known, |next_link, next| {
                 let continues_session = link == Link::Session && next_link == Link::Session;
                 let target = index_of(next, next_link);
@@ -252,6 +263,18 @@ struct Visit {
     cost: u32,
     before: usize,
     step: Option<Step>,
+}
+
+/// Marks `start`, and the nodes that these edges lead to from it.
+fn reachable(edges: &[Vec<u32>], start: u32) -> Vec<bool> {
+    let mut found = vec![false; edges.len()];
+    let mut walk = vec![start];
+    while let Some(node) = walk.pop() {
+        if !std::mem::replace(&mut found[node as usize], true) {
+            walk.extend(&edges[node as usize]);
+        }
+    }
+    found
 }
 
 fn walk_back(visits: &[Visit], mut index: usize) -> Vec<Step> {

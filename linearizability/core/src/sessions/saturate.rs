@@ -4,10 +4,6 @@
 //! it comes before `w`; if it comes after `w`, it comes after `r`. This is applied until nothing new follows
 //! (Gibbons & Korach 1997; Biswas & Enea 2019, §5). A cycle refutes the history. The absence of one proves
 //! nothing, because the problem is NP-complete, but the relation leaves a search little to choose.
-//!
-//! An *event* is an operation that certainly took effect, and its `place` is its index among its client's
-//! events. `Facts` lists the events, with the write that each read saw. `bounds.met(0, 0)` returns the limit
-//! that is already reached, if any.
 use super::{
     bounds::Bounds,
     clocks::{Clocks, causal_order, two_rows},
@@ -55,6 +51,7 @@ pub(super) fn saturate(facts: &Facts, bounds: &Bounds) -> Result<Saturated, Stop
     let mut relation = Relation::new(facts, bounds);
     let mut order = causal_order(&relation).map_err(Stop::Cycle)?;
     let mut rounds = 0;
+
     let (clocks, first) = loop {
         let before = relation.known();
         // A round joins two rows for each event and each derived pair, and a row has an entry for each
@@ -63,10 +60,12 @@ pub(super) fn saturate(facts: &Facts, bounds: &Bounds) -> Result<Saturated, Stop
         let clocks = Clocks::new(&relation, &order);
         within(bounds.met(0, 0))?;
         let first = FirstAfter::new(&relation, &order);
+
         if rounds < ROUNDS {
             before_what_was_read(&mut relation, &clocks);
             behind_its_readers(&mut relation, &clocks, &first, before);
         }
+
         // If a bound was reached, the tables and the pairs are incomplete.
         within(bounds.met(0, 0))?;
         if relation.known() == before {
@@ -75,6 +74,7 @@ pub(super) fn saturate(facts: &Facts, bounds: &Bounds) -> Result<Saturated, Stop
         order = relation.cycle_or_order().map_err(|cycle| Stop::Cycle(Proof::of(&relation, &cycle)))?;
         rounds += 1;
     };
+
     let rank = |event: u32| {
         let before = clocks.of(event).iter().map(|&count| i64::from(count)).sum::<i64>();
         let after = |(client, &place): (u32, &u32)| {
@@ -113,14 +113,10 @@ fn behind_its_readers(relation: &mut Relation<'_>, clocks: &Clocks, first: &Firs
         for writer in &facts.writers[facts.get(reader).key as usize] {
             let from =
                 if source == relation.beginning() { 0 } else { first.of(source)[writer.client as usize] };
-            let mut place = writer.from(from);
-            if place.is_some_and(|place| facts.at(writer.client, place) == reader) {
-                // A compare-and-set does not follow itself, and its successors follow it already.
-                place = None;
-            }
-            let Some(place) = place else { continue };
+            let Some(place) = writer.from(from) else { continue };
             let to = facts.at(writer.client, place);
-            if !clocks.contains(facts, reader, to) {
+            // A compare-and-set does not follow itself, and its successors follow it already.
+            if to != reader && !clocks.contains(facts, reader, to) {
                 relation.derive(Derived { from: reader, to, reader, rule });
             }
         }
@@ -141,7 +137,9 @@ impl FirstAfter {
         for &event in relation.bounds.in_time(order.iter().rev()) {
             relation.for_each_successor(event, |to| {
                 let (own, after) = two_rows(&mut first.places, clients, event, to);
-                own.iter_mut().zip(after).for_each(|(own, after)| *own = (*own).min(*after));
+                for (own, after) in own.iter_mut().zip(after) {
+                    *own = (*own).min(*after);
+                }
                 let client = facts.get(to).client as usize;
                 let place = facts.get(to).place;
                 own[client] = own[client].min(place);

@@ -7,11 +7,6 @@
 //! 1. where each read's write is known, `saturate` refutes most of what can be refuted;
 //! 2. there, an `Ordering` of the writes decides the rest;
 //! 3. elsewhere, a `Search` over the clients' positions decides. Both respect the bounds.
-//!
-//! `Facts` say which write each read of a register saw; `unclear` is set if that is ambiguous somewhere. With
-//! `Time::Kept` the order must also respect real time. `near` is an order to try first, or empty. A *part* is
-//! a group of clients and objects that shares none with the rest. `bounds.met(0, 0)` returns the limit that
-//! is already reached, if any.
 use super::{
     Judgement,
     bounds::Bounds,
@@ -48,7 +43,10 @@ pub fn judge_not_linearizable(history: &History, facts: Option<&Facts>, bounds: 
 
 /// Refutes a bank by a read with a wrong total, which no order of any kind explains.
 fn wrong_total(history: &History) -> Option<Judgement> {
-    let banks = if history.data_type() == DataType::Bank { objects::split(history) } else { Vec::new() };
+    if history.data_type() != DataType::Bank {
+        return None;
+    }
+    let banks = objects::split(history);
     let wrong = banks
         .iter()
         .find_map(|bank| WrongTotal::first(history, bank.operations.iter().map(|&number| number as usize)))?;
@@ -63,6 +61,8 @@ pub(crate) fn judge_in_time(history: &History, near: &[usize], options: &Options
     judge_with(history, facts.as_ref(), Time::Kept, near, &Bounds::new(options))
 }
 
+/// Judges a history. With `Time::Kept` the order must also respect real time. `near` is an order to try
+/// first, or empty.
 fn judge_with(
     history: &History,
     facts: Option<&Facts>,
@@ -104,6 +104,7 @@ fn decide(history: &History, facts: Option<&Facts>, time: Time, near: &[usize], 
     if let Some(why) = facts.and_then(|facts| bounds.spend_table(facts.events.len(), 2 * facts.clients())) {
         return Decision::Unknown(why);
     }
+
     let saturated = match facts.map(|facts| saturate(facts, bounds)).transpose() {
         Ok(saturated) => saturated,
         Err(Stop::Cycle(proof)) => return Decision::Cycle(proof),
@@ -112,6 +113,7 @@ fn decide(history: &History, facts: Option<&Facts>, time: Time, near: &[usize], 
     if let Some(why) = bounds.met(0, 0) {
         return Decision::Unknown(why);
     }
+
     let constraints =
         facts.zip(saturated.as_ref()).map(|(facts, saturated)| Constraints { facts, saturated });
     if let Some(constraints) = constraints.filter(|constraints| constraints.facts.unclear.is_none()) {
@@ -122,6 +124,7 @@ fn decide(history: &History, facts: Option<&Facts>, time: Time, near: &[usize], 
             Err(why) => Decision::Unknown(why),
         };
     }
+
     search_positions(history, &Layout::new(history, constraints, time, near), bounds)
 }
 
@@ -194,6 +197,7 @@ fn search_parts<'a>(
         steps += search.steps();
         orders.push(search.order());
     }
+
     // `merged` maps each order's local indices to the history. These orders need no mapping, so it gets the
     // identity.
     let numbers = layout.clients.iter().flatten().map(|call| call.number + 1);

@@ -41,7 +41,7 @@ struct State {
 pub(super) struct Configuration {
     state: State,
     /// Which of the open operations are linearized, by their indices in [`Calls`].
-    done: u64,
+    linearized: u64,
     /// How many operations without a response took effect, of each [`kind`].
     used: Arc<[u32]>,
     /// The last entry of its order in [`Trails`].
@@ -50,7 +50,7 @@ pub(super) struct Configuration {
 
 impl Configuration {
     pub(super) fn start(owners: usize) -> Self {
-        Configuration { state: State::default(), done: 0, used: vec![0; 2 * owners].into(), last: None }
+        Configuration { state: State::default(), linearized: 0, used: vec![0; 2 * owners].into(), last: None }
     }
 
     pub(super) fn is_held(&self) -> bool {
@@ -68,7 +68,7 @@ impl Configuration {
     /// fences. Each unanswered acquisition raises the fence, so configurations that had to have equal fences
     /// would hardly ever be merged.
     fn is_like(&self, other: &Self) -> bool {
-        self.done == other.done && self.state.holder == other.state.holder
+        self.linearized == other.linearized && self.state.holder == other.state.holder
     }
 }
 
@@ -116,8 +116,13 @@ impl Calls {
     }
 }
 
-/// An event, and a rank within it. The orders of several locks are merged by it.
-pub(super) type Moment = (u32, u32);
+/// When an operation takes effect. The orders of several locks are merged by it.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Moment {
+    pub(super) event: u32,
+    /// Orders the operations that take effect at one event.
+    pub(super) rank: u32,
+}
 
 /// The orders of all configurations, as lists that share their beginnings.
 #[derive(Default)]
@@ -136,7 +141,7 @@ impl Trails {
     /// Returns the order that ends with the entry `last`.
     pub(super) fn until(&self, last: Option<u32>) -> Vec<(Moment, u32)> {
         let entry = |number: Option<u32>| Some(self.entries[number? as usize]);
-        let backwards = std::iter::successors(entry(last), |later| entry(later.2));
+        let backwards = std::iter::successors(entry(last), |&(_, _, previous)| entry(previous));
         let mut order = backwards.map(|(moment, operation, _)| (moment, operation)).collect::<Vec<_>>();
         order.reverse();
         order
@@ -183,7 +188,9 @@ impl Stepper {
     /// Processes the call of the last open operation.
     pub(super) fn called(&mut self, frontier: &mut [Configuration], calls: &Calls) {
         self.steps += 1 + frontier.len() as u64 / 8;
-        frontier.iter_mut().for_each(|at| self.read_eagerly(at, calls, calls.open.len() - 1));
+        for at in frontier {
+            self.read_eagerly(at, calls, calls.open.len() - 1);
+        }
     }
 
     /// Processes the return of the open operation at this index. Returns `None` if there are too many
@@ -194,15 +201,18 @@ impl Stepper {
         calls: &Calls,
         index: usize,
     ) -> Option<()> {
-        let is_done = |at: &Configuration, index: usize| at.done >> index & 1 == 1;
-        let mut waiting = frontier.extract_if(.., |at| !is_done(at, index)).collect::<Vec<_>>();
+        let is_linearized = |at: &Configuration, index: usize| at.linearized >> index & 1 == 1;
+        let mut waiting = frontier.extract_if(.., |at| !is_linearized(at, index)).collect::<Vec<_>>();
         let mut next = Vec::new();
         let mut expanded = 0;
+
         // Those with the fewest operations come first, so all paths to a configuration are merged before it
         // is expanded.
-        while let Some(first) = (0..waiting.len()).min_by_key(|&number| waiting[number].done.count_ones()) {
+        while let Some(first) =
+            (0..waiting.len()).min_by_key(|&number| waiting[number].linearized.count_ones())
+        {
             let from = waiting.swap_remove(first);
-            let left = || calls.open.iter().enumerate().filter(|(index, _)| !is_done(&from, *index));
+            let left = || calls.open.iter().enumerate().filter(|(index, _)| !is_linearized(&from, *index));
             for (candidate, open) in left() {
                 // Of equal operations only the one that returns first is tried, as in the general search.
                 let is_sooner =
@@ -213,15 +223,19 @@ impl Stepper {
                     self.linearize(from.clone(), calls, candidate, &mut next);
                 }
             }
+
             for at in next.drain(..) {
-                self.insert(if is_done(&at, index) { frontier } else { &mut waiting }, at);
+                self.insert(if is_linearized(&at, index) { frontier } else { &mut waiting }, at);
             }
             expanded += 1;
             if expanded + waiting.len() + frontier.len() > MAX_CONFIGURATIONS {
                 return None;
             }
         }
-        frontier.iter_mut().for_each(|at| at.done = without(at.done, index));
+
+        for at in frontier {
+            at.linearized = without(at.linearized, index);
+        }
         Some(())
     }
 
@@ -236,7 +250,7 @@ impl Stepper {
         let Open { operation, action, .. } = calls.open[index];
         if let Some(state) = self.step(at.state, action) {
             at.state = state;
-            at.done |= 1 << index;
+            at.linearized |= 1 << index;
             self.trails.push(&mut at.last, operation);
             self.read_eagerly(&mut at, calls, 0);
             next.push(at);
@@ -273,7 +287,9 @@ impl Stepper {
         let operations = calls.unanswered[kind][at.used[kind] as usize..].get(..count as usize)?;
         let mut after = at.clone();
         Arc::make_mut(&mut after.used)[kind] += count;
-        operations.iter().for_each(|&operation| self.trails.push(&mut after.last, operation));
+        for &operation in operations {
+            self.trails.push(&mut after.last, operation);
+        }
         Some(after)
     }
 
@@ -281,8 +297,8 @@ impl Stepper {
     fn read_eagerly(&mut self, at: &mut Configuration, calls: &Calls, first: usize) {
         for (index, open) in calls.open.iter().enumerate().skip(first) {
             let only_reads = matches!(open.action, Action::Held { .. } | Action::NotHeldBy(_));
-            if at.done >> index & 1 == 0 && only_reads && self.step(at.state, open.action).is_some() {
-                at.done |= 1 << index;
+            if at.linearized >> index & 1 == 0 && only_reads && self.step(at.state, open.action).is_some() {
+                at.linearized |= 1 << index;
                 self.trails.push(&mut at.last, open.operation);
             }
         }
@@ -321,12 +337,14 @@ impl Stepper {
             return;
         }
         known.retain(|old| !new.subsumes(old));
+
         let alike = (0..known.len()).filter(|&number| known[number].is_like(&new));
         let cost = |at: &Configuration| at.used.iter().sum::<u32>();
         let count = alike.clone().count();
         let Some(costliest) = alike.max_by_key(|&number| cost(&known[number])) else {
             return known.push(new);
         };
+
         let old = &mut known[costliest];
         match self.keep {
             Keep::Cheapest(max) if count < max => return known.push(new),

@@ -4,11 +4,6 @@
 //! configuration, which finds most orders. If it fails, the second sweep counts an unanswered operation as
 //! used only if all paths have used it. That over-approximates, so its refutation is valid, and it refutes
 //! most other histories. The remaining histories get sweeps that keep more and more paths.
-//!
-//! An *event* is a call or a return. A *configuration* is a possible state with the operations that are
-//! linearized so far, and the *frontier* is the set of them. `Stepper` advances a frontier, and its `trails`
-//! record the order behind each configuration. A *fence* is a fencing token, which must increase with each
-//! acquisition.
 use std::collections::BTreeSet;
 
 use super::{
@@ -52,18 +47,18 @@ impl<'a> Sweep<'a> {
     pub(super) fn new(operations: Operations<'a>) -> Option<Self> {
         let data_type = operations.history.data_type();
         let mut owners = FastMap::default();
-        for (_, operation) in operations.iter().filter(|_| data_type != DataType::Lock) {
-            let next = owners.len() as u32;
-            owners.entry(operation.class.arguments[0]).or_insert(next);
+        if data_type != DataType::Lock {
+            for (_, operation) in operations.iter() {
+                let next = owners.len() as u32;
+                owners.entry(operation.class.arguments[0]).or_insert(next);
+            }
         }
+        if owners.len() > Self::MAX_OWNERS {
+            return None;
+        }
+
         let pass = Pass::new(Keep::Cheapest(1), data_type, owners.len());
-        (owners.len() <= Self::MAX_OWNERS).then(|| Sweep {
-            operations,
-            events: operations.events(),
-            owners,
-            pass,
-            furthest: (0, 0),
-        })
+        Some(Sweep { operations, events: operations.events(), owners, pass, furthest: (0, 0) })
     }
 
     /// Returns `None` if the response is not understood, or too many operations are open.
@@ -89,9 +84,14 @@ impl<'a> Sweep<'a> {
             (false, Answer::Bool(false)) => Action::NotHeldBy(owner),
             _ => return None,
         };
+
         calls.open.push(Open { operation, action, returns: packed.returned });
         // A configuration tracks the open operations in a 64-bit mask.
-        (calls.open.len() <= 64).then(|| stepper.called(frontier, calls))
+        if calls.open.len() > 64 {
+            return None;
+        }
+        stepper.called(frontier, calls);
+        Some(())
     }
 
     fn answer(&mut self, operation: u32) -> Option<()> {
@@ -108,16 +108,21 @@ impl<'a> Sweep<'a> {
     fn wrong_fence(&self) -> Option<u32> {
         let mut given = BTreeSet::new();
         let mut too_low = BTreeSet::new();
-        self.events.iter().find_map(|event| {
-            let (Event::Call(operation) | Event::Return(operation)) = *event;
-            let Answer::Value(fence) = self.operations.get(operation).class.answer else { return None };
-            let Value::Number(fence) = self.operations.history.interner().value(fence)? else { return None };
+        for &event in &self.events {
+            let (Event::Call(operation) | Event::Return(operation)) = event;
+            let Answer::Value(fence) = self.operations.get(operation).class.answer else { continue };
+            let Some(Value::Number(fence)) = self.operations.history.interner().value(fence) else {
+                continue;
+            };
             if let Event::Call(_) = event {
-                too_low.extend((given.last() > Some(&fence)).then_some(operation));
-                return None;
+                if given.last() > Some(&fence) {
+                    too_low.insert(operation);
+                }
+            } else if too_low.contains(&operation) || !given.insert(fence) {
+                return Some(operation);
             }
-            (too_low.contains(&operation) || !given.insert(fence)).then_some(operation)
-        })
+        }
+        None
     }
 
     /// Returns what a finished pass proves, or begins the next one.
@@ -149,7 +154,11 @@ impl Specialist for Sweep<'_> {
             self.furthest.1 = wrong;
             return Some(End::Refuted);
         }
-        let taken = match self.events.get(self.pass.event).filter(|_| !self.pass.frontier.is_empty()) {
+        if self.pass.frontier.is_empty() {
+            return self.conclude();
+        }
+
+        let taken = match self.events.get(self.pass.event) {
             Some(&Event::Call(operation)) => self.call(operation),
             Some(&Event::Return(operation)) => self.answer(operation),
             None => return self.conclude(),

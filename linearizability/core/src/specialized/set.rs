@@ -5,16 +5,13 @@
 //! element can be checked by itself. So the sweep branches only over these moments. A branch that another one
 //! subsumes is dropped, and soon after a read has returned there is one branch again.
 //!
-//! An *event* is a call or a return. A *configuration* is a possible state with the operations that are
-//! linearized so far, and the *frontier* is the set of them. `Stepper` advances a frontier, and its `trails`
-//! record the order behind each configuration. Each element is modelled as a lock with the one owner 0, which
-//! is held while the element is present. `trails.now` is (event, rank within it), by which the elements'
-//! orders are merged at the end.
+//! Each element is modelled as a lock with the one owner 0, which is held while the element is present. At
+//! the end, the elements' orders are merged by their moments.
 use std::collections::BTreeMap;
 
 use super::{
     End, Specialist,
-    frontier::{Action, Calls, Configuration, Keep, Open, Stepper, without},
+    frontier::{Action, Calls, Configuration, Keep, Moment, Open, Stepper, without},
 };
 use crate::{
     fast::Operations, function::Function, hash::FastMap, history::Answer, search::window::Event, sort,
@@ -58,7 +55,7 @@ struct Read {
 #[derive(Clone, Default)]
 struct Branch {
     /// Which of the open reads have taken effect.
-    done: u64,
+    linearized: u64,
     /// The last read that took effect, as an entry of the trails.
     last: Option<u32>,
     /// The frontiers that its reads have changed, by element.
@@ -79,7 +76,7 @@ impl Branch {
                 .iter()
                 .all(|theirs| mine.iter().any(|mine| mine.subsumes(theirs)))
         };
-        other.done & !self.done == 0 && self.own.keys().chain(other.own.keys()).all(covers)
+        other.linearized & !self.linearized == 0 && self.own.keys().chain(other.own.keys()).all(covers)
     }
 }
 
@@ -88,12 +85,16 @@ impl<'a> Sweep<'a> {
         let mut numbers = FastMap::default();
         let mut elements = Vec::new();
         let start = Configuration::start(1);
-        for (_, operation) in operations.iter().filter(|(_, it)| it.class.function != Function::Read) {
+        for (_, operation) in
+            operations.iter().filter(|(_, operation)| operation.class.function != Function::Read)
+        {
             numbers.entry(operation.class.arguments[0]).or_insert_with(|| {
                 elements.push(Element { calls: Calls::new(1), frontier: vec![start.clone()] });
                 elements.len() - 1
             });
         }
+
+        let has_fences = false;
         Sweep {
             operations,
             events: operations.events(),
@@ -102,9 +103,8 @@ impl<'a> Sweep<'a> {
             elements,
             reads: Vec::new(),
             branches: vec![Branch::default()],
-            // Keep every configuration, so that the sweep is exact. `false` says that these locks have no
-            // fencing tokens.
-            stepper: Stepper::new(Keep::Cheapest(usize::MAX), false),
+            // Keep every configuration, so that the sweep is exact.
+            stepper: Stepper::new(Keep::Cheapest(usize::MAX), has_fences),
             furthest: 0,
         }
     }
@@ -117,6 +117,7 @@ impl<'a> Sweep<'a> {
             self.reads.push(Read { operation, found: self.found(node) });
             return (self.reads.len() <= MAX_OPEN).then_some(());
         }
+
         let element = *self.numbers.get(&class.arguments[0])?;
         let Element { calls, frontier } = &mut self.elements[element];
         let adds = class.function == Function::Add;
@@ -132,9 +133,12 @@ impl<'a> Sweep<'a> {
             (_, Answer::Bool(false)) => ABSENT,
             _ => return None,
         };
+
         calls.open.push(Open { operation, action, returns: packed.returned });
         let own = self.branches.iter_mut().filter_map(|branch| branch.own.get_mut(&element));
-        own.chain([frontier]).for_each(|frontier| self.stepper.called(frontier, calls));
+        for frontier in own.chain([frontier]) {
+            self.stepper.called(frontier, calls);
+        }
         (calls.open.len() <= MAX_OPEN).then_some(())
     }
 
@@ -153,21 +157,27 @@ impl<'a> Sweep<'a> {
         if matches!(self.events[self.event - 1], Event::Call(_)) {
             self.branch()?;
         }
+
         // Whatever this return linearizes ranks after all reads that took effect at this event.
-        self.stepper.trails.now.1 = u32::MAX;
+        self.stepper.trails.now.rank = u32::MAX;
         if let Some(index) = self.reads.iter().position(|read| read.operation == operation) {
             self.reads.remove(index);
-            self.branches.retain(|branch| branch.done >> index & 1 == 1);
-            self.branches.iter_mut().for_each(|branch| branch.done = without(branch.done, index));
+            self.branches.retain(|branch| branch.linearized >> index & 1 == 1);
+            for branch in &mut self.branches {
+                branch.linearized = without(branch.linearized, index);
+            }
         } else {
             let element = self.numbers[&self.operations.get(operation).class.arguments[0]];
             let Element { calls, frontier } = &mut self.elements[element];
             let index = calls.index_of(operation);
             let own = self.branches.iter_mut().filter_map(|branch| branch.own.get_mut(&element));
-            own.chain([frontier]).try_for_each(|frontier| self.stepper.returned(frontier, calls, index))?;
+            for frontier in own.chain([frontier]) {
+                self.stepper.returned(frontier, calls, index)?;
+            }
             calls.open.remove(index);
             self.branches.retain(|branch| !branch.frontier(&self.elements, element).is_empty());
         }
+
         self.merge();
         Some(())
     }
@@ -175,8 +185,8 @@ impl<'a> Sweep<'a> {
     /// Adds a branch for each sequence of open reads that can take effect now.
     fn branch(&mut self) -> Option<()> {
         let mut next = 0;
-        while let Some(&Branch { done, .. }) = self.branches.get(next) {
-            for index in (0..self.reads.len()).filter(|index| done >> index & 1 == 0) {
+        while let Some(&Branch { linearized, .. }) = self.branches.get(next) {
+            for index in (0..self.reads.len()).filter(|index| linearized >> index & 1 == 0) {
                 self.read(next, index)?;
             }
             next += 1;
@@ -190,8 +200,9 @@ impl<'a> Sweep<'a> {
         let Read { operation, found: Some(ref found) } = self.reads[index] else { return Some(()) };
         let mut branch = self.branches[from].clone();
         // The operations that this read needs get an even rank, and the read itself gets the next odd one.
-        self.stepper.trails.now.1 = 2 * branch.done.count_ones();
+        self.stepper.trails.now.rank = 2 * branch.linearized.count_ones();
         self.stepper.steps += 1 + found.len() as u64 / 32;
+
         for (element, &is_found) in found.iter().enumerate() {
             let frontier = branch.frontier(&self.elements, element);
             if frontier.iter().all(|at| at.is_held() == is_found) {
@@ -209,8 +220,9 @@ impl<'a> Sweep<'a> {
             }
             branch.own.insert(element, frontier);
         }
-        branch.done |= 1 << index;
-        self.stepper.trails.now.1 += 1;
+
+        branch.linearized |= 1 << index;
+        self.stepper.trails.now.rank += 1;
         self.stepper.trails.push(&mut branch.last, operation);
         if !self.branches.iter().any(|known| known.subsumes(&branch, &self.elements)) {
             self.branches.push(branch);
@@ -240,10 +252,12 @@ impl<'a> Sweep<'a> {
         for element in 0..self.elements.len() {
             let of_element = trails.of(&branch.frontier(&self.elements, element)[0]).into_iter();
             order.extend(
-                of_element.filter(|(_, it)| self.operations.get(*it).class.function != Function::Read),
+                of_element.filter(|(_, local)| self.operations.get(*local).class.function != Function::Read),
             );
         }
-        sort::by_number(&mut order, |&((high, low), _)| (u64::from(high) << 32) | u64::from(low));
+        sort::by_number(&mut order, |&(Moment { event, rank }, _)| {
+            (u64::from(event) << 32) | u64::from(rank)
+        });
         order.into_iter().map(|(_, operation)| operation).collect()
     }
 }
@@ -251,7 +265,7 @@ impl<'a> Sweep<'a> {
 impl Specialist for Sweep<'_> {
     fn advance(&mut self, steps: &mut u64) -> Option<End> {
         let Some(branch) = self.branches.first() else { return Some(End::Refuted) };
-        self.stepper.trails.now = (self.event as u32, 0);
+        self.stepper.trails.now = Moment { event: self.event as u32, rank: 0 };
         let taken = match self.events.get(self.event) {
             Some(&Event::Call(operation)) => self.call(operation),
             Some(&Event::Return(operation)) => self.answer(operation),

@@ -59,6 +59,7 @@ impl Specialist for Sums {
             }
             return None;
         }
+
         let furthest = self.furthest();
         let before = *steps;
         let end = self.walk.advance(steps);
@@ -90,21 +91,29 @@ pub(crate) fn refuted_excerpt(operations: Operations<'_>, last: u32, options: &O
     if let Some((_, earlier)) = whole.out_of_range(&operations.events()).filter(|(read, _)| *read == last) {
         return Some(earlier.into_iter().chain([last]).collect());
     }
+
     [1, 2, 4, 8, 16, 32, 64, 128].into_iter().find_map(|length| {
         let mut walk = Walk::refuting(whole.excerpt(last, length)?);
-        let mut steps = 0;
-        while steps < 5 * STALL && options.exceeded(walk.bytes()).is_none() {
-            if let Some(end) = walk.advance(&mut steps) {
-                let locals = walk.ledger.entries.iter().map(|entry| entry.local);
-                let first = whole.read_before(last, length)?;
-                let mut kept = locals
-                    .filter(|&local| !operations.get(local).is_open())
-                    .chain([first])
-                    .collect::<Vec<_>>();
-                kept.sort_unstable();
-                return (end == End::Refuted).then_some(kept);
-            }
+        if !refutes(&mut walk, options) {
+            return None;
         }
-        None
+
+        let first = whole.read_before(last, length)?;
+        let locals = walk.ledger.entries.iter().map(|entry| entry.local);
+        let mut kept =
+            locals.filter(|&local| !operations.get(local).is_open()).chain([first]).collect::<Vec<_>>();
+        kept.sort_unstable();
+        Some(kept)
     })
+}
+
+/// Returns whether a walk ends in a refutation, within a few stalls' worth of steps.
+fn refutes(walk: &mut Walk, options: &Options) -> bool {
+    let mut steps = 0;
+    while steps < 5 * STALL && options.exceeded(walk.bytes()).is_none() {
+        if let Some(end) = walk.advance(&mut steps) {
+            return end == End::Refuted;
+        }
+    }
+    false
 }

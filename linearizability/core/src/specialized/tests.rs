@@ -1,9 +1,5 @@
 //! Compares each specialist with brute force and with the general search. `check` would not call them for
 //! such short histories.
-//!
-//! A *specialist* is a linearizability search for one data type, which takes over when the general search
-//! stalls. `furthest` is the operation at which it stopped. `refuted_excerpt` looks for a short contradiction
-//! in a counter or bank, so it must find none in a linearizable history.
 use super::{End, specialist, sums::refuted_excerpt};
 use crate::{
     DataType, History, HistoryBuilder, Op, Operation, Options, Output, Value,
@@ -49,11 +45,13 @@ fn random_history(data_type: DataType, length: u64, random: &mut Random) -> Hist
     if data_type == DataType::Bank && variant == 0 {
         builder = builder.open_start();
     }
+
     let model = match data_type {
         DataType::Set => AnyObject::WholeSet(crate::model::WholeSet),
         _ => AnyObject::new(data_type, None, 3),
     };
     let mut states = vec![model.initial()];
+
     for client in 0..length {
         let op = random_op(data_type, variant, random);
         let is_stale = random.below(length) < 4;
@@ -69,20 +67,24 @@ fn random_history(data_type: DataType, length: u64, random: &mut Random) -> Hist
             (Op::Acquire { .. }, ..) => Output::Bool(output != Output::Bool(false)),
             _ => output,
         };
+
         let called = Operation::called(client, 5 + client - random.below(overlap), op);
         // 0: unanswered and without effect. 1: unanswered but applied. Otherwise the call is answered.
         let fate = random.below(8);
         builder
             .push(if fate < 2 { called } else { called.returned(5 + client + random.below(overlap), output) })
             .unwrap();
-        states.extend(Some(after).filter(|_| fate > 0));
+        if fate > 0 {
+            states.push(after);
+        }
     }
     builder.finish().unwrap()
 }
 
 /// Tries every order.
 fn brute_force(model: &AnyObject, state: &AnyState, left: &[&Operation]) -> bool {
-    let Some(deadline) = left.iter().filter_map(|it| Some(it.returned.as_ref()?.at)).min() else {
+    let Some(deadline) = left.iter().filter_map(|operation| Some(operation.returned.as_ref()?.at)).min()
+    else {
         return true;
     };
     (0..left.len()).filter(|&next| left[next].call <= deadline).any(|next| {
@@ -102,7 +104,10 @@ fn check(count: u64, length: u64, oracle: impl Fn(&History) -> bool) {
             for object in objects::split(&history) {
                 let only = |locals: &[u32]| {
                     history.restricted_to(
-                        &locals.iter().map(|&it| object.operations[it as usize] as usize).collect::<Vec<_>>(),
+                        &locals
+                            .iter()
+                            .map(|&local| object.operations[local as usize] as usize)
+                            .collect::<Vec<_>>(),
                     )
                 };
                 let operations = Operations::of(&history, &object);
@@ -110,9 +115,10 @@ fn check(count: u64, length: u64, oracle: impl Fn(&History) -> bool) {
                 let mut search = specialist(operations).expect("it understands all operations");
                 let end = std::iter::repeat_with(|| search.advance(&mut 0)).flatten().next().unwrap();
                 let text = || format!("{data_type}, {end:?}:\n{}", history.to_jsonl());
+
                 assert_eq!(end != End::Refuted, oracle(&only(&all)), "{}", text());
                 if let End::Order(order) = &end {
-                    let order = order.iter().map(|&it| it as usize).collect::<Vec<_>>();
+                    let order = order.iter().map(|&local| local as usize).collect::<Vec<_>>();
                     assert_eq!(verify_as_timed(&only(&all), &order), Ok(()), "{}", text());
                     assert_eq!(
                         refuted_excerpt(operations, search.furthest(), &Options::default()),
@@ -122,7 +128,7 @@ fn check(count: u64, length: u64, oracle: impl Fn(&History) -> bool) {
                     );
                 } else {
                     let stuck = operations.get(search.furthest());
-                    let called = all.partition_point(|&it| operations.get(it).call <= stuck.returned);
+                    let called = all.partition_point(|&local| operations.get(local).call <= stuck.returned);
                     assert!(
                         end == End::Refuted && !stuck.is_open() && !oracle(&only(&all[..called])),
                         "{}",

@@ -3,8 +3,6 @@
 //! A group may be removed if every order of the whole history gives an order of the rest. Such groups are all
 //! operations on one object, a read-only operation, and all operations on one value of a register, queue,
 //! stack or priority queue.
-//!
-//! An operation's `class` holds its function, its interned arguments and its answer.
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Bounds, Decision, Time, decide, facts};
@@ -37,6 +35,7 @@ pub(super) fn few(history: &History, time: Time, bounds: &Bounds) -> Vec<usize> 
             for part in left.chunks(chunk) {
                 let gone = part.iter().flatten().copied().collect::<FastSet<_>>();
                 let rest = kept.iter().copied().filter(|number| !gone.contains(number)).collect::<Vec<_>>();
+
                 checks += 1;
                 if checks > CHECKS || bounds.spend(COST * rest.len()).is_some() {
                     break 'cutting;
@@ -47,16 +46,19 @@ pub(super) fn few(history: &History, time: Time, bounds: &Bounds) -> Vec<usize> 
                     kept = rest;
                 }
             }
+
             if chunk == 1 {
                 break;
             }
             left = survivors;
             chunk = (chunk / 2).max(1);
         }
+
         if kept.len() == before {
             break;
         }
     }
+
     sort::by_key(&mut kept, |&number| (history.packed()[number].call, number));
     kept
 }
@@ -84,12 +86,15 @@ fn removable(history: &History, kept: &[usize]) -> Vec<Vec<usize>> {
         objects.entry((key, element)).or_default().push(number);
         match value_of(class) {
             Some(value) => values.entry((key, value)).or_default().push(number),
-            None => drop(multi_value_keys.insert(key)),
+            None => {
+                multi_value_keys.insert(key);
+            }
         }
         if class.only_reads() {
             alone.push(vec![number]);
         }
     }
+
     let values = values.into_iter().filter(|((key, _), _)| !multi_value_keys.contains(key));
     objects.into_values().chain(values.map(|(_, operations)| operations)).chain(alone).collect()
 }

@@ -1,8 +1,7 @@
 //! The search's input: each client's operations with their objects, and the known facts.
 //!
-//! The search looks for a sequentially consistent order. For registers, `Constraints` has the *facts*: the
-//! operations that certainly took effect (*events*), the write that each read saw, and a topological rank for
-//! each event in `saturated.ranks`. A *class* is a distinct pair of request and response.
+//! The search looks for a sequentially consistent order. Only registers have facts, which constrain that
+//! order and rank the operations.
 use super::{
     super::{
         facts::{Facts, Source},
@@ -59,8 +58,7 @@ impl<'a> Layout<'a> {
         time: Time,
         near: &[usize],
     ) -> Self {
-        let hints = places_in(near);
-        // The object and the class of each operation.
+        // Number the objects, and the classes within each.
         let mut objects_and_classes = vec![(NONE, NONE); history.len()];
         let mut objects = Vec::new();
         for object in objects::split(history) {
@@ -70,10 +68,15 @@ impl<'a> Layout<'a> {
             }
             objects.push(task.classes);
         }
+
         let mut events = vec![NONE; history.len()];
         if let Some(Constraints { facts, .. }) = constraints {
-            (0..).zip(&facts.events).for_each(|(index, event)| events[event.number as usize] = index);
+            for (index, event) in (0..).zip(&facts.events) {
+                events[event.number as usize] = index;
+            }
         }
+
+        let hints = places_in(near);
         let all_is_known = constraints.is_some_and(|constraints| constraints.facts.unclear.is_none());
         let mut keys = vec![NONE; objects.len()];
         let mut clients = vec![Vec::new(); history.clients()];
@@ -87,14 +90,18 @@ impl<'a> Layout<'a> {
                 // taken effect.
                 continue;
             }
+
             let mut hint = i64::try_from(packed.returned).unwrap_or(i64::MAX);
-            if let (Some(Constraints { facts, saturated }), true) = (constraints, event != NONE) {
+            if let Some(Constraints { facts, saturated }) = constraints
+                && event != NONE
+            {
                 keys[object as usize] = facts.get(event).key;
                 hint = saturated.ranks[event as usize];
             }
             if !near.is_empty() {
                 hint = hints.get(&(number as usize)).copied().unwrap_or(i64::MAX);
             }
+
             let (call, returned) = match time {
                 Time::Ignored => (0, u64::MAX),
                 Time::Kept => (packed.call, packed.returned),
@@ -110,6 +117,7 @@ impl<'a> Layout<'a> {
         let hints = places_in(near);
         let mut in_turn = operations.to_vec();
         sort::by_key(&mut in_turn, |operation| operation.span.turn(operation.number as usize));
+
         let mut indices = FastMap::<u64, usize>::default();
         let mut clients: Vec<Vec<Call>> = Vec::new();
         for CustomOp { number, span, object, class } in in_turn {
@@ -128,12 +136,14 @@ impl<'a> Layout<'a> {
                 returned: span.returned,
             });
         }
-        let (objects, keys) = (vec![Classes::new(); objects], vec![NONE; objects]);
+        let keys = vec![NONE; objects];
+        let objects = vec![Classes::new(); objects];
         Layout { clients, objects, constraints: None, keys }
     }
 
     /// Returns the parts that have no client and no object in common, in the order of their first clients.
     pub(super) fn parts(&self) -> Vec<Part> {
+        // A client joins all objects that it uses.
         let mut leader = (0..self.objects.len() as u32).collect::<Vec<_>>();
         for calls in &self.clients {
             for pair in calls.windows(2) {
@@ -142,6 +152,7 @@ impl<'a> Layout<'a> {
                 leader[one as usize] = other;
             }
         }
+
         let mut indices = FastMap::<u32, usize>::default();
         let mut parts = Vec::new();
         for (client, calls) in (0..).zip(&self.clients) {
@@ -152,6 +163,7 @@ impl<'a> Layout<'a> {
             });
             parts[index].clients.push(client);
         }
+
         for object in 0..self.objects.len() as u32 {
             if let Some(&index) = indices.get(&find(&mut leader, object)) {
                 parts[index].objects.push(object);

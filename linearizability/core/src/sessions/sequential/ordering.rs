@@ -9,10 +9,6 @@
 //! The relation stays transitively closed. For each event, it stores how many events of each client precede
 //! it, and the first event of each client that follows it. A new pair changes a prefix or a suffix of each
 //! client's events, up to the first event whose row already implies it.
-//!
-//! An *event* is an operation that certainly took effect, and its `place` is its index among its client's
-//! events. `Facts` lists the events, with the write that each read saw. A *writer* is one client's list of
-//! writes to a key.
 use super::{super::saturate::Constraints, Bounds, Outcome};
 use crate::{
     sessions::facts::{Facts, Source},
@@ -97,29 +93,30 @@ impl<'a> Ordering<'a> {
             Err(Stop::Bound(why)) => return Err(why),
             Ok(()) => {}
         }
-        let mut list =
+
+        let mut writes =
             (0..self.facts.len()).filter(|&event| self.facts.get(event).writes).collect::<Vec<_>>();
-        sort::by_key(&mut list, |&write| (self.ranks[write as usize], write));
-        let Some(first) = self.frame(&list, 0) else { return Ok(Outcome::Found) };
+        sort::by_key(&mut writes, |&write| (self.ranks[write as usize], write));
+        let Some(first) = self.frame(&writes, 0) else { return Ok(Outcome::Found) };
         let mut frames = vec![first];
         while let Some(frame) = frames.last_mut() {
             if let Some(why) = bounds.met(self.steps, self.old.len() * 4) {
                 return Err(why);
             }
+
             // Take back this frame's previous choice, and then try its next writer.
             let placed = &mut self.placed[frame.key as usize];
             if let Some(last) = frame.next.checked_sub(1) {
                 placed[frame.writers[last]] -= 1;
             }
-            let changed = frame.changed;
-            let key = frame.key;
-            let listed = frame.listed;
+            let Frame { changed, key, listed, .. } = *frame;
             let writer = frame.writers.get(frame.next).copied();
             if let Some(writer) = writer {
                 placed[writer] += 1;
             }
             frame.next += 1;
             self.undo_to(changed);
+
             let Some(writer) = writer else {
                 frames.pop();
                 continue;
@@ -127,7 +124,7 @@ impl<'a> Ordering<'a> {
             match self.place(key, writer, bounds) {
                 Err(Stop::Contradiction) => {}
                 Err(Stop::Bound(why)) => return Err(why),
-                Ok(()) => match self.frame(&list, listed) {
+                Ok(()) => match self.frame(&writes, listed) {
                     Some(next) => frames.push(next),
                     None => return Ok(Outcome::Found),
                 },
@@ -211,30 +208,38 @@ impl<'a> Ordering<'a> {
                 self.pairs.clear();
                 return Err(Stop::Contradiction);
             }
-            let one = *self.facts.get(from);
-            let other = *self.facts.get(to);
-            let mut past = self.row(Past, from).to_vec();
-            past[one.client as usize] = one.place + 1;
-            let mut future = self.row(Future, to).to_vec();
-            future[other.client as usize] = other.place;
-            for client in 0..self.clients as u32 {
-                let events = self.facts.of_client(client);
-                let first = future[client as usize].min(events.len() as u32);
-                for event in events.start + first..events.end {
-                    if !self.change(Past, event, &past) {
-                        break;
-                    }
-                    self.derive_from_past(event);
-                }
-                for event in (events.start..events.start + past[client as usize]).rev() {
-                    if !self.change(Future, event, &future) {
-                        break;
-                    }
-                    self.derive_from_future(event);
-                }
-            }
+
+            self.add_pair(from, to);
         }
         Ok(())
+    }
+
+    /// Adds a pair that is new and closes no cycle, and keeps the relation transitively closed.
+    fn add_pair(&mut self, from: u32, to: u32) {
+        let earlier = *self.facts.get(from);
+        let later = *self.facts.get(to);
+        let mut past = self.row(Past, from).to_vec();
+        past[earlier.client as usize] = earlier.place + 1;
+        let mut future = self.row(Future, to).to_vec();
+        future[later.client as usize] = later.place;
+
+        // Everything from `to` on gets this past, and everything up to `from` gets this future.
+        for client in 0..self.clients as u32 {
+            let events = self.facts.of_client(client);
+            let first = future[client as usize].min(events.len() as u32);
+            for event in events.start + first..events.end {
+                if !self.change(Past, event, &past) {
+                    break;
+                }
+                self.derive_from_past(event);
+            }
+            for event in (events.start..events.start + past[client as usize]).rev() {
+                if !self.change(Future, event, &future) {
+                    break;
+                }
+                self.derive_from_future(event);
+            }
+        }
     }
 
     /// Merges more knowledge into a row; false if the row had all of it already.
@@ -242,16 +247,17 @@ impl<'a> Ordering<'a> {
         self.steps += 1;
         let start = event as usize * self.clients;
         let row = &mut self.rows[side as usize][start..start + self.clients];
-        let knew = |(constraints, more): (&u32, &u32)| {
-            if side == Past { constraints >= more } else { constraints <= more }
+        let knew = |(known, more): (&u32, &u32)| {
+            if side == Past { known >= more } else { known <= more }
         };
         if row.iter().zip(more).all(knew) {
             return false;
         }
+
         self.old.extend_from_slice(row);
         self.changed.push((side, event));
-        for (constraints, more) in row.iter_mut().zip(more) {
-            *constraints = if side == Past { *more.max(constraints) } else { *more.min(constraints) };
+        for (known, more) in row.iter_mut().zip(more) {
+            *known = if side == Past { *more.max(known) } else { *more.min(known) };
         }
         true
     }
@@ -286,7 +292,10 @@ impl<'a> Ordering<'a> {
     /// A write of the same key that comes after another write comes after the readers of that one.
     fn derive_from_future(&mut self, write: u32) {
         let event = self.facts.get(write);
-        for writer in event.writes.then(|| &self.facts.writers[event.key as usize]).into_iter().flatten() {
+        if !event.writes {
+            return;
+        }
+        for writer in &self.facts.writers[event.key as usize] {
             let after = self.row(Future, write)[writer.client as usize];
             let Some(place) = writer.from(after) else { continue };
             let later = self.facts.at(writer.client, place);

@@ -7,9 +7,7 @@
 //! [`saturate`](super::saturate) puts before it, and a write waits for the readers of what it overwrites. If
 //! real time counts, an operation waits for all that returned before it was called.
 //!
-//! A *part* is a group of clients and objects that shares none with the rest, and is searched by itself. The
-//! *facts* list the operations that certainly took effect (*events*), with the write that each read saw. Node
-//! `facts.len() + key` stands for a key's initial value.
+//! Each part of the layout is searched by itself. Node `facts.len() + key` stands for a key's initial value.
 use super::layout::{Call, Layout, NONE, Part};
 use crate::{
     hash::FastSet,
@@ -31,7 +29,7 @@ pub(super) struct Search<'a> {
     /// Operations that must still take effect.
     required: usize,
     progress: Option<Progress>,
-    done: Vec<Done>,
+    applied: Vec<Applied>,
     frames: Vec<Frame>,
     /// Indices of clients to try, of all frames, one after the other.
     candidates: Vec<u32>,
@@ -51,7 +49,7 @@ struct Progress {
 }
 
 /// An applied operation, and the state before it.
-struct Done {
+struct Applied {
     client: u32,
     state: u32,
     current: u32,
@@ -59,7 +57,7 @@ struct Done {
 
 struct Frame {
     /// How many operations were applied when this configuration was entered.
-    done: usize,
+    applied: usize,
     /// The indices in `candidates` of this frame's first candidate, and of its next one.
     first: usize,
     next: usize,
@@ -71,13 +69,18 @@ impl<'a> Search<'a> {
     /// Creates a search with the transitions of the part's objects.
     pub(super) fn new(layout: &'a Layout<'a>, part: &'a Part, transitions: Vec<Transitions<'a>>) -> Self {
         let mut object_index = vec![NONE; layout.objects.len()];
-        (0..).zip(&part.objects).for_each(|(position, &object)| object_index[object as usize] = position);
+        for (position, &object) in (0..).zip(&part.objects) {
+            object_index[object as usize] = position;
+        }
         let calls = part.clients.iter().flat_map(|&client| &layout.clients[client as usize]);
+
         let progress = layout.constraints.map(|constraints| {
             let facts = constraints.facts;
             let mut unread = vec![0; facts.events.len() + facts.writers.len()];
             for event in 0..facts.len() {
-                Layout::source(facts, event).into_iter().for_each(|source| unread[source as usize] += 1);
+                if let Some(source) = Layout::source(facts, event) {
+                    unread[source as usize] += 1;
+                }
             }
             let beginning = |object: &u32| match layout.keys[*object as usize] {
                 NONE => NONE,
@@ -86,6 +89,7 @@ impl<'a> Search<'a> {
             let current = part.objects.iter().map(beginning).collect();
             Progress { events: vec![0; facts.clients()], unread, current }
         });
+
         Search {
             layout,
             part,
@@ -94,7 +98,7 @@ impl<'a> Search<'a> {
             configuration: vec![0; part.clients.len() + part.objects.len()],
             required: calls.filter(|call| !call.is_optional).count(),
             progress,
-            done: Vec::new(),
+            applied: Vec::new(),
             frames: Vec::new(),
             candidates: Vec::new(),
             seen: FastSet::default(),
@@ -109,36 +113,34 @@ impl<'a> Search<'a> {
         if !std::mem::replace(&mut self.started, true) && self.enter() {
             return Outcome::Found;
         }
+
         while self.steps < end {
             let Some(frame) = self.frames.last_mut() else { return Outcome::Exhausted };
-            let done = frame.done;
-            let position = frame.next;
-            let branch = frame.branch;
+            let Frame { applied, next: position, branch, .. } = *frame;
             frame.next = position + 1;
             frame.branch = 0;
             self.steps += 1;
-            match self.candidates.get(position) {
-                None => {
-                    let frame = self.frames.pop().expect("it was looked at");
-                    self.candidates.truncate(frame.first);
-                }
-                Some(&client) => {
-                    while self.done.len() > done {
-                        self.undo();
-                    }
-                    let call = self.next(client).expect("a candidate has a next operation");
-                    if let Some((state, more)) = self.step(&call, branch) {
-                        if more == More::Yes {
-                            let frame = self.frames.last_mut().expect("it has a candidate");
-                            frame.next = position;
-                            frame.branch = branch + 1;
-                        }
-                        self.apply(client, &call, state);
-                        if self.enter() {
-                            return Outcome::Found;
-                        }
-                    }
-                }
+            let Some(&client) = self.candidates.get(position) else {
+                let frame = self.frames.pop().expect("it was looked at");
+                self.candidates.truncate(frame.first);
+                continue;
+            };
+
+            // Return to this frame's configuration, and try the candidate there.
+            while self.applied.len() > applied {
+                self.undo();
+            }
+            let call = self.next(client).expect("a candidate has a next operation");
+            let Some((state, more)) = self.step(&call, branch) else { continue };
+            if more == More::Yes {
+                let frame = self.frames.last_mut().expect("it has a candidate");
+                frame.next = position;
+                frame.branch = branch + 1;
+            }
+
+            self.apply(client, &call, state);
+            if self.enter() {
+                return Outcome::Found;
             }
         }
         Outcome::OutOfSteps
@@ -147,13 +149,13 @@ impl<'a> Search<'a> {
     /// Returns the operations that took effect, by their numbers in the history.
     pub(super) fn order(&self) -> Vec<u32> {
         let mut positions = vec![0; self.part.clients.len()];
-        let number = |done: &Done| {
-            let calls = &self.layout.clients[self.part.clients[done.client as usize] as usize];
-            let position: &mut usize = &mut positions[done.client as usize];
+        let number = |applied: &Applied| {
+            let calls = &self.layout.clients[self.part.clients[applied.client as usize] as usize];
+            let position: &mut usize = &mut positions[applied.client as usize];
             *position += 1;
             calls[*position - 1].number
         };
-        self.done.iter().map(number).collect()
+        self.applied.iter().map(number).collect()
     }
 
     pub(super) fn steps(&self) -> u64 {
@@ -177,6 +179,7 @@ impl<'a> Search<'a> {
         if self.required == 0 {
             return true;
         }
+
         let first = self.candidates.len();
         let first_return = self.first_return();
         if self.seen.insert(self.configuration.clone().into()) {
@@ -193,12 +196,12 @@ impl<'a> Search<'a> {
             listed.sort_by_key(|&client| self.next(client).map(|call| call.hint));
             self.candidates.extend(listed);
         }
-        self.frames.push(Frame { done: self.done.len(), first, next: first, branch: 0 });
+        self.frames.push(Frame { applied: self.applied.len(), first, next: first, branch: 0 });
         false
     }
 
     fn read_what_can_be_read(&mut self) -> bool {
-        let before = self.done.len();
+        let before = self.applied.len();
         let first_return = self.first_return();
         for client in 0..self.part.clients.len() as u32 {
             while let Some(call) = self.next(client)
@@ -210,7 +213,7 @@ impl<'a> Search<'a> {
                 self.apply(client, &call, state);
             }
         }
-        self.done.len() > before
+        self.applied.len() > before
     }
 
     /// Returns when the first of the operations that are left returned.
@@ -248,11 +251,11 @@ impl<'a> Search<'a> {
         let mut unread = if last_write == NONE { 0 } else { progress.unread[last_write as usize] };
         if call.event != NONE {
             // A write that also reads the current value, such as a compare-and-set, must not wait for itself.
-            unread -= u32::from(
-                last_write != NONE && Layout::source(constraints.facts, call.event) == Some(last_write),
-            );
+            let reads_last_write =
+                last_write != NONE && Layout::source(constraints.facts, call.event) == Some(last_write);
+            unread -= u32::from(reads_last_write);
             let waits_for = constraints.saturated.clocks.of(call.event);
-            if progress.events.iter().zip(waits_for).any(|(done, waits_for)| done < waits_for) {
+            if progress.events.iter().zip(waits_for).any(|(applied, waits_for)| applied < waits_for) {
                 return false;
             }
         }
@@ -266,6 +269,7 @@ impl<'a> Search<'a> {
         let state = std::mem::replace(&mut self.configuration[index], next);
         self.configuration[client as usize] += 1;
         self.required -= usize::from(!call.is_optional);
+
         let mut current = NONE;
         if let (Some(progress), Some(constraints)) = (&mut self.progress, self.layout.constraints) {
             current = progress.current[object as usize];
@@ -274,27 +278,30 @@ impl<'a> Search<'a> {
             }
             if call.event != NONE {
                 progress.events[constraints.facts.get(call.event).client as usize] += 1;
-                let source = Layout::source(constraints.facts, call.event);
-                source.into_iter().for_each(|source| progress.unread[source as usize] -= 1);
+                if let Some(source) = Layout::source(constraints.facts, call.event) {
+                    progress.unread[source as usize] -= 1;
+                }
             }
         }
-        self.done.push(Done { client, state, current });
+        self.applied.push(Applied { client, state, current });
     }
 
     fn undo(&mut self) {
-        let Some(Done { client, state, current }) = self.done.pop() else { return };
+        let Some(Applied { client, state, current }) = self.applied.pop() else { return };
         self.configuration[client as usize] -= 1;
         let call = self.next(client).expect("it took place");
         let object = self.object_index[call.object as usize];
         let index = self.state_index(object);
         self.configuration[index] = state;
         self.required += usize::from(!call.is_optional);
+
         if let (Some(progress), Some(constraints)) = (&mut self.progress, self.layout.constraints) {
             progress.current[object as usize] = current;
             if call.event != NONE {
                 progress.events[constraints.facts.get(call.event).client as usize] -= 1;
-                let source = Layout::source(constraints.facts, call.event);
-                source.into_iter().for_each(|source| progress.unread[source as usize] += 1);
+                if let Some(source) = Layout::source(constraints.facts, call.event) {
+                    progress.unread[source as usize] += 1;
+                }
             }
         }
     }

@@ -17,13 +17,17 @@ fn history(seed: u64) -> History {
         Workload { clients: 5, operations: 20 + random.below(8), keys: 3, seed, ..Workload::default() };
     let whole = load.linearizable(DataType::Register, unique_operations(DataType::Register));
     let mut operations = whole.operations().collect::<Vec<Operation>>();
+
     // Fewer reads leave more orders open.
     operations.retain(|operation| operation.op != Op::Read || random.below(3) > 0);
     for operation in &mut operations {
         let skew = operation.client * 500;
         operation.call += skew;
-        operation.returned.iter_mut().for_each(|end| end.at += skew);
+        if let Some(end) = &mut operation.returned {
+            end.at += skew;
+        }
     }
+
     let reads = |number: &usize| operations[*number].op == Op::Read;
     let reads = (0..operations.len()).filter(reads).collect::<Vec<_>>();
     if seed.is_multiple_of(2) && !reads.is_empty() {
@@ -46,7 +50,9 @@ fn by_ordering(history: &History, bounds: &Bounds, unlikely_first: bool) -> bool
     let facts = facts::of(history, Time::Ignored).expect("a register");
     let Ok(mut saturated) = saturate(&facts, bounds) else { return false };
     if unlikely_first {
-        saturated.ranks.iter_mut().for_each(|rank| *rank = -*rank);
+        for rank in &mut saturated.ranks {
+            *rank = -*rank;
+        }
     }
     let mut ordering = Ordering::new(Constraints { facts: &facts, saturated: &saturated });
     let found = matches!(ordering.search(bounds), Ok(Outcome::Found));

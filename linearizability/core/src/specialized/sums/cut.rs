@@ -1,10 +1,5 @@
 //! A cut says which entries of a ledger have taken effect. This file finds the orders in which the changes of
 //! a leap can follow a cut. The search that uses them is in [`walk`](super::walk).
-//!
-//! A *ledger* lists the operations of a bank or counter as *entries*, in call order. A *change* moves an
-//! amount, a *read* shows all balances, and a *test* is a transfer that moved nothing and only shows whether
-//! the account *covered* (had) the amount. Unanswered entries return at `NEVER`, and equal ones form a
-//! *kind*. `Fuel` is a work budget.
 use std::sync::Arc;
 
 use super::{
@@ -67,7 +62,8 @@ impl Cut {
     /// Returns the answered entries that were called by `time`, and have not taken effect.
     pub(super) fn left(&self, ledger: &Ledger, time: u64) -> impl Iterator<Item = u32> {
         let all = self.at.open.iter().copied().chain(self.at.next..ledger.entries.len() as u32);
-        all.take_while(move |&it| ledger.get(it).call <= time).filter(|&it| ledger.get(it).returned != NEVER)
+        all.take_while(move |&number| ledger.get(number).call <= time)
+            .filter(|&number| ledger.get(number).returned != NEVER)
     }
 
     /// Processes the calls up to the deadline. Tests that are right take effect at once, and so do reads if
@@ -76,15 +72,16 @@ impl Cut {
         let balances = self.at.balances.clone();
         let is_right = |number: u32| match ledger.get(number).effect {
             Effect::Test { account, amount, is_covered } => {
-                balances.as_ref().is_none_or(|it| (it[account] >= amount) == is_covered)
+                balances.as_ref().is_none_or(|balances| (balances[account] >= amount) == is_covered)
             }
             Effect::Read { ref found, adds: 0 } => with_reads && balances.as_ref() == Some(found),
             _ => false,
         };
         order.extend(self.at.open.extract_if(.., |open| is_right(*open)));
+
         let mut deadline = self.deadline(ledger);
-        while let Some(entry) =
-            ledger.entries.get(self.at.next as usize).filter(|entry| entry.call <= deadline)
+        while let Some(entry) = ledger.entries.get(self.at.next as usize)
+            && entry.call <= deadline
         {
             match entry.returned {
                 NEVER => {}
@@ -102,12 +99,19 @@ impl Cut {
     /// right.
     fn after(&self, ledger: &Ledger, number: u32, order: &mut Vec<u32>) -> Option<Cut> {
         let entry = ledger.get(number);
-        let mut cut = (number < self.at.next).then(|| self.clone())?;
+        if number >= self.at.next {
+            return None;
+        }
+
+        let mut cut = self.clone();
         if let Effect::Change(change) = entry.effect {
             if entry.returned == NEVER {
                 let kind = ledger.unanswered.partition_point(|(other, _)| *other < change);
                 // The entries of a kind take effect in call order, so this one must be the next unused one.
-                ledger.unanswered[kind].1.get(cut.used[kind] as usize).filter(|next| **next == number)?;
+                let (_, of_kind) = &ledger.unanswered[kind];
+                if of_kind.get(cut.used[kind] as usize) != Some(&number) {
+                    return None;
+                }
                 Arc::make_mut(&mut cut.used)[kind] += 1;
             }
             if let Some(balances) = &mut cut.at.balances {
@@ -119,6 +123,7 @@ impl Cut {
         } else {
             cut.at.balances = ledger.after(number);
         }
+
         cut.at.open.retain(|&open| open != number);
         order.push(number);
         cut.settle(ledger, ledger.found(number).is_some(), order);
@@ -135,35 +140,49 @@ impl Cut {
         fuel: &mut Fuel,
         arrivals: &mut Vec<Arrival>,
     ) -> Option<()> {
-        let unanswered =
-            leap.changes.iter().copied().filter(|&it| ledger.get(it).returned == NEVER).collect::<Vec<_>>();
+        let unanswered = leap
+            .changes
+            .iter()
+            .copied()
+            .filter(|&change| ledger.get(change).returned == NEVER)
+            .collect::<Vec<_>>();
         let mut order = Vec::new();
         let mut failed = FastSet::default();
         // Each step of the path has its cut, the length of the order there, and how many candidates were
         // tried.
         let mut path = vec![(self.clone(), 0, 0)];
+
         loop {
             let is_complete = path.len() > leap.changes.len();
             let Some((cut, length, tried)) = path.last_mut() else { return Some(()) };
             fuel.burn(16)?;
             order.truncate(*length);
+
             let open = cut.at.open.iter().filter(|open| leap.changes.binary_search(open).is_ok());
             if is_complete {
                 let end = match leap.read {
                     Some(read) => cut.after(ledger, read, &mut order),
                     None => cut.at.open.is_empty().then(|| cut.clone()),
                 };
-                arrivals.extend(end.map(|end| (end, order.clone())));
+                if let Some(end) = end {
+                    arrivals.push((end, order.clone()));
+                }
                 if !cut.at.open.iter().any(|&open| self.may_pass(ledger, open, leap)) {
                     return Some(());
                 }
             } else if let Some(&candidate) = open.chain(&unanswered).nth(*tried) {
                 *tried += 1;
-                let next = cut.after(ledger, candidate, &mut order).filter(|next| !failed.contains(next));
-                path.extend(next.map(|next| (next, order.len(), 0)));
+                if let Some(next) = cut.after(ledger, candidate, &mut order)
+                    && !failed.contains(&next)
+                {
+                    path.push((next, order.len(), 0));
+                }
                 continue;
             }
-            failed.extend(path.pop().map(|(cut, ..)| cut));
+
+            if let Some((cut, ..)) = path.pop() {
+                failed.insert(cut);
+            }
         }
     }
 
@@ -171,11 +190,11 @@ impl Cut {
     pub(super) fn may_pass(&self, ledger: &Ledger, number: u32, leap: &Leap) -> bool {
         let Effect::Test { account, amount, is_covered } = ledger.get(number).effect else { return false };
         let Some(balances) = &self.at.balances else { return true };
-        let changes = leap.changes.iter().filter_map(|&it| match ledger.get(it).effect {
+        let changes = leap.changes.iter().filter_map(|&change| match ledger.get(change).effect {
             Effect::Change(change) => Some(change.parts()),
             _ => None,
         });
-        let helpful = changes.flatten().filter(|&(it, by)| it == account && (by > 0) == is_covered);
+        let helpful = changes.flatten().filter(|&(changed, by)| changed == account && (by > 0) == is_covered);
         (balances[account] + helpful.map(|(_, by)| by).sum::<i64>() >= amount) == is_covered
     }
 }

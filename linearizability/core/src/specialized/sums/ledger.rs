@@ -37,7 +37,9 @@ impl Change {
     }
 
     pub(super) fn apply(self, balances: &mut [i64], times: i64) {
-        self.parts().for_each(|(account, amount)| balances[account] += times * amount);
+        for (account, amount) in self.parts() {
+            balances[account] += times * amount;
+        }
     }
 }
 
@@ -69,6 +71,7 @@ pub(super) struct Entry {
 
 pub(super) const NEVER: u64 = u64::MAX;
 
+/// The operations of one counter or bank, as its entries.
 pub(super) struct Ledger {
     /// Sorted by call.
     pub(super) entries: Vec<Entry>,
@@ -101,6 +104,7 @@ impl Ledger {
         if start.iter().flatten().any(|balance| balance.unsigned_abs() >= MAX_BALANCE) {
             return None;
         }
+
         let entry = |(local, packed): (u32, &Packed)| {
             let effect = effect(operations, packed, accounts, matches!(model, AnyObject::Bank(_)))?;
             (packed.is_open() == (packed.returned == NEVER)).then_some(Entry {
@@ -129,6 +133,7 @@ impl Ledger {
                 Effect::Test { .. } => is_counter = false,
             }
         }
+
         let mut due_read = vec![None; entries.len() + 1];
         for (index, entry) in entries.iter().enumerate().rev() {
             let own = matches!(entry.effect, Effect::Read { .. }).then_some(index as u32);
@@ -137,6 +142,7 @@ impl Ledger {
                 .chain(due_read[index + 1])
                 .min_by_key(|&read| entries[read as usize].returned);
         }
+
         let unanswered = kinds.into_iter().collect();
         Ledger { entries, start, unanswered, due_read, is_counter, only_grows: is_counter && only_grows }
     }
@@ -167,8 +173,12 @@ impl Ledger {
     /// Returns the first read of a growing counter that found more than all increments so far, or less than
     /// an earlier read; and that earlier read.
     pub(super) fn out_of_range(&self, events: &[Event]) -> Option<(u32, Option<u32>)> {
-        let mut max = self.start.as_ref().filter(|_| self.only_grows)?[0];
-        let mut greatest = None;
+        if !self.only_grows {
+            return None;
+        }
+
+        let mut max = self.start.as_ref()?[0];
+        let mut greatest: Option<(i64, u32)> = None;
         let mut too_low = BTreeMap::new();
         for &event in events {
             let (Event::Call(number) | Event::Return(number)) = event;
@@ -176,9 +186,11 @@ impl Ledger {
                 (Event::Call(_), Effect::Change(change)) => max += change.amount,
                 (Event::Call(_), Effect::Read { found, adds }) => {
                     max += adds;
-                    too_low.extend(
-                        greatest.filter(|&(sum, _)| sum > found[0]).map(|(_, earlier)| (number, earlier)),
-                    );
+                    if let Some((sum, earlier)) = greatest
+                        && sum > found[0]
+                    {
+                        too_low.insert(number, earlier);
+                    }
                 }
                 (_, Effect::Read { found, .. }) if found[0] > max || too_low.contains_key(&number) => {
                     return Some((number, too_low.get(&number).copied()));
@@ -202,6 +214,7 @@ impl Ledger {
         let read = self.read_before(last, length)?;
         let first = self.get(read);
         let end = self.get(last).returned;
+
         let called = self.entries.iter().take_while(|entry| entry.call <= end);
         let entries = called
             .filter(|entry| entry.returned >= first.call && entry.local != first.local)
@@ -218,7 +231,8 @@ impl Ledger {
     }
 }
 
-/// `is_strict`: no account is ever overdrawn, whether or not a transfer says that it was covered.
+/// Returns the effect of an operation, if it is understood. With `is_strict`, no account is ever overdrawn,
+/// whether or not a transfer says that it was covered.
 fn effect(operations: Operations<'_>, packed: &Packed, accounts: usize, is_strict: bool) -> Option<Effect> {
     let interner = operations.history.interner();
     let number = |symbol: Symbol, max: u64| match interner.value(symbol) {
@@ -227,10 +241,12 @@ fn effect(operations: Operations<'_>, packed: &Packed, accounts: usize, is_stric
     };
     let [first, second, third] = packed.class.arguments;
     let read = |found: Balances, adds| (found.len() == accounts).then_some(Effect::Read { found, adds });
+
     match (packed.class.function, packed.class.answer) {
         (Function::Read, Answer::Value(sum)) => read([number(sum, MAX_BALANCE)?].into(), 0),
         (Function::Read, Answer::Array(node)) => {
-            let found = interner.arrays().symbols(node).into_iter().map(|it| number(it, MAX_BALANCE));
+            let found =
+                interner.arrays().symbols(node).into_iter().map(|balance| number(balance, MAX_BALANCE));
             read(found.collect::<Option<_>>()?, 0)
         }
         (Function::Inc | Function::FetchAdd, Answer::Open | Answer::Value(Symbol::NONE)) => {
@@ -246,6 +262,7 @@ fn effect(operations: Operations<'_>, packed: &Packed, accounts: usize, is_stric
             let from = account(first)?;
             let to = account(second)?;
             let amount = number(third, MAX_AMOUNT)?;
+
             let needs_cover = is_strict || answer == Answer::Bool(true);
             Some(if answer == Answer::Bool(false) {
                 Effect::Test { account: from, amount, is_covered: false }

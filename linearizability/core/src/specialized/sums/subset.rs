@@ -3,8 +3,7 @@
 //! The changes are decided account by account, so that a wrong choice shows as soon as all changes of one
 //! account are decided.
 //!
-//! A *change* is a transfer or an increment, and `parts()` yields its (account, signed amount) pairs. The
-//! search uses this to explain the difference between two reads of a bank or counter.
+//! The walk uses this to explain the difference between two reads of a bank or counter.
 use std::ops::RangeInclusive;
 
 use super::ledger::Change;
@@ -47,13 +46,16 @@ pub(super) fn each(
     visit: &mut dyn FnMut(&[u32], &mut Fuel) -> Option<()>,
 ) -> Option<()> {
     let rest = difference.unwrap_or_default();
-    fuel.burn(if groups.len() > MAX_GROUPS { usize::MAX } else { 4 * groups.len() + rest.len() + 16 })?;
+    let work = if groups.len() > MAX_GROUPS { usize::MAX } else { 4 * groups.len() + rest.len() + 16 };
+    fuel.burn(work)?;
+
     let mut room = rest.into_iter().map(|rest| (rest, -rest)).collect::<Vec<_>>();
     if !room.is_empty() {
         for group in &groups {
             for (account, amount) in group.change.parts() {
                 let (above, below) = &mut room[account];
-                *(if amount < 0 { above } else { below }) += amount.abs() * group.len() as i64;
+                let slack = if amount < 0 { above } else { below };
+                *slack += amount.abs() * group.len() as i64;
             }
         }
         if room.iter().any(|&(above, below)| above < 0 || below < 0) {
@@ -67,14 +69,23 @@ pub(super) fn each(
 /// Sorts the groups by account, always choosing next the account with the fewest remaining groups.
 fn sort(groups: &mut [Group<'_>], accounts: usize) {
     let mut degrees = vec![0_u32; accounts];
-    groups.iter().flat_map(|group| group.change.parts()).for_each(|(account, _)| degrees[account] += 1);
+    for group in groups.iter() {
+        for (account, _) in group.change.parts() {
+            degrees[account] += 1;
+        }
+    }
+
     let mut sorted = 0;
-    while let Some(next) = (0..accounts).filter(|&it| degrees[it] > 0).min_by_key(|&it| degrees[it]) {
+    while let Some(next) =
+        (0..accounts).filter(|&account| degrees[account] > 0).min_by_key(|&account| degrees[account])
+    {
         let unsorted = sorted..groups.len();
         for index in unsorted {
             let change = groups[index].change;
             if change.to == next || change.from == Some(next) {
-                change.parts().for_each(|(account, _)| degrees[account] -= 1);
+                for (account, _) in change.parts() {
+                    degrees[account] -= 1;
+                }
                 groups.swap(sorted, index);
                 sorted += 1;
             }
@@ -103,6 +114,7 @@ impl Solver<'_> {
                 Some(())
             };
         };
+
         self.fuel.burn(1)?;
         let all = group.len();
         let answered = group.answered.len();
@@ -120,6 +132,7 @@ impl Solver<'_> {
             min = min.max(all - fitting(to_leave));
             max = max.min(fitting(to_take));
         }
+
         let before = self.chosen.len();
         for count in min..max + 1 {
             let taken = count as i64;

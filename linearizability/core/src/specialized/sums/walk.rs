@@ -125,26 +125,22 @@ impl Walk {
             let kinds = self.ledger.unanswered.iter().zip(&*cut.used);
             cut.used = kinds.map(|((_, all), &used)| if all.len() > PLENTY { 0 } else { used }).collect();
         }
+
         let is_within = |few: &[u32], many: &[u32]| few.iter().zip(many).all(|(few, many)| few <= many);
         let known = self.seen.entry(cut.at.clone()).or_default();
-        if !known.iter().any(|used| is_within(used, &cut.used)) {
-            let is_variant = self.ledger.is_counter
-                && known.iter().any(|used| {
-                    let mut both = supply(&self.ledger, cut.at.next, used).zip(supply(
-                        &self.ledger,
-                        cut.at.next,
-                        &cut.used,
-                    ));
-                    both.all(|(old, new)| old >= new.min(SCARCE))
-                });
-            let delay = if is_variant { VARIANT_DELAY } else { 0 };
-            known.retain(|used| !is_within(&cut.used, used));
-            known.push(cut.used.clone());
-            self.bytes += 4 * (size_of::<Position>() + cut.at.open.len() + cut.used.len() + order.len());
-            let key = (cut.at.next.saturating_sub(delay), self.orders.len());
-            self.frames.insert(key, Frame { cut, round: 0, read: 0, delay, leaps: Vec::new() });
-            self.orders.push((before, order));
+        if known.iter().any(|used| is_within(used, &cut.used)) {
+            return;
         }
+        let is_variant =
+            self.ledger.is_counter && known.iter().any(|used| !saves_scarce_amount(&self.ledger, &cut, used));
+        known.retain(|used| !is_within(&cut.used, used));
+        known.push(cut.used.clone());
+
+        self.bytes += 4 * (size_of::<Position>() + cut.at.open.len() + cut.used.len() + order.len());
+        let delay = if is_variant { VARIANT_DELAY } else { 0 };
+        let key = (cut.at.next.saturating_sub(delay), self.orders.len());
+        self.frames.insert(key, Frame { cut, round: 0, read: 0, delay, leaps: Vec::new() });
+        self.orders.push((before, order));
     }
 
     /// Returns the operations that lead to the cut at this index of `orders`.
@@ -182,14 +178,15 @@ impl Walk {
     /// the end of the history.
     fn next_reads(&mut self, cut: &Cut) -> (Vec<Option<u32>>, u64) {
         let ledger = &self.ledger;
-        let is_read = |it: &u32| ledger.found(*it).is_some();
-        let returned = |it: &u32| ledger.get(*it).returned;
+        let is_read = |number: &u32| ledger.found(*number).is_some();
+        let returned = |number: &u32| ledger.get(*number).returned;
         let open = cut.at.open.iter().copied().filter(is_read);
         let Some(next_read) = open.chain(ledger.due_read[cut.at.next as usize]).min_by_key(returned) else {
             let last = cut.left(ledger, NEVER).max_by_key(returned).expect("the walk is not at its end");
             self.depend_on(last);
             return (vec![None], NEVER);
         };
+
         let until = returned(&next_read);
         let mut reads = cut.left(ledger, until).filter(is_read).collect::<Vec<_>>();
         sort::by_number(&mut reads, returned);
@@ -197,10 +194,12 @@ impl Walk {
             // A counter that only grows is read in the order of its sums, so only the read with the least sum
             // can be next. If several found that sum, the one that was called first is taken, and
             // `Cut::settle` places the others right after it.
-            reads =
-                Vec::from_iter(reads.into_iter().min_by_key(|&it| (ledger.found(it), ledger.adds(it), it)));
+            reads = Vec::from_iter(
+                reads.into_iter().min_by_key(|&read| (ledger.found(read), ledger.adds(read), read)),
+            );
             self.depend_on(reads[0]);
         }
+
         self.depend_on(next_read);
         (reads.into_iter().map(Some).collect(), until)
     }
@@ -211,26 +210,35 @@ impl Walk {
         let round = frame.round;
         frame.round += 1;
         let (mut reads, until) = self.next_reads(cut);
+
         // The last round takes one read at a time, and repeats until none is left.
         if frame.round == ROUNDS.len() {
             frame.read += 1;
             frame.round -= usize::from(frame.read < reads.len());
             reads = vec![reads[frame.read - 1]];
         }
+
         for &read in &reads {
             let ledger = &self.ledger;
             let before = leaps.len();
             for span in self.spans(cut, read, until) {
                 self.choices(cut, read, span, ROUNDS[round].clone(), fuel, &mut |mut changes| {
                     changes.sort_unstable();
-                    leaps.extend(Some(Leap { changes, read }).filter(|leap| keeps_time(ledger, cut, leap)));
+                    let leap = Leap { changes, read };
+                    if keeps_time(ledger, cut, &leap) {
+                        leaps.push(leap);
+                    }
                     Some(())
                 })?;
             }
+
             // If no choice of the remaining changes leads to an open read, this cut is a dead end. Without
             // this check, the walk would continue with the other reads, and notice the dead end only at the
             // return of this one.
-            if let Some(read) = read.filter(|_| round == 0 && reads.len() > 1 && leaps.len() == before)
+            if let Some(read) = read
+                && round == 0
+                && reads.len() > 1
+                && leaps.len() == before
                 && !self.may_reach(cut, read, fuel)
             {
                 self.depend_on(read);
@@ -251,7 +259,7 @@ impl Walk {
         if !ledger.is_counter || read.is_none() {
             return vec![Span { from, until, symmetric: cut.deadline(ledger) }];
         }
-        let returns = cut.left(ledger, until).map(|it| ledger.get(it).returned);
+        let returns = cut.left(ledger, until).map(|number| ledger.get(number).returned);
         let moments = distinct(returns.filter(|time| (from..=until).contains(time)));
         moments.into_iter().map(|time| Span { from: time, until: time, symmetric: time }).collect()
     }
@@ -263,15 +271,16 @@ impl Walk {
         let span = Span { from, until, symmetric: until };
         let mut share = Fuel(fuel.0 / 64);
         fuel.0 -= share.0;
+
         // Increments that returned their sums are not among the choices, though they may come before the
-        // read. The visitor stops at the first choice, so `None` means that one exists or that the fuel ran
-        // out.
-        let may = cut.left(&self.ledger, until).any(|it| self.ledger.adds(it) != 0)
-            || [0..=0, 1..=usize::MAX]
-                .into_iter()
-                .any(|round| self.choices(cut, Some(read), span, round, &mut share, &mut |_| None).is_none());
+        // read.
+        let may_reach = cut.left(&self.ledger, until).any(|number| self.ledger.adds(number) != 0)
+            || [0..=0, 1..=usize::MAX].into_iter().any(|round| {
+                // The visitor stops at the first choice. Running out of fuel counts as finding one.
+                self.choices(cut, Some(read), span, round, &mut share, &mut |_| None).is_none()
+            });
         fuel.0 += share.0;
-        may
+        may_reach
     }
 
     /// Calls `visit` with each set of changes that leads from the balances of a cut to those of a read.
@@ -288,6 +297,8 @@ impl Walk {
         let ends = read.and_then(|read| ledger.found(read)).zip(cut.at.balances.as_ref());
         let mut difference =
             ends.map(|(to, from)| to.iter().zip(&**from).map(|(to, from)| to - from).collect::<Vec<_>>());
+
+        // The changes that returned before the span are certain, so the others must make up the rest.
         let mut certain = Vec::new();
         let mut optional = Vec::new();
         for number in cut.left(ledger, span.until) {
@@ -295,45 +306,54 @@ impl Walk {
             let Effect::Change(change) = entry.effect else { continue };
             if entry.returned < span.from {
                 certain.push(number);
-                difference.iter_mut().for_each(|difference| change.apply(difference, -1));
+                if let Some(difference) = &mut difference {
+                    change.apply(difference, -1);
+                }
             } else {
                 // A change that was called too late for the symmetry is a group of its own.
-                optional.push((
-                    (change, (entry.call > span.symmetric).then_some(number)),
-                    entry.returned,
-                    number,
-                ));
+                let own_group = (entry.call > span.symmetric).then_some(number);
+                optional.push(((change, own_group), entry.returned, number));
             }
         }
+
         fuel.burn(certain.len())?;
+
+        // Equal changes form a group, in the order of their returns.
         optional.sort_unstable();
         let numbers = optional.iter().map(|(.., number)| *number).collect::<Vec<_>>();
         let mut groups = Vec::new();
         let mut rest = &numbers[..];
-        for alike in optional.chunk_by(|one, other| one.0 == other.0) {
+        for alike in optional.chunk_by(|(one, ..), (other, ..)| one == other) {
             let ((change, _), ..) = alike[0];
             groups.push(Group { change, answered: &rest[..alike.len()], unanswered: &[] });
             rest = &rest[alike.len()..];
         }
-        let answered = groups.len();
-        for ((change, all), &used) in
-            ledger.unanswered.iter().zip(&*cut.used).take_while(|_| *unanswered.end() > 0)
-        {
-            let left = &all[used as usize..];
-            let left = &left[..left.partition_point(|&it| ledger.get(it).call <= span.until)];
-            let is_alike = |group: &&mut Group<'_>| {
-                group.change == *change && ledger.get(group.answered[0]).call <= span.symmetric
-            };
-            match groups[..answered].iter_mut().find(is_alike) {
-                Some(group) => group.unanswered = left,
-                None if left.is_empty() => {}
-                None => groups.push(Group { change: *change, answered: &[], unanswered: left }),
-            }
+        if *unanswered.end() > 0 {
+            add_unanswered(&mut groups, ledger, cut, span);
         }
+
         subset::each(groups, difference, unanswered, fuel, &mut |chosen, fuel| {
             fuel.burn(32 + certain.len() + chosen.len())?;
             visit([&certain, chosen].concat())
         })
+    }
+}
+
+/// Adds the unanswered changes that are not spent, each kind to the group of equal answered ones if there is
+/// one.
+fn add_unanswered<'a>(groups: &mut Vec<Group<'a>>, ledger: &'a Ledger, cut: &Cut, span: Span) {
+    let answered = groups.len();
+    for ((change, all), &used) in ledger.unanswered.iter().zip(&*cut.used) {
+        let left = &all[used as usize..];
+        let left = &left[..left.partition_point(|&number| ledger.get(number).call <= span.until)];
+        let is_alike = |group: &&mut Group<'_>| {
+            group.change == *change && ledger.get(group.answered[0]).call <= span.symmetric
+        };
+        match groups[..answered].iter_mut().find(is_alike) {
+            Some(group) => group.unanswered = left,
+            None if left.is_empty() => {}
+            None => groups.push(Group { change: *change, answered: &[], unanswered: left }),
+        }
     }
 }
 
@@ -342,15 +362,23 @@ fn keeps_time(ledger: &Ledger, cut: &Cut, leap: &Leap) -> bool {
     let Some(last) = leap.changes.last().copied().max(leap.read) else { return true };
     let time = ledger.get(last).call;
     // The tests that lie further ahead are left to `Cut::leap`: in a long leap there are many.
-    let is_test = |it: u32| {
-        if it < cut.at.next {
-            cut.may_pass(ledger, it, leap)
+    let is_test = |number: u32| {
+        if number < cut.at.next {
+            cut.may_pass(ledger, number, leap)
         } else {
-            matches!(ledger.get(it).effect, Effect::Test { .. })
+            matches!(ledger.get(number).effect, Effect::Test { .. })
         }
     };
-    cut.left(ledger, time)
-        .all(|it| ledger.get(it).returned >= time || leap.changes.binary_search(&it).is_ok() || is_test(it))
+    cut.left(ledger, time).all(|number| {
+        ledger.get(number).returned >= time || leap.changes.binary_search(&number).is_ok() || is_test(number)
+    })
+}
+
+/// Returns whether a cut has more left of a scarce amount than an earlier visit that spent `used`.
+fn saves_scarce_amount(ledger: &Ledger, cut: &Cut, used: &[u32]) -> bool {
+    let old = supply(ledger, cut.at.next, used);
+    let new = supply(ledger, cut.at.next, &cut.used);
+    old.zip(new).any(|(old, new)| old < new.min(SCARCE))
 }
 
 /// Counts, for each kind of unanswered change, those that were called before entry `next` and are not spent.
@@ -359,12 +387,12 @@ fn supply<'a>(ledger: &'a Ledger, next: u32, used: &'a [u32]) -> impl Iterator<I
         .unanswered
         .iter()
         .zip(used)
-        .map(move |((_, all), &used)| all.partition_point(|&it| it < next) - used as usize)
+        .map(move |((_, all), &used)| all.partition_point(|&number| number < next) - used as usize)
 }
 
 /// Leaps are tried in the order of this key.
 fn rank(ledger: &Ledger, leap: &Leap) -> impl Ord + use<> {
-    let returns = leap.changes.iter().map(|&it| ledger.get(it).returned);
+    let returns = leap.changes.iter().map(|&number| ledger.get(number).returned);
     let unanswered = returns.clone().filter(|&time| time == NEVER).count();
     // All leaps of a growing counter end at the same read, so their length does not matter. The leap whose
     // changes return first is best.
@@ -379,9 +407,10 @@ fn bytes_of(leap: &Leap) -> usize {
 impl Specialist for Walk {
     fn advance(&mut self, steps: &mut u64) -> Option<End> {
         let Some(((_, index), mut frame)) = self.frames.pop_last() else {
-            let Some(arrival) = self.unproven.pop().filter(|_| self.is_exact) else {
-                return Some(if self.is_exact { End::Refuted } else { End::GaveUp });
-            };
+            if !self.is_exact {
+                return Some(End::GaveUp);
+            }
+            let Some(arrival) = self.unproven.pop() else { return Some(End::Refuted) };
             self.can_find = false;
             self.enter(None, arrival);
             return None;
@@ -389,6 +418,7 @@ impl Specialist for Walk {
         if frame.cut.at.open.is_empty() {
             return Some(if self.can_find { End::Order(self.order(index)) } else { End::GaveUp });
         }
+
         let mut fuel = Fuel(FUEL);
         if let Some(leap) = frame.leaps.pop() {
             self.bytes -= bytes_of(&leap);
@@ -402,9 +432,11 @@ impl Specialist for Walk {
             frame.leaps.dedup();
             self.bytes += frame.leaps.iter().map(bytes_of).sum::<usize>();
         }
+
         *steps += 1 + (FUEL - fuel.0) / FUEL_PER_STEP;
         if !frame.leaps.is_empty() || frame.round < ROUNDS.len() {
-            // Only round 0 spends nothing. If leaps are listed already, `round` is one past theirs.
+            // Only round 0 spends nothing. Listing the leaps of a round has already advanced the frame past
+            // it.
             let spends = frame.round > usize::from(!frame.leaps.is_empty());
             let delay = if spends && self.ledger.is_counter { SPENDING_DELAY } else { 0 };
             self.frames.insert((frame.cut.at.next.saturating_sub(frame.delay + delay), index), frame);
