@@ -13,7 +13,7 @@
 //!
 //! A *swap* is a compare-and-set, and a *miss* is one that failed. A *core* is a set of operations that has
 //! no linearization. A block has a *zone* if its first return precedes its last call: it must then span that
-//! whole interval. `local` is an operation's index within its object.
+//! whole interval.
 mod chains;
 mod model;
 mod order;
@@ -71,6 +71,7 @@ pub(crate) fn begin<'a>(
     if has_few_values(operations) || operations.has_get_and_set() {
         return None;
     }
+
     match Blocks::new(operations, true) {
         Ok(blocks) => Some(Begun::Searching(Box::new(BlockSearch {
             search: blocks.search(),
@@ -103,6 +104,7 @@ fn has_few_values(operations: Operations<'_>) -> bool {
             break;
         }
     }
+
     writes > 4 && values.count_ones() * 2 < writes
 }
 
@@ -131,6 +133,7 @@ impl<'a> Blocks<'a> {
         };
         let chains = Chains::new(operations, &versions).map_err(explained)?;
         let timeline = Timeline::new(operations, &chains, with_misses).map_err(explained)?;
+
         let Chains { blocks, order: members, is_incomplete, .. } = chains;
         let is_exact_without_misses = !is_incomplete;
         // A failed swap may take effect in the middle of a block, which is one moment here.
@@ -166,20 +169,27 @@ impl<'a> Blocks<'a> {
             }
             Part::Single(operation) => self.operations.get(operation).returned + 1,
         };
+
+        // A zone that has begun by then extends the core to its end.
         let zones = self.blocks.iter().filter(|block| block.has_zone() && block.first_return <= until);
         until = zones.map(|zone| zone.last_call).fold(until, u64::max);
         let is_called = |&local: &u32| self.operations.get(local).call < until;
+
         let mut core = Vec::new();
         for &part in &self.timeline.parts {
             match part {
                 Part::Whole(block) | Part::Rest(block) => {
                     let members = self.members_of(block);
-                    core.extend(members.iter().filter(|_| members.iter().any(is_called)));
+                    if members.iter().any(is_called) {
+                        core.extend(members);
+                    }
                 }
                 Part::First(_) => {}
-                Part::Single(operation) => core.extend(Some(operation).filter(is_called)),
+                Part::Single(operation) if is_called(&operation) => core.push(operation),
+                Part::Single(_) => {}
             }
         }
+
         core.sort_unstable();
         core
     }
@@ -216,6 +226,7 @@ impl AnySearch for BlockSearch<'_> {
         if self.plain.is_none() {
             return outcome;
         }
+
         match outcome {
             Outcome::OutOfSteps => Outcome::OutOfSteps,
             Outcome::Found => match self.blocks.linearization(&self.search.order()) {

@@ -69,9 +69,9 @@ impl<'a> Operations<'a> {
 
     /// Returns the calls and returns, in the order of their times.
     pub(crate) fn events(self) -> Vec<Event> {
-        let interval = |(_, it): (u32, &Packed)| Interval {
-            call: it.call,
-            returned: (!it.is_open()).then_some(it.returned),
+        let interval = |(_, operation): (u32, &Packed)| Interval {
+            call: operation.call,
+            returned: (!operation.is_open()).then_some(operation.returned),
             class: 0,
         };
         events_of(&self.iter().map(interval).collect::<Vec<_>>())

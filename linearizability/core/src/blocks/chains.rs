@@ -1,8 +1,7 @@
 //! Groups operations that are consecutive in every linearization.
 //!
-//! A *version* is a distinct value of the register, and is *unique* if only one write can have produced it.
-//! Its `witness` is an operation that observed it. A *swap* is a compare-and-set or an append, and an *open*
-//! operation never got a response. `Impossible::core` reports operations that have no linearization.
+//! A version of the register is *unique* if only one write can have produced it. Its reads, and the
+//! compare-and-set or append that replaced it, then belong to the block of that write.
 use super::{
     Impossible,
     versions::{Effect, INITIAL, NONE, Versions},
@@ -69,6 +68,7 @@ impl<'a> Chains<'a> {
         };
         let mut links =
             Links { readers: vec![(NONE, NONE); count], next_reader: vec![NONE; operations.len()] };
+
         // Each block begins with one of these.
         let mut first = Vec::new();
         let mut unseen_swaps = Vec::new();
@@ -96,6 +96,7 @@ impl<'a> Chains<'a> {
                 _ => first.push(local),
             }
         }
+
         let is_left = |&from: &u32| from != NONE && chains.replaced_by[from as usize] == NONE;
         chains.has_unseen_swaps = unseen_swaps.iter().any(is_left);
         chains.link(operations, &links, &first)?;
@@ -121,6 +122,7 @@ impl<'a> Chains<'a> {
             self.follow(INITIAL, links);
             self.close(operations, 0, (NONE, INITIAL))?;
         }
+
         for &local in first {
             let start = self.order.len();
             self.order.push(local);
@@ -133,24 +135,30 @@ impl<'a> Chains<'a> {
             }
             self.close(operations, start, (finds, NONE))?;
         }
+
         // Look for swaps that no write leads to: each found the value of another such swap.
         let is_linked = |version: u32| self.block_of[version as usize] != NONE;
         let unlinked = (0..self.versions.list.len() as u32)
             .find(|&version| self.replaced_by[version as usize] != NONE && !is_linked(version));
-        if let Some(version) = unlinked {
-            let mut core = Vec::new();
-            let mut next = version;
-            loop {
-                let swap = self.replaced_by[next as usize];
-                core.push(swap);
-                core.push(self.versions.list[next as usize].witness);
-                match self.versions.left_by(swap) {
-                    Some(left) if left != version && left != NONE => next = left,
-                    _ => return Err(Impossible::core(core)),
-                }
+        match unlinked {
+            Some(version) => Err(self.cycle_of_swaps(version)),
+            None => Ok(()),
+        }
+    }
+
+    /// Returns the contradiction that no write leads to the swaps that follow this version.
+    fn cycle_of_swaps(&self, version: u32) -> Impossible {
+        let mut core = Vec::new();
+        let mut next = version;
+        loop {
+            let swap = self.replaced_by[next as usize];
+            core.push(swap);
+            core.push(self.versions.list[next as usize].witness);
+            match self.versions.left_by(swap) {
+                Some(left) if left != version && left != NONE => next = left,
+                _ => return Impossible::core(core),
             }
         }
-        Ok(())
     }
 
     /// Adds all operations that must follow the write of this version: its readers, what replaced it, and so
@@ -187,12 +195,14 @@ impl<'a> Chains<'a> {
             first_return = first_return.min(operation.returned);
             last_call = last_call.max(operation.call);
         }
+
         let written = self.order[start..].iter().rev().find_map(|&local| self.versions.left_by(local));
         let first = self.order.get(start).copied();
         let is_optional = first.is_some_and(|first| {
             let is_certain = self.versions.left_by(first).is_some_and(|left| self.must_be_written(left));
             operations.get(first).is_open() && !is_certain
         });
+
         self.blocks.push(Block {
             start: start as u32,
             end: self.order.len() as u32,
@@ -242,7 +252,7 @@ impl Links {
     }
 
     fn readers_of(&self, version: u32) -> impl Iterator<Item = u32> {
-        let first = self.readers[version as usize].0;
+        let (first, _) = self.readers[version as usize];
         let next = |&reader: &u32| Some(self.next_reader[reader as usize]).filter(|&next| next != NONE);
         std::iter::successors(Some(first).filter(|&first| first != NONE), next)
     }

@@ -1,7 +1,6 @@
 //! The model of a key for the search over blocks.
 //!
-//! A *block* is a group of operations that are consecutive in every linearization, such as a write and its
-//! reads. The search treats it as one `Change`. A *version* is a number that stands for a value of the key.
+//! The search treats each block as one `Change` to the version that the key holds.
 use crate::Model;
 
 /// A key that holds one of the versions that some operation may look for, or any other one.
@@ -42,7 +41,9 @@ impl Model for Key {
             Finds::This(needed) => *state == needed,
             Finds::AnythingBut(other) => *state != other,
         };
-        next.extend(is_possible.then(|| op.leaves.unwrap_or(*state)));
+        if is_possible {
+            next.push(op.leaves.unwrap_or(*state));
+        }
     }
 
     fn is_read_only(&self, op: &Change, _: Option<&()>) -> bool {

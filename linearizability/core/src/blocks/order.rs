@@ -1,8 +1,7 @@
 //! Expands an order of blocks into an order of operations.
 //!
-//! A *version* numbers a value of the key. A `Miss` is a failed compare-and-set (swap) with the version that
-//! it expected, or `NONE` if the key never held that. The search over blocks leaves out the *loose* misses,
-//! so this module inserts them afterwards. `overtaken` finds a violation of real-time order.
+//! The search over blocks leaves out the failed swaps that are *loose*, so this module inserts them
+//! afterwards, and checks that the result respects real time.
 use super::{
     Blocks,
     chains::Miss,
@@ -23,6 +22,7 @@ impl Blocks<'_> {
                 Part::Single(operation) => operations.push(operation),
             }
         }
+
         let order = self.with_loose(operations)?;
         overtaken(self.operations, &order).is_none().then_some(order)
     }
@@ -32,6 +32,7 @@ impl Blocks<'_> {
         if self.timeline.loose.is_empty() {
             return Some(operations);
         }
+
         let found = Replay::new(self, &operations);
         let mut positions = Vec::with_capacity(self.timeline.loose.len());
         for miss in &self.timeline.loose {
@@ -39,6 +40,7 @@ impl Blocks<'_> {
         }
         // Swaps at the same position can stay in call order.
         positions.sort_unstable();
+
         let mut order = Vec::with_capacity(operations.len() + positions.len());
         let mut rest = positions.into_iter().peekable();
         for index in 0..=operations.len() {
@@ -71,6 +73,7 @@ impl Replay {
             moment = moment.max(blocks.operations.get(local).call);
             moments.push(moment);
         }
+
         versions.push(version);
         Replay { versions, moments }
     }
@@ -87,6 +90,7 @@ impl Replay {
         let is_returned = |&position: &usize| {
             position < first && blocks.operations.get(operations[position]).returned < swap.call
         };
+
         (first..=operations.len())
             .take_while(is_called)
             .find(fits)

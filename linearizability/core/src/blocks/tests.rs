@@ -1,6 +1,4 @@
 //! Compares the block search with the definition, and with the search over single operations.
-//!
-//! A search ends with `Found` if there is a linearization, and with `Exhausted` if there is none.
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::{Begun, begin};
@@ -27,6 +25,7 @@ fn cross_check(history: &History) -> (Option<bool>, bool) {
     let model = KeyValue::default();
     let expected = plain(&model, history, object).run(100_000);
     let text = || history.to_jsonl();
+
     let is_plain = AtomicBool::new(false);
     let begun = begin(
         history,
@@ -36,6 +35,7 @@ fn cross_check(history: &History) -> (Option<bool>, bool) {
             plain(&model, history, object)
         }),
     );
+
     let core = match begun {
         None => return (None, false),
         Some(Begun::Refuted(core)) => core,
@@ -59,6 +59,7 @@ fn cross_check(history: &History) -> (Option<bool>, bool) {
             }
         }
     };
+
     assert_ne!(expected, Outcome::Found, "{core:?} of\n{}", text());
     let of_core = plain(&model, history, &object.only(&core)).run(100_000);
     assert_ne!(of_core, Outcome::Found, "{core:?} of\n{}", text());
@@ -77,6 +78,7 @@ fn corrupted(history: &History, random: &mut Random) -> History {
         || with_result.get(random.below(with_result.len().max(1) as u64) as usize).copied().unwrap_or(0);
     let one = pick();
     let other = pick();
+
     let corrupted = match (answer(&operations[one]), answer(&operations[other])) {
         (Some(Output::Bool(was_set)), _) => Some(Output::Bool(!was_set)),
         (Some(Output::Null | Output::Value(_)), Some(other @ (Output::Null | Output::Value(_)))) => {
@@ -90,8 +92,11 @@ fn corrupted(history: &History, random: &mut Random) -> History {
     {
         end.output = corrupted;
     }
+
     let mut builder = HistoryBuilder::default().data_type(history.data_type());
-    operations.into_iter().for_each(|operation| builder.push(operation).expect("as before"));
+    for operation in operations {
+        builder.push(operation).expect("as before");
+    }
     builder.finish().expect("as before")
 }
 
@@ -114,6 +119,7 @@ fn blocks_agree_with_single_operations() {
             seed,
             ..Workload::default()
         };
+
         let data_type = [DataType::KeyValue, DataType::CasRegister][seed as usize % 2];
         let history = load.linearizable(data_type, unique_operations(data_type));
         let history = if seed % 3 == 0 { history } else { corrupted(&history, &mut random) };
@@ -121,6 +127,7 @@ fn blocks_agree_with_single_operations() {
         verdicts[verdict.map_or(2, usize::from)] += 1;
         decided_by_blocks += u64::from(by_blocks);
     }
+
     let enough = verdicts[0] > count / 5 && verdicts[1] > count / 5 && decided_by_blocks > count * 9 / 10;
     assert!(enough, "{verdicts:?}, {decided_by_blocks} of them by blocks");
 }

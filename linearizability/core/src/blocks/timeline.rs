@@ -4,9 +4,9 @@
 //! these two moments. That interval is the block's *zone*. Everything else comes before or after it, so the
 //! zone shrinks to a moment. Each other block takes effect between its last call and its first return.
 //!
-//! A *version* numbers a value of the key. A `Miss` is a failed compare-and-set (swap): it is *loose* if it
-//! can be inserted after the search, and *tight* if the search must place it. Blocks count time from 1,
-//! because the initial value is written at 0; hence the `+ 1` on the times of operations.
+//! A failed swap is *loose* if it can be inserted after the search, and *tight* if the search must place it.
+//! Blocks count time from 1, because the initial value is written at 0; hence the `+ 1` on the times of
+//! operations.
 use super::{
     Impossible,
     chains::{Block, Chains, Miss},
@@ -58,15 +58,22 @@ impl Timeline {
         wants_tight: bool,
     ) -> Result<Self, Impossible> {
         let zones = Zones::new(chains)?;
+
         let mut loose = Vec::new();
         let mut tight = Vec::new();
         let overwritten = Overwritten::new(chains);
         for &miss in &chains.misses {
             let fits = fits_anywhere(operations, chains, &zones, &overwritten, miss)?;
-            if fits || !wants_tight { loose.push(miss) } else { tight.push(miss) }
+            if fits || !wants_tight {
+                loose.push(miss);
+            } else {
+                tight.push(miss);
+            }
         }
+
         let mut placed = placed(operations, chains, &zones, &tight)?;
         placed.sort_unstable_by_key(|&Placed { call, returned, part, .. }| (call, returned, part));
+
         let mut timeline = Timeline {
             intervals: Vec::with_capacity(placed.len()),
             parts: Vec::with_capacity(placed.len()),
@@ -105,12 +112,14 @@ fn placed(
             && misses_by_time.any(call, block.first_return)
     };
     let states = States::new(chains, tight, begins_early);
+
     let mut placed = Vec::with_capacity(chains.blocks.len() + tight.len());
     let mut place = |part, interval: Option<(u64, Option<u64>)>, finds, leaves| {
         let (call, returned) = interval?;
         placed.push(Placed { call, returned, part, change: Change { finds, leaves } });
         Some(())
     };
+
     for (number, block) in (0..).zip(&chains.blocks) {
         let finds = match block.finds {
             NONE => Finds::Anything,
@@ -124,6 +133,7 @@ fn placed(
         } else {
             zones.around(chains, block.last_call, returned)
         };
+
         let is_placed = if begins_early(block) {
             // A failed swap may find what the block begins with before the rest of it is called.
             let first = chains.order[block.start as usize];
@@ -137,18 +147,23 @@ fn placed(
         };
         is_placed.ok_or_else(|| zones.clash(chains, number))?;
     }
+
     for miss in tight {
         let operation = operations.get(miss.operation);
         let interval = zones.around(chains, operation.call + 1, Some(operation.returned + 1));
         let finds = Finds::AnythingBut(states.number(miss.version));
         place(Part::Single(miss.operation), interval, finds, None).ok_or(Impossible::Unclear)?;
     }
+
     // Only a failed swap can show whether these writes took effect.
-    for &write in chains.unseen.iter().filter(|_| !tight.is_empty()) {
-        let interval = zones.around(chains, operations.get(write).call + 1, None);
-        let left = chains.versions.left_by(write).unwrap_or(NONE);
-        place(Part::Single(write), interval, Finds::Anything, Some(states.number(left)));
+    if !tight.is_empty() {
+        for &write in &chains.unseen {
+            let interval = zones.around(chains, operations.get(write).call + 1, None);
+            let left = chains.versions.left_by(write).unwrap_or(NONE);
+            place(Part::Single(write), interval, Finds::Anything, Some(states.number(left)));
+        }
     }
+
     Ok(placed)
 }
 
@@ -195,14 +210,18 @@ impl States {
             next += u32::from(is_named);
             if is_named { next } else { OTHER }
         };
+
         let mut is_named = vec![false; chains.replaced_by.len()];
-        tight.iter().for_each(|miss| is_named[miss.version as usize] = true);
+        for miss in tight {
+            is_named[miss.version as usize] = true;
+        }
         for block in chains.blocks.iter().filter(|block| begins_early(block)) {
             let left = chains.versions.left_by(chains.order[block.start as usize]);
             if let Some(version) = left.filter(|&left| left != NONE) {
                 is_named[version as usize] = true;
             }
         }
+
         let of_version = (0..).zip(is_named).map(|(version, is_missed)| match version {
             INITIAL => START,
             _ => number(is_missed || !chains.is_unique(version)),
@@ -234,6 +253,7 @@ impl Zones {
         let mut zones =
             (0..chains.blocks.len() as u32).filter(|&number| block(number).has_zone()).collect::<Vec<_>>();
         zones.sort_unstable_by_key(|&number| (block(number).first_return, block(number).last_call, number));
+
         for pair in zones.windows(2) {
             let earlier = block(pair[0]);
             let later = block(pair[1]);
@@ -241,6 +261,7 @@ impl Zones {
                 return Err(Impossible::core(earlier.operations(chains).chain(later.operations(chains))));
             }
         }
+
         let latest = chains.blocks.iter().map(|block| block.last_call).max().unwrap_or(0);
         if latest >= LAST { Err(Impossible::Unclear) } else { Ok(Zones(zones)) }
     }
@@ -265,9 +286,11 @@ impl Zones {
                 _ => returned,
             }
         });
-        latest
-            .is_none_or(|latest| earliest <= latest)
-            .then_some((2 * earliest, latest.map(|latest| 2 * latest)))
+
+        if latest.is_some_and(|latest| latest < earliest) {
+            return None;
+        }
+        Some((2 * earliest, latest.map(|latest| 2 * latest)))
     }
 
     /// Returns a block that would have to take effect within the zone of another one.
@@ -311,11 +334,14 @@ fn fits_anywhere(
     if miss.version == NONE {
         return Ok(true);
     }
+
     let operation = operations.get(miss.operation);
     let call = operation.call + 1;
     let returned = operation.returned + 1;
     let own = chains.block_of[miss.version as usize];
     let is_replaced = chains.replaced_by[miss.version as usize] != NONE;
+
+    // A swap that overlaps the zone of another block can take effect there.
     let zone_from =
         |moment| zones.first_until(chains, moment).filter(|(_, zone)| zone.first_return <= returned);
     if let Some((number, zone)) = zone_from(call) {
@@ -332,6 +358,7 @@ fn fits_anywhere(
             return Ok(true);
         }
     }
+
     if !chains.is_unique(miss.version) {
         return Ok(false);
     }

@@ -3,9 +3,8 @@
 //! A *version* is a state of a key: a written value, or a version with a string appended. A string that was
 //! read is split into its appends from the end, as far as the split is unique.
 //!
-//! A *swap* is a compare-and-set, or an append whose preceding version is known. `Impossible::core` reports
-//! operations that have no linearization, and `Impossible::Unclear` leaves an ambiguous history to the
-//! general search.
+//! A *swap* is a compare-and-set, or an append whose preceding version is known. An ambiguous history is left
+//! to the general search.
 use super::Impossible;
 use crate::{
     Value,
@@ -106,15 +105,20 @@ impl Versions {
             if std::mem::replace(&mut is_included[operation as usize], true) {
                 continue;
             }
+
             let (Effect::Read(seen) | Effect::Swap { from: seen, .. }) = self.effects[operation as usize]
             else {
                 continue;
             };
             if seen != NONE && !std::mem::replace(&mut is_needed[seen as usize], true) {
                 let Version { writers, writer, .. } = self.list[seen as usize];
-                todo.extend(Some(writer).filter(|&writer| writer != NONE));
+                if writer != NONE {
+                    todo.push(writer);
+                }
                 ambiguous |= writers > 1;
             }
+
+            // A version records only its first writer, so one pass over all operations finds the others.
             if todo.is_empty() && std::mem::take(&mut ambiguous) {
                 let writes = |&operation: &u32| {
                     self.left_by(operation).is_some_and(|left| left != NONE && is_needed[left as usize])
@@ -122,6 +126,7 @@ impl Versions {
                 todo.extend((0..self.effects.len() as u32).filter(writes));
             }
         }
+
         (0..self.effects.len() as u32).filter(|&operation| is_included[operation as usize]).collect()
     }
 
@@ -134,9 +139,12 @@ impl Versions {
         });
         let mut unanswered = unanswered.collect::<Vec<_>>();
         unanswered.sort_unstable();
+
         let is_seen = |&version: &u32| self.list[version as usize].is_seen();
         let mut seen = (0..self.list.len() as u32).filter(is_seen).collect::<Vec<_>>();
-        while let Some(version) = seen.pop().filter(|_| !unanswered.is_empty()) {
+        while let Some(version) = seen.pop()
+            && !unanswered.is_empty()
+        {
             let Version { witness, is_certain, .. } = self.list[version as usize];
             let took_place = is_certain && self.list[version as usize].is_unique();
             let first = unanswered.partition_point(|&(to, ..)| to < version);
@@ -149,7 +157,9 @@ impl Versions {
                 }
                 let found = &mut self.list[from as usize];
                 if !found.is_seen() || took_place && !found.is_certain {
-                    found.witness = if found.is_seen() { found.witness } else { witness };
+                    if !found.is_seen() {
+                        found.witness = witness;
+                    }
                     found.is_certain |= took_place;
                     seen.push(from);
                 }
@@ -299,6 +309,7 @@ impl<'a> VersionsBuilder<'a> {
                 (None, None) => return Err(Impossible::core([witness])),
             }
         };
+
         self.list[version as usize].see(witness);
         for &append in appends.iter().rev() {
             let next = self.list.len() as u32;
@@ -329,6 +340,7 @@ impl<'a> VersionsBuilder<'a> {
             };
             other = symbol.and_then(|symbol| self.by_symbol.get(&symbol.0).copied());
         }
+
         match (as_text, other) {
             (Some(_), Some(_)) => Err(Impossible::Unclear),
             (one, other) => Ok(one.or(other)),
@@ -342,7 +354,9 @@ impl<'a> VersionsBuilder<'a> {
         for mut version in versions {
             while version != NONE {
                 let writer = self.list[version as usize].writer;
-                core.extend(Some(writer).filter(|&writer| writer != NONE));
+                if writer != NONE {
+                    core.push(writer);
+                }
                 version = self.appended.steps.get(&writer).map_or(NONE, |&(from, _)| from);
             }
         }

@@ -1,7 +1,6 @@
 //! The lifetime of each value in a container, from its put to its take.
 //!
-//! A *put* is an enqueue, push or insert, and a *take* is the matching removal. A *core* is a set of
-//! operations that has no linearization.
+//! A *put* is an enqueue, push or insert, and a *take* is the matching removal.
 use super::{Operations, Shortcut};
 use crate::{distinct, function::Function, hash::FastMap, history::Answer, sort, symbol::Symbol};
 
@@ -44,11 +43,17 @@ impl Lifetimes {
     /// cannot have been empty.
     pub(super) fn empty_moments(&self) -> Result<Vec<(u64, u32)>, Vec<u32>> {
         let mut covered = Covered::default();
-        self.values.iter().filter_map(Lifetime::presence).for_each(|span| covered.add(span));
+        for span in self.values.iter().filter_map(Lifetime::presence) {
+            covered.add(span);
+        }
+
         let place = |empty: &Empty| match covered.first_gap(empty.call) {
             moment if moment <= empty.returned => Ok((moment, empty.take)),
-            _ => Err([cover_of(self.values.iter().copied(), empty.call, empty.returned), vec![empty.take]]
-                .concat()),
+            _ => {
+                let mut core = cover_of(self.values.iter().copied(), empty.call, empty.returned);
+                core.push(empty.take);
+                Err(core)
+            }
         };
         self.empties.iter().map(place).collect()
     }
@@ -73,6 +78,7 @@ impl Lifetimes {
                 take_return: NEVER,
             });
         }
+
         let mut empties = Vec::new();
         let mut unanswered = Vec::new();
         for (local, operation) in operations.iter().filter(|(_, operation)| operation.class.function == take)
@@ -90,9 +96,12 @@ impl Lifetimes {
                 _ => unanswered.push((call, local)),
             }
         }
+
         // A put without a response is left out if no operation took its value.
         lifetimes.retain(|lifetime| lifetime.take.is_some() || !operations.get(lifetime.put).is_open());
-        lifetimes.iter_mut().for_each(Lifetime::tighten);
+        for lifetime in &mut lifetimes {
+            lifetime.tighten();
+        }
         Ok(Lifetimes { values: lifetimes, empties, unanswered })
     }
 }
@@ -166,17 +175,20 @@ pub(super) fn cover_of(lifetimes: impl Iterator<Item = Lifetime>, from: u64, to:
     let mut present =
         lifetimes.filter_map(|lifetime| lifetime.presence().map(|span| (span, lifetime))).collect::<Vec<_>>();
     sort::by_key(&mut present, |(span, _)| *span);
+
     let mut core = Vec::new();
     let mut reached = from;
     let mut candidates = present.into_iter().peekable();
     let mut is_first = true;
     loop {
+        // Of the values that are inside by now, take the one that stays longest.
         let mut best: Option<(u64, Lifetime)> = None;
         while let Some(((_, end), lifetime)) = candidates.next_if(|((start, _), _)| *start < reached) {
             if best.as_ref().is_none_or(|(other, _)| *other < end) {
                 best = Some((end, lifetime));
             }
         }
+
         match best {
             Some((end, lifetime)) if end > reached || is_first => {
                 core.extend(lifetime.operations());

@@ -3,8 +3,7 @@
 //! The longest read gives the order of all values that were read, and unread values follow them. It only
 //! remains to check that this order respects real time.
 //!
-//! The arrays that reads returned are interned in a prefix tree, so a `node` stands for an array and `pop`
-//! gives its parent.
+//! The arrays that reads returned are interned in a prefix tree, so the prefixes of a read are its ancestors.
 use super::{Operations, Shortcut};
 use crate::{
     distinct,
@@ -45,6 +44,7 @@ fn chain(operations: Operations<'_>, appends: &FastMap<u32, u32>) -> Result<Chai
         })
     };
     let longest = reads().max_by_key(|&(_, node)| arrays.length(node));
+
     let mut lengths = FastMap::<u32, usize>::default();
     let mut chain = Chain::default();
     if let Some((read, node)) = longest {
@@ -58,12 +58,14 @@ fn chain(operations: Operations<'_>, appends: &FastMap<u32, u32>) -> Result<Chai
             }
             chain.appends.push(append);
         }
+
         let mut prefix = Some(node);
         while let Some(node) = prefix {
             lengths.insert(node, arrays.length(node));
             prefix = arrays.pop(node).map(|(parent, _)| parent);
         }
     }
+
     for (read, node) in reads() {
         let Some(&length) = lengths.get(&node) else {
             // Neither of these two reads is a prefix of the other.
@@ -97,6 +99,7 @@ pub(super) fn in_order(operations: Operations<'_>, mut chain: Chain) -> Shortcut
         operation.class.function == Function::Append && !operation.is_open() && !is_read[*local as usize]
     });
     order.extend(behind.map(|(local, _)| local));
+
     match overtaken(operations, &order) {
         None => Shortcut::Order(order),
         Some((later, earlier)) => {

@@ -4,9 +4,6 @@
 //! value, and its removal has a moment at which no smaller value is certainly inside: there, all of them can
 //! be outside at once, since what happens before that moment and what happens after it do not depend on each
 //! other. Hence each value, and each removal that found nothing, can be checked by itself.
-//!
-//! A `Lifetime` has the call and return times of one value's *put* (insert) and *take* (delete-min). Its
-//! `presence` is the interval in which the value is certainly inside. `Covered` is a union of such intervals.
 use super::{
     Operations, Shortcut,
     lifetimes::{Covered, Lifetime, Lifetimes, NEVER, cover_of, refuted},
@@ -19,6 +16,7 @@ pub(super) fn try_decide(operations: Operations<'_>) -> Shortcut {
         Ok(lifetimes) => lifetimes,
         Err(finding) => return finding,
     };
+
     let interner = operations.history.interner();
     if lifetimes.values.iter().all(|lifetime| lifetime.value.is_small()) {
         lifetimes.values.sort_unstable_by_key(|lifetime| lifetime.value);
@@ -51,6 +49,7 @@ fn check_lifetimes(lifetimes: &Lifetimes) -> Shortcut {
             core.extend(lifetime.operations());
             return refuted(core);
         }
+
         let put = lifetime.put_return.min(taken);
         // The order within one moment is: removals, smaller values first; then removals that find nothing;
         // then insertions of values that stay.
@@ -63,6 +62,7 @@ fn check_lifetimes(lifetimes: &Lifetimes) -> Shortcut {
             covered.add(span);
         }
     }
+
     for empty in &lifetimes.empties {
         let moment = covered.first_gap(empty.call);
         if moment > empty.returned {
@@ -72,6 +72,7 @@ fn check_lifetimes(lifetimes: &Lifetimes) -> Shortcut {
         }
         moments.push((moment, Phase::Empty, 0, empty.take));
     }
+
     debug_assert!(
         moments.iter().all(|(moment, ..)| *moment < NEVER),
         "only what never happens is at the end"

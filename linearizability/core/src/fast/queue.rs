@@ -5,8 +5,7 @@
 //! ways to be wrong. *Order*: x went in before y, and y came out before x. *Empty*: a dequeue found nothing
 //! although at each moment of it some value was certainly inside.
 //!
-//! A `Lifetime` has the call and return times of one value's *put* (enqueue) and *take* (dequeue). A *gap* is
-//! a moment at which the queue can be empty, paired with the dequeue that found it so.
+//! A *gap* is a moment at which the queue can be empty, paired with the dequeue that found it so.
 use super::{
     Operations, Shortcut,
     lifetimes::{Lifetime, Lifetimes, NEVER, refuted},
@@ -29,7 +28,9 @@ fn deadlines(lifetimes: &[Lifetime]) -> Vec<Deadline> {
         lifetimes.iter().map(|lifetime| (lifetime.put_call, Deadline::before(lifetime))).collect(),
     );
     let after = |lifetime: &Lifetime| {
-        later[later.partition_point(|&(call, _)| call <= lifetime.put_return).min(lifetimes.len())].1
+        let first_later = later.partition_point(|&(call, _)| call <= lifetime.put_return);
+        let (_, deadline) = later[first_later.min(lifetimes.len())];
+        deadline
     };
     lifetimes.iter().map(after).collect()
 }
@@ -76,6 +77,7 @@ fn out_of_order(lifetimes: &[Lifetime]) -> Option<Vec<u32>> {
     by_return.sort_unstable_by_key(|lifetime| lifetime.put_return);
     let mut by_call = lifetimes.iter().collect::<Vec<_>>();
     by_call.sort_unstable_by_key(|lifetime| lifetime.put_call);
+
     let mut earlier = by_return.into_iter().peekable();
     let mut latest: Option<&Lifetime> = None;
     for lifetime in by_call {
@@ -102,6 +104,7 @@ fn in_queue_order(lifetimes: &[Lifetime]) -> Option<Vec<Lifetime>> {
     let mut is_done = vec![false; lifetimes.len()];
     let mut ready = Vec::new();
     let mut order = Vec::with_capacity(lifetimes.len());
+
     while order.len() < lifetimes.len() {
         for front in [&mut puts, &mut takes] {
             front.advance(&is_done, |number| {
@@ -158,6 +161,7 @@ fn merge(lifetimes: &[Lifetime], order: &mut Vec<u32>) -> Option<()> {
     let mut returns =
         puts.chain(takes.map(|(index, lifetime)| (lifetime.take_return, 2 * index + 1))).collect::<Vec<_>>();
     returns.sort_unstable();
+
     let mut put = 0;
     let mut taken = 0;
     for (deadline, operation) in returns {

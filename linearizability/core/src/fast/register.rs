@@ -48,10 +48,13 @@ pub(super) fn unwritten(operations: Operations<'_>) -> Option<u32> {
         match operation.class.function {
             Function::Append => return None,
             function if function.counts() => return None,
-            Function::Delete => drop(written.insert(Symbol::NONE)),
+            Function::Delete => {
+                written.insert(Symbol::NONE);
+            }
             _ => written.extend(operation.class.put()),
         }
     }
+
     let found = |class: Class| match (class.function, class.answer) {
         (Function::Read | Function::Get, Answer::Value(found)) => Some(found),
         (Function::Cas, Answer::Bool(true)) => Some(class.arguments[0]),
@@ -89,6 +92,7 @@ impl<'a> Clusters<'a> {
             unwritten: None,
         };
         clusters.clusters.push(first);
+
         let mut numbers = Numbers::with_room_for(count);
         numbers.insert(start, 0);
         for (local, operation) in operations.iter() {
@@ -105,6 +109,7 @@ impl<'a> Clusters<'a> {
                 _ => return None,
             }
         }
+
         for (local, operation) in operations.iter() {
             if let (Function::Read | Function::Get, Answer::Value(value)) =
                 (operation.class.function, operation.class.answer)
@@ -118,6 +123,7 @@ impl<'a> Clusters<'a> {
                 }
             }
         }
+
         clusters.drop_unread();
         Some(clusters)
     }
@@ -154,6 +160,7 @@ impl<'a> Clusters<'a> {
         {
             return Some(core([initial, earlier]));
         }
+
         let mut forward: Option<&Cluster> = None;
         for zone in zones {
             let cluster = &self.clusters[zone.cluster as usize];
@@ -170,18 +177,18 @@ impl<'a> Clusters<'a> {
     /// Returns the sorted zones of all clusters but the first and the dropped ones. A forward zone is sorted
     /// by its start, and a backward zone by its first moment outside all forward zones.
     fn zones(&self) -> Vec<Zone> {
-        let zone = |(number, cluster): (usize, &Cluster)| {
-            let write = cluster.write?;
-            let last_call = cluster.last_call?;
-            let is_forward = cluster.first_return < last_call;
-            let moment = cluster.first_return.min(last_call);
-            let is_kept = self.of[write as usize] != DROPPED;
-            is_kept.then_some(Zone { moment, is_forward, cluster: number as u32 })
-        };
         let mut zones = Vec::with_capacity(self.clusters.len());
-        zones.extend(self.clusters.iter().enumerate().filter_map(zone));
+        for (number, cluster) in (0..).zip(&self.clusters) {
+            if let (Some(write), Some(last_call)) = (cluster.write, cluster.last_call)
+                && self.of[write as usize] != DROPPED
+            {
+                let is_forward = cluster.first_return < last_call;
+                zones.push(Zone { moment: cluster.first_return.min(last_call), is_forward, cluster: number });
+            }
+        }
         let key = |zone: &Zone| (zone.moment, zone.is_forward, zone.cluster);
         sort_nearly_sorted(&mut zones, key);
+
         let mut end_of_forward = 0;
         let mut moved = false;
         for zone in &mut zones {
@@ -211,6 +218,8 @@ impl<'a> Clusters<'a> {
         for zone in zones {
             next += std::mem::replace(&mut offsets[zone.cluster as usize], next);
         }
+
+        // Each cluster has its write first, and then its reads in call order.
         let mut order = vec![0; next];
         for cluster in &self.clusters {
             if let Some(write) = cluster.write.filter(|write| self.of[*write as usize] != DROPPED) {
@@ -312,7 +321,9 @@ fn core(clusters: [&Cluster; 2]) -> Vec<u32> {
     let mut core = Vec::with_capacity(6);
     for cluster in clusters {
         core.extend(cluster.write);
-        core.extend(cluster.write.map(|_| cluster.first_to_return));
+        if cluster.write.is_some() {
+            core.push(cluster.first_to_return);
+        }
         core.push(cluster.last_called);
     }
     distinct(core)

@@ -35,6 +35,7 @@ pub(super) fn try_decide(operations: Operations<'_>) -> Shortcut {
             _ => return Shortcut::DoesNotApply,
         }
     }
+
     // The sort is stable, so reads that found the same set stay in call order.
     sort::by_number(&mut reads, |read| read.elements.len() as u64);
     let set = Set { operations, additions, reads };
@@ -74,6 +75,7 @@ impl Set<'_> {
                     new.push(addition);
                 }
             }
+
             found += new.len();
             if found != read.elements.len() {
                 // The previous read has every element found so far, and this read lacks one of them.
@@ -86,6 +88,7 @@ impl Set<'_> {
                 blocks.push(vec![read.local]);
             }
         }
+
         // An addition that no read saw took effect after all reads if it was answered, and otherwise not at
         // all.
         let is_late = |&local: &u32| {
@@ -97,21 +100,22 @@ impl Set<'_> {
     }
 
     fn ordered(&self, blocks: &[Vec<u32>]) -> Shortcut {
-        let mut latest: Option<(usize, u32)> = None;
+        let mut latest: Option<u32> = None;
         let mut order = Vec::with_capacity(self.operations.len());
-        for (number, block) in blocks.iter().enumerate() {
-            if let Some((earlier, called)) = latest {
+        for block in blocks {
+            if let Some(called) = latest {
                 let is_too_early = |local: &&u32| self.get(**local).returned < self.get(called).call;
                 if let Some(&early) = block.iter().find(is_too_early) {
-                    return refuted(self.contradiction((earlier, called), (number, early)));
+                    return refuted(self.contradiction(called, early));
                 }
             }
+
             // Operations are numbered by their calls, so sorting a block respects real time within it.
             let mut block = block.clone();
             block.sort_unstable();
             for &local in &block {
-                if latest.is_none_or(|(_, latest)| self.get(latest).call < self.get(local).call) {
-                    latest = Some((number, local));
+                if latest.is_none_or(|latest| self.get(latest).call < self.get(local).call) {
+                    latest = Some(local);
                 }
             }
             order.extend(block);
@@ -121,14 +125,14 @@ impl Set<'_> {
 
     /// `late` is of an earlier block and was called when `early` had returned. The core also needs the read
     /// that puts their blocks in this order, unless one of the two is that read.
-    fn contradiction(&self, late: (usize, u32), early: (usize, u32)) -> Vec<u32> {
+    fn contradiction(&self, late: u32, early: u32) -> Vec<u32> {
         let index = |local: u32| self.reads.iter().position(|read| read.local == local);
-        let both = [late.1, early.1];
+        let both = [late, early];
         let reads: Vec<usize> = both.into_iter().filter_map(index).collect();
         match reads[..] {
             // Both are additions. The first read that has the element of `late` lacks that of `early`.
             [] => {
-                let element = self.get(late.1).class.arguments[0];
+                let element = self.get(late).class.arguments[0];
                 let has_it = |read: &Read| read.elements.contains(&element);
                 let witness = self.reads.iter().position(has_it).expect("its block ends with one");
                 self.with_additions(&[witness], &both)

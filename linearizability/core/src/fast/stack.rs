@@ -13,9 +13,6 @@
 //!
 //! Splitting and finding the bottom are queries to a tree over the values, by the returns of their pushes: a
 //! part is a range of it.
-//!
-//! A `Lifetime` has the call and return times of one value's *put* (push) and *take* (pop). Its `presence` is
-//! the interval in which the value is certainly inside.
 use super::{
     Operations, Shortcut,
     lifetimes::{Lifetime, Lifetimes, refuted},
@@ -41,6 +38,7 @@ fn deadlines(lifetimes: &[Lifetime]) -> Vec<Deadline> {
     below.sort_unstable_by_key(|&number| lifetimes[number].put_return);
     let mut by_call = (0..lifetimes.len()).collect::<Vec<_>>();
     by_call.sort_unstable_by_key(|&number| lifetimes[number].put_call);
+
     let mut first = DeadlineTree::new(lifetimes.iter().map(|lifetime| lifetime.take_call));
     let mut deadlines = vec![Deadline::NEVER; lifetimes.len()];
     let mut below = below.into_iter().peekable();
@@ -89,6 +87,7 @@ fn nested(lifetimes: &[Lifetime], empties: &[(u64, u32)]) -> Result<Vec<u32>, Ve
     let mut todo = vec![Todo::Order { start: 0, end: lifetimes.len() }];
     // The stack is empty when this depth is 0.
     let mut depth = 0_usize;
+
     while let Some(next) = todo.pop() {
         match next {
             Todo::Emit(operation) => {
@@ -102,6 +101,7 @@ fn nested(lifetimes: &[Lifetime], empties: &[(u64, u32)]) -> Result<Vec<u32>, Ve
                     todo.push(Todo::Order { start: first, end: split });
                     continue;
                 }
+
                 if depth == 0 {
                     // A gap at or before the beginning of this part, and behind all parts before it.
                     let begin = lifetimes[first].put_return;
@@ -109,6 +109,7 @@ fn nested(lifetimes: &[Lifetime], empties: &[(u64, u32)]) -> Result<Vec<u32>, Ve
                         order.push(*pop);
                     }
                 }
+
                 let Some(bottom) = tree.bottom(start, end) else { return Err(tree.core(start, end)) };
                 tree.remove(bottom);
                 order.push(lifetimes[bottom].put);
@@ -118,6 +119,7 @@ fn nested(lifetimes: &[Lifetime], empties: &[(u64, u32)]) -> Result<Vec<u32>, Ve
             }
         }
     }
+
     order.extend(empties.map(|(_, pop)| *pop));
     order.retain(|&operation| operation != NOTHING);
     Ok(order)

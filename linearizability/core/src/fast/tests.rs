@@ -1,9 +1,4 @@
 //! Compares the fast paths with the search, on histories that are too long for brute force.
-//!
-//! A fast path is a polynomial check for unique values. The result is a linearization (`Shortcut::Order`), a
-//! *core* of operations that has none, or `DoesNotApply`, which leaves the history to the search. The search
-//! ends with `Exhausted` if there is no linearization. `verdicts` counts the refuted, linearizable and
-//! undecided histories; its bounds ensure that both verdicts are exercised.
 use super::{Shortcut, try_decide};
 use crate::{
     DataType, History, Op, Operation, Output,
@@ -36,8 +31,11 @@ fn swap_responses(history: &History, random: &mut Random) -> History {
         operations[one].returned.as_mut().expect("it returned").output = b;
         operations[other].returned.as_mut().expect("it returned").output = a;
     }
+
     let mut builder = crate::HistoryBuilder::default().data_type(history.data_type());
-    operations.into_iter().for_each(|operation| builder.push(operation).expect("as before"));
+    for operation in operations {
+        builder.push(operation).expect("as before");
+    }
     builder.finish().expect("as before")
 }
 
@@ -48,6 +46,7 @@ fn cross_check(history: &History) -> Option<bool> {
     let found = search_outcome(history, object);
     let finding = try_decide(history, object);
     let text = || format!("{finding:?} but {found:?}\n{}", history.to_jsonl());
+
     match &finding {
         Shortcut::Order(order) => {
             let order =
@@ -81,6 +80,7 @@ fn cross_check(history: &History) -> Option<bool> {
 #[ignore = "slow"]
 fn paths_agree_with_the_search() {
     for data_type in TYPES {
+        // The counts of refuted, linearizable and undecided histories. Both verdicts must be exercised.
         let mut verdicts = [0, 0, 0];
         for seed in 0..300 {
             let mut random = Random::new(seed);
@@ -93,6 +93,7 @@ fn paths_agree_with_the_search() {
             let history = if seed % 3 == 0 { history } else { swap_responses(&history, &mut random) };
             verdicts[cross_check(&history).map_or(2, usize::from)] += 1;
         }
+
         println!("{data_type}: {verdicts:?}");
         assert!(verdicts[0] > 20 && verdicts[1] > 90 && verdicts[2] < 30, "{data_type}: {verdicts:?}");
     }
@@ -111,12 +112,14 @@ fn texts(seed: u64) -> History {
     };
     let log = log.linearizable(DataType::AppendLog, unique_operations(DataType::AppendLog));
     let log = if seed.is_multiple_of(3) { log } else { swap_responses(&log, &mut random) };
+
     let piece = |value: &crate::Value| format!("x{value}y");
     let mut builder = crate::HistoryBuilder::default().data_type(DataType::KeyValue);
     let begins = seed.is_multiple_of(2);
     if begins {
         builder = builder.initial("-".into());
     }
+
     for mut operation in log.operations() {
         operation.op = match operation.op {
             Op::Append(value) => Op::Append(piece(&value).into()),
@@ -148,6 +151,7 @@ fn texts(seed: u64) -> History {
 #[test]
 #[ignore = "slow"]
 fn appended_texts_agree_with_the_search() {
+    // The counts of refuted, linearizable and undecided histories.
     let mut verdicts = [0, 0, 0];
     for seed in 0..300 {
         verdicts[cross_check(&texts(seed)).map_or(2, usize::from)] += 1;

@@ -3,10 +3,6 @@
 //! If no appended text begins with another one (a prefix code), then a text that was read can be taken apart
 //! in one way at most, and says which appends it saw, in which order. The rest is as for a
 //! [`log`](mod@super::log).
-//!
-//! The result is a linearization (`Shortcut::Order`), a *core* of operations that has none, or
-//! `DoesNotApply`, which leaves the history to the search. An `Err` holds such a core. A `Chain` lists the
-//! appends in order, and how many of them each read saw.
 use super::{
     Operations, Shortcut,
     log::{self, Chain},
@@ -39,6 +35,7 @@ impl<'a> Texts<'a> {
             Some(Value::Text(text)) => (&**text, false),
             Some(Value::Number(_)) => return None,
         };
+
         let mut texts = Texts { appended: Vec::new(), read: Vec::new(), initial };
         for (local, operation) in operations.iter() {
             match (operation.class.function, operation.class.answer) {
@@ -60,6 +57,7 @@ impl<'a> Texts<'a> {
                 _ => return None,
             }
         }
+
         texts.appended.sort_unstable();
         let is_code = texts.appended.windows(2).all(|pair| !pair[1].0.starts_with(pair[0].0));
         let is_empty = texts.appended.first().is_some_and(|(text, _)| text.is_empty());
@@ -70,6 +68,7 @@ impl<'a> Texts<'a> {
         let mut chain = Chain::default();
         let longest = self.read.iter().max_by_key(|(text, _)| text.len());
         let Some(&(longest, its_reader)) = longest else { return Ok(chain) };
+
         // Where in the longest text each append ends.
         let mut ends = vec![self.initial.len()];
         chain.appends = self.split_into_appends(longest, its_reader, &mut ends)?;
@@ -99,6 +98,7 @@ impl<'a> Texts<'a> {
             else {
                 return Err(vec![read]);
             };
+
             if std::mem::replace(&mut is_used[index], true) {
                 return Err(distinct([append, read]));
             }

@@ -11,8 +11,7 @@
 //!
 //! Between the two a search has to decide.
 //!
-//! A *put* adds a value to a queue, stack or priority queue, and a *take* removes one. A `Lifetime` has the
-//! call and return times of both for one value.
+//! A *put* adds a value to a queue, stack or priority queue, and a *take* removes one.
 use super::{
     Shortcut,
     lifetimes::{Lifetime, Lifetimes, NEVER, refuted},
@@ -53,22 +52,24 @@ pub(super) fn earliest_since(mut deadlines: Vec<(u64, Deadline)>) -> Vec<(u64, D
     deadlines
 }
 
-/// Checks lifetimes when unanswered takes may have removed some values. `try_decide` checks lifetimes for
+/// Checks lifetimes when unanswered takes may have removed some values. `check_settled` checks lifetimes for
 /// which that is settled.
 pub(super) fn try_decide(
     lifetimes: Lifetimes,
     deadlines: impl Fn(&[Lifetime]) -> Vec<Deadline>,
-    try_decide: impl Fn(&Lifetimes) -> Shortcut,
+    check_settled: impl Fn(&Lifetimes) -> Shortcut,
 ) -> Shortcut {
-    let Some(&(first_call, _)) = lifetimes.unanswered.first() else { return try_decide(&lifetimes) };
+    let Some(&(first_call, _)) = lifetimes.unanswered.first() else { return check_settled(&lifetimes) };
+
     // The first bound: every value that never came out may be taken, from the first unanswered call on.
     let mut relaxed = lifetimes.clone();
     for lifetime in relaxed.values.iter_mut().filter(|lifetime| lifetime.take.is_none()) {
         lifetime.take_call = lifetime.put_call.max(first_call);
     }
-    if let Shortcut::Core(core) = try_decide(&relaxed) {
+    if let Shortcut::Core(core) = check_settled(&relaxed) {
         return Shortcut::Core(core);
     }
+
     // A value must also be out when some operation finds the container empty.
     let empties = lifetimes.empties.iter();
     let empties =
@@ -79,9 +80,11 @@ pub(super) fn try_decide(
         let later = empties.partition_point(|&(call, _)| call <= lifetime.put_return);
         *deadline = empties.get(later).map_or(*deadline, |&(_, empty)| empty.min(*deadline));
     }
+
     let is_urgent = |&number: &usize| lifetimes.values[number].take.is_none() && deadlines[number].at < NEVER;
     let mut urgent = (0..lifetimes.values.len()).filter(is_urgent).collect::<Vec<_>>();
     urgent.sort_unstable_by_key(|&number| (deadlines[number], number));
+
     // The second bound: pair the urgent values, by deadline, with the unanswered takes, by call.
     let mut settled = lifetimes;
     for (rank, &number) in urgent.iter().enumerate() {
@@ -98,7 +101,8 @@ pub(super) fn try_decide(
         let lifetime = &mut settled.values[number];
         (lifetime.take, lifetime.take_call) = (Some(take), lifetime.put_call.max(call));
     }
-    match try_decide(&settled) {
+
+    match check_settled(&settled) {
         Shortcut::Order(order) => Shortcut::Order(order),
         _ => Shortcut::DoesNotApply,
     }

@@ -49,6 +49,7 @@ impl<'a> Tree<'a> {
                 last_pop_return: lifetime.take_return,
             };
         }
+
         for node in (1..size).rev() {
             tree.update_from_children(node);
         }
@@ -114,24 +115,24 @@ impl<'a> Tree<'a> {
         Some((self.lifetimes[first].put_return, last_call))
     }
 
-    /// Returns the first leaf in `range` that `fits`, skipping each subtree whose summary does not. `node`
-    /// spans the leaves `low..high`, and node 1 is the root.
+    /// Returns the first leaf in `start..end` that `fits`, skipping each subtree whose summary does not.
+    /// `node` spans the leaves `low..high`, and node 1 is the root.
     fn find(
         &self,
         node: usize,
         (low, high): (usize, usize),
-        range: (usize, usize),
+        (start, end): (usize, usize),
         fits: &impl Fn(&Node) -> bool,
     ) -> Option<usize> {
-        if high <= range.0 || range.1 <= low || !fits(&self.nodes[node]) {
+        if high <= start || end <= low || !fits(&self.nodes[node]) {
             return None;
         }
         if node >= self.size {
             return Some(node - self.size);
         }
         let middle = usize::midpoint(low, high);
-        self.find(2 * node, (low, middle), range, fits)
-            .or_else(|| self.find(2 * node + 1, (middle, high), range, fits))
+        self.find(2 * node, (low, middle), (start, end), fits)
+            .or_else(|| self.find(2 * node + 1, (middle, high), (start, end), fits))
     }
 
     /// Descends as `find` does. `above` is the sum of `added` over the ancestors of `node`.
@@ -142,8 +143,9 @@ impl<'a> Tree<'a> {
         range: (usize, usize),
         above: u32,
     ) -> Option<usize> {
+        let (start, end) = range;
         let current = &self.nodes[node];
-        if high <= range.0 || range.1 <= low || !current.has_values || current.covers + above > 0 {
+        if high <= start || end <= low || !current.has_values || current.covers + above > 0 {
             return None;
         }
         if node >= self.size {
@@ -164,10 +166,12 @@ impl<'a> Tree<'a> {
     }
 
     fn change(&mut self, node: usize, (low, high): (usize, usize), range: (usize, usize), add: bool) {
-        if high <= range.0 || range.1 <= low || range.0 >= range.1 {
+        let (start, end) = range;
+        if high <= start || end <= low || start >= end {
             return;
         }
-        if range.0 <= low && high <= range.1 {
+
+        if start <= low && high <= end {
             let current = &mut self.nodes[node];
             if node < self.size {
                 current.added = if add { current.added + 1 } else { current.added - 1 };
@@ -177,6 +181,7 @@ impl<'a> Tree<'a> {
             }
             return;
         }
+
         let middle = usize::midpoint(low, high);
         self.change(2 * node, (low, middle), range, add);
         self.change(2 * node + 1, (middle, high), range, add);
