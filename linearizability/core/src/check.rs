@@ -8,9 +8,6 @@
 //! 4. [`blocks`]: a search over writes together with their reads, where most values of a register were
 //!    written once.
 //! 5. [`search`](crate::search): the general search, which hands over to a [`specialized`] one if it stalls.
-//!
-//! An *object* is an independent part of the history, such as one key. `stuck` is the operation whose return
-//! a search could not get past. `turns::decide` runs the searches of all objects in turns.
 use crate::{
     History, Options, Verdict, Violation, Why,
     blocks::{self, Begun},
@@ -66,6 +63,7 @@ pub fn check_how_far(history: &History, options: &Options) -> Checked {
 pub(crate) fn check_as_timed(history: &History, options: &Options) -> Checked {
     let objects = Objects::of(history);
     let (decision, steps) = turns::decide(&objects, options);
+
     let call = |number: u32| history.packed()[number as usize].call;
     let mut reached = None;
     let verdict = match decision {
@@ -75,10 +73,12 @@ pub(crate) fn check_as_timed(history: &History, options: &Options) -> Checked {
         Decision::Refuted { object, refutation } => {
             let object = &objects.objects[object];
             let found = unexplained(history, object, refutation);
-            Verdict::NotLinearizable(Box::new(match options.explain {
-                true => first::violation(history, object, found, steps, options),
-                false => found,
-            }))
+            let violation = if options.explain {
+                first::violation(history, object, found, steps, options)
+            } else {
+                found
+            };
+            Verdict::NotLinearizable(Box::new(violation))
         }
         Decision::Unknown { why, stuck, furthest } => {
             let numbers =
@@ -151,6 +151,7 @@ impl<'a> Cases<'a> for Objects<'a> {
             Shortcut::Core(core) => return Progress::Refuted(Refutation::of(core)),
             Shortcut::DoesNotApply => {}
         }
+
         let problem = move || self.problem(number);
         if history.data_type().is_register() {
             match blocks::begin(history, object, Box::new(move || problem().search(Sequence::EarliestReturn)))
@@ -160,6 +161,7 @@ impl<'a> Cases<'a> for Objects<'a> {
                 None => {}
             }
         }
+
         let mut searches = searches(problem);
         let first = specialized::backed(searches.remove(0), Operations::of(history, object));
         searches.insert(0, first);

@@ -15,6 +15,7 @@ pub(crate) fn check(history: &History) -> Verdict {
         violation.prefix.push(one);
         return Verdict::NotLinearizable(Box::new(violation));
     }
+
     let mut order: Vec<usize> =
         (0..history.len()).filter(|&number| !history.packed()[number].is_open()).collect();
     sort::by_key(&mut order, |&number| (history.packed()[number].call, history.packed()[number].returned));

@@ -4,9 +4,8 @@
 //! [`Model::object`] partitions the operations, and [`Model::is_read_only`] marks those that the search can
 //! linearize eagerly.
 //!
-//! A *tie* is a call at the very time of the same client's last response. The `in_turn` functions keep each
-//! client's program order across ties. A *class* is a distinct pair of request and response. `stuck` is the
-//! operation whose return the search could not get past.
+//! A *tie* is a call at the very time of the same client's last response. Each client's program order holds
+//! across ties.
 use std::{borrow::Cow, collections::BTreeMap};
 
 use crate::{
@@ -185,19 +184,23 @@ pub fn verify_model<M: Model>(
         if std::mem::replace(&mut is_in_order[number], true) {
             return Err(OrderError::Twice(number));
         }
-        match (latest, &call.returned) {
-            (Some(later), Some((at, _))) if *at < calls[later].call => {
-                return Err(OrderError::TooEarly { later, earlier: number });
-            }
-            _ => {}
+
+        // The operation must not have returned before an earlier one of the order was called.
+        if let (Some(later), Some((at, _))) = (latest, &call.returned)
+            && *at < calls[later].call
+        {
+            return Err(OrderError::TooEarly { later, earlier: number });
         }
         if latest.is_none_or(|latest| calls[latest].call < call.call) {
             latest = Some(number);
         }
+
         let before = states.entry(model.object(&call.op)).or_insert_with(|| vec![model.initial()]);
         let output = call.returned.as_ref().map(|(_, output)| output);
         let mut after = Vec::new();
-        before.iter().for_each(|state| model.step(state, &call.op, output, &mut after));
+        for state in before.iter() {
+            model.step(state, &call.op, output, &mut after);
+        }
         if after.is_empty() {
             return Err(OrderError::WrongAnswer(number));
         }
@@ -207,6 +210,7 @@ pub fn verify_model<M: Model>(
         }
         *before = after;
     }
+
     let missing = (0..calls.len()).find(|&number| !is_in_order[number] && calls[number].returned.is_some());
     match (missing, out_of_turn(calls, order)) {
         (Some(number), _) => Err(OrderError::Missing(number)),
@@ -224,6 +228,7 @@ fn split<M: Model>(model: &M, calls: &[Call<M::Op, M::Output>]) -> Vec<Vec<u32>>
             objects.entry(model.object(&call.op)).or_default().push(number);
         }
     }
+
     let mut objects = objects.into_values().collect::<Vec<_>>();
     for object in &mut objects {
         sort::by_number(object, |&number| calls[number as usize].call);
@@ -236,6 +241,7 @@ fn split<M: Model>(model: &M, calls: &[Call<M::Op, M::Output>]) -> Vec<Vec<u32>>
 pub(crate) fn well_formed<Op, Output>(calls: &[Call<Op, Output>]) -> Result<bool, HistoryError> {
     let mut numbers = (0..calls.len()).collect::<Vec<_>>();
     sort::by_key(&mut numbers, |&number| (calls[number].client, calls[number].span().turn(number)));
+
     let mut has_ties = false;
     for (&number, next) in numbers.iter().zip(numbers.iter().skip(1).map(Some).chain([None])) {
         let Call { client, call, returned, .. } = &calls[number];
@@ -246,6 +252,7 @@ pub(crate) fn well_formed<Op, Output>(calls: &[Call<Op, Output>]) -> Result<bool
         {
             return Err(HistoryError::ReturnBeforeCall { line, client, call: *call, returned: *at });
         }
+
         let Some(next) = next.filter(|next| calls[**next].client == client) else { continue };
         let call = calls[*next].call;
         let next = next + 1;
@@ -345,6 +352,7 @@ impl<'a, M: Model<Op: Send + Sync, Output: Send + Sync, State: Send> + Sync> Cas
         let stuck = search.stuck().expect("an exhausted search stopped at a return");
         let call = |local: u32| &self.calls[operations[local as usize] as usize];
         let end = call(stuck).returned.as_ref().map_or(u64::MAX, |(at, _)| *at);
+
         // A read that returned later may have seen operations that were called later.
         let is_late_read = |local: &u32| {
             let Call { op, returned, .. } = call(*local);

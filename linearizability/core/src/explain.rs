@@ -3,10 +3,6 @@
 //! [`first`] finds the first wrong response. [`shrink`](mod@shrink) removes the operations that the
 //! contradiction does not need, unless [`narrow`] knows from the data type where to look. [`found`] says what
 //! is wrong with the response.
-//!
-//! A *cut* is what remains of it after some removals, and `stuck` is the operation whose return the search
-//! could not get past. `local` is an operation's index within its object, and `number` its index in the
-//! history.
 pub(crate) mod first;
 pub(crate) mod found;
 mod narrow;
@@ -50,6 +46,7 @@ pub(crate) fn explain(
         violation.reason.extend(remark.map(|remark| format!(": {remark}")));
         return violation;
     }
+
     let cut = shrink(history, object, refutation.core, options);
     let found = cut.stuck().unwrap_or_else(|| {
         // The search of the kept operations took too long. So blame the operation that stopped the first
@@ -59,12 +56,14 @@ pub(crate) fn explain(
         let operation = if cut.kept.contains(&refutation.stuck) { refutation.stuck } else { last };
         Stuck { operation, states: refutation.states }
     });
+
     // A search knows the responses of operations that are still open, and so it may get stuck before the
     // first wrong one.
     let Stuck { operation, states } = match wrong.filter(|wrong| cut.kept.contains(wrong)) {
         Some(wrong) if wrong != found.operation => Stuck { operation: wrong, states: Vec::new() },
         _ => found,
     };
+
     let number = |local: u32| object.operations[local as usize] as usize;
     let stuck = number(operation);
     let counterexample = cut.kept.iter().map(|&local| number(local)).collect::<Vec<_>>();
@@ -78,6 +77,7 @@ pub(crate) fn explain(
             if cut.since == 0 { "" } else { ", from any earlier state" },
         ),
     };
+
     let index = cut.kept.iter().position(|&local| local == operation).expect("the stuck operation is kept");
     let mut violation = Violation::new(stuck, object.key(history), reason, counterexample);
     violation.prefix = prefix_before(history, &object.only(&cut.kept), index as u32, options);
@@ -139,6 +139,7 @@ pub(crate) fn prefix_before(history: &History, object: &Object, stuck: u32, opti
     if !options.has_time() {
         return Vec::new();
     }
+
     let Task { mut intervals, classes } = object.task(history);
     let events = Window::new(&intervals).events;
     let end = events.iter().position(|event| *event == Event::Return(stuck)).expect("it returned");
@@ -149,6 +150,7 @@ pub(crate) fn prefix_before(history: &History, object: &Object, stuck: u32, opti
         }
     }
     intervals.truncate(called);
+
     let steps = steps(history, object.operations.len());
     match attempt(&AnyObject::of(history), Task { intervals, classes }, steps, options).0 {
         Attempted::Order(order) => {

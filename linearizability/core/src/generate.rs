@@ -74,19 +74,14 @@ impl Workload {
     }
 
     fn play(&self, data_type: DataType, op: &mut dyn FnMut(u64, &mut Random) -> Op) -> History {
-        // The model of a bank depends on how many accounts it has.
-        let mut sample = HistoryBuilder::default().data_type(data_type);
-        let transfer = Op::Transfer { from: 0, to: ACCOUNTS - 1, amount: 0 };
-        if data_type == DataType::Bank {
-            sample.push(Operation::called(0, 0, transfer)).expect("an operation of a bank");
-        }
-        let template = sample.finish().expect("at most one operation, of that type");
-        let object = AnyObject::of(&template);
+        let object = model_of(data_type);
         let Workload { seed, keys, .. } = *self;
         let keys = if data_type == DataType::KeyValue { keys.max(1) } else { keys };
         let mut random = Random::new(seed);
         let mut plans = self.plans(&mut random);
         sort::by_number(&mut plans, |plan| plan.moment);
+
+        // Run the operations one by one, in the order in which they take effect.
         let mut states = BTreeMap::<(Option<Value>, Option<Value>), _>::new();
         let mut operations = Vec::with_capacity(plans.len());
         for (number, plan) in plans.into_iter().enumerate() {
@@ -105,6 +100,7 @@ impl Workload {
                 None => operation,
             });
         }
+
         sort::by_number(&mut operations, |operation| operation.call);
         let mut builder = HistoryBuilder::default().data_type(data_type);
         for operation in operations {
@@ -124,20 +120,31 @@ impl Workload {
             let (call, client) = *next;
             let lasts = random.below(self.duration + 1);
             let moment = call + random.below(lasts + 1);
+
             // Spread the remaining unanswered operations evenly over those that are left. Each one so far has
             // added a client id.
             let is_answered =
                 random.below(left) >= self.unanswered.saturating_sub(next_client - self.clients);
             let thinks = random.below(self.duration / 5 + 1);
-            *next = (call + lasts + thinks, client);
+            *next = (call + lasts + thinks, if is_answered { client } else { next_client });
             if !is_answered {
-                next.1 = next_client;
                 next_client += 1;
             }
             plans.push(Plan { client, call, moment, returned: is_answered.then_some(call + lasts) });
         }
         plans
     }
+}
+
+/// Returns the model that answers the generated operations.
+fn model_of(data_type: DataType) -> AnyObject {
+    let mut sample = HistoryBuilder::default().data_type(data_type);
+    // The model of a bank depends on how many accounts it has.
+    if data_type == DataType::Bank {
+        let transfer = Op::Transfer { from: 0, to: ACCOUNTS - 1, amount: 0 };
+        sample.push(Operation::called(0, 0, transfer)).expect("an operation of a bank");
+    }
+    AnyObject::of(&sample.finish().expect("at most one operation, of that type"))
 }
 
 /// Returns a generator of random operations on a few values.

@@ -112,7 +112,11 @@ pub(crate) fn write_labelled(
         include_str!("html/page.js"),
         "</script>\n</html>\n",
     ];
-    parts.iter().try_for_each(|part| out.write_all(part.as_bytes()))
+
+    for part in parts {
+        out.write_all(part.as_bytes())?;
+    }
+    Ok(())
 }
 
 fn page<'a>(title: &'a str, history: &History, verdict: &Verdict, text_of: Label<'_>) -> Page<'a> {
@@ -126,6 +130,7 @@ fn page<'a>(title: &'a str, history: &History, verdict: &Verdict, text_of: Label
         Verdict::Unknown { why, prefix } => ("not decided", why.to_string(), &prefix[..]),
         other => ("not decided", format!("{other:?}"), &[][..]),
     };
+
     let clients = distinct(history.operations().map(|operation| operation.client));
     let mut keys = BTreeMap::new();
     for operation in history.operations() {
@@ -133,6 +138,7 @@ fn page<'a>(title: &'a str, history: &History, verdict: &Verdict, text_of: Label
         let next = keys.len();
         keys.entry(label).or_insert(next);
     }
+
     let moments = moments(history, order);
     let times = Times::of(history);
     let first = times.as_ref().map_or(0, |times| times.first);
@@ -153,6 +159,8 @@ fn page<'a>(title: &'a str, history: &History, verdict: &Verdict, text_of: Label
             index.map(|(_, index)| *index),
         )
     };
+
+    // The page lists the operations in call order, and refers to them by their rows.
     let mut operations: Vec<usize> = (0..history.len()).collect();
     sort::by_key(&mut operations, |&number| (history.operation(number).call, number));
     let row_indices = operations.iter().copied().zip(0..).collect::<FastMap<usize, usize>>();
@@ -163,6 +171,7 @@ fn page<'a>(title: &'a str, history: &History, verdict: &Verdict, text_of: Label
         }
         _ => (None, Vec::new()),
     };
+
     let operations = operations.into_iter().map(row).collect::<Vec<_>>();
     let together = stuck.map_or_else(Vec::new, |stuck| together(&operations, &counterexample, stuck));
     let mut labels = vec![String::new(); keys.len()];
@@ -195,6 +204,7 @@ fn together(rows: &[Row], counterexample: &[usize], stuck: usize) -> Vec<(usize,
     sort::by_key(&mut shown, |index| index.abs_diff(stuck));
     shown.truncate(TOGETHER);
     shown.sort_unstable();
+
     let ends = |index: usize| {
         let (_, _, call, returned, ..) = rows[index];
         [call, returned.unwrap_or(u64::MAX)]

@@ -1,12 +1,10 @@
 #![doc = include_str!("../README.md")]
 #![warn(missing_docs)]
 
-// The modules share these terms:
-//
-// * A *core* is a set of operations that has no linearization.
-// * A *swap* is a compare-and-set.
-// * `local` is an operation's index within its object.
-// * An operation's `class` holds its function, its interned arguments and its answer.
+// Throughout the crate, an *object* is an independent part of a history, such as one key. Operations have a
+// *number* in the history, and a *local* index within their object. An *open* operation never got a response.
+// A *class* is a distinct pair of request and response, a *swap* is a compare-and-set, and a *core* is a set
+// of operations that has no linearization.
 pub mod model;
 mod options;
 mod distinct;

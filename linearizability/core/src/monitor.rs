@@ -27,7 +27,11 @@ use watch::Watch;
 /// monitor.call(2, None, Op::Read)?;
 /// let alarm = monitor.returned(2, Output::Null)?.expect("once seen, a value is not lost");
 /// assert_eq!(alarm.event, 5);
-/// assert_eq!(alarm.to_string(), "event 5: client 2: read returned null, but no valid order gives that result; possible states include 5");
+/// assert_eq!(
+///     alarm.to_string(),
+///     "event 5: client 2: read returned null, but no valid order gives that result; \
+///      possible states include 5"
+/// );
 /// # Ok::<(), synod_linearizability::HistoryError>(())
 /// ```
 #[derive(Debug)]
@@ -169,6 +173,7 @@ impl Monitor {
             return Err(HistoryError::CalledTwice { line, client, other: other as usize });
         }
         self.check_type(&op, None)?;
+
         self.events = event;
         let element = match &op {
             Op::Add(value) | Op::Remove(value) | Op::Contains(value) => Some(value.clone()),
@@ -185,6 +190,7 @@ impl Monitor {
                 self.objects.len() - 1
             }
         };
+
         self.open.insert(client, (index, event));
         if let Some(watch) = &mut self.objects[index].watch {
             watch.call(event, op);
@@ -205,12 +211,14 @@ impl Monitor {
         if let Some(op) = &op {
             self.check_type(op, Some(&output))?;
         }
+
         self.events = event;
         self.open.remove(&client);
         let object = &mut self.objects[index];
         let (Some(op), Some(watch)) = (op, &mut object.watch) else { return Ok(None) };
         let found = watch.returned(call, event, output.clone(), self.steps);
         watch.work = watch.work.saturating_sub(self.average_steps);
+
         match found {
             Found::Order if watch.work <= self.average_steps.saturating_mul(RESERVE) => Ok(None),
             Found::Order | Found::Undecided => {
@@ -260,6 +268,7 @@ impl Monitor {
                 found: output.to_string(),
             })?;
         }
+
         let types: DataTypes = op.types(output);
         // A set is watched element by element.
         let is_whole_set = self.data_type == DataType::Set && function == Function::Read;

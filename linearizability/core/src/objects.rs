@@ -1,8 +1,7 @@
 //! Splits a history by object. A history is linearizable if and only if its restriction to each object is
 //! (locality, Herlihy & Wing 1990 §3.1).
 //!
-//! An object is one key, or one element of a set. An *open* operation never got a response. A *class* is a
-//! distinct pair of request and response; operations of one class differ only in their times and clients.
+//! An object is one key, or one element of a set.
 use crate::{
     History, Op, Output, Value,
     hash::FastMap,
@@ -31,6 +30,7 @@ pub(crate) fn split(history: &History) -> Vec<Object> {
         if operation.is_open() && operation.class.function.is_read() {
             continue;
         }
+
         let name = history.object(number);
         let index = match last {
             Some((known, index)) if known == name => index,
@@ -43,7 +43,9 @@ pub(crate) fn split(history: &History) -> Vec<Object> {
         last = Some((name, index));
         objects[index].operations.push(number as u32);
     }
-    if let [_, _, ..] = objects[..] {
+
+    // The first object got room for the whole history.
+    if objects.len() > 1 {
         objects[0].operations.shrink_to_fit();
     }
     for object in &mut objects {
@@ -71,6 +73,7 @@ pub(crate) fn merged<T: AsRef<[u32]>>(
     if let ([object], [order]) = (objects, orders) {
         return order.iter().map(|&local| object.as_ref()[local as usize] as usize).collect();
     }
+
     let mut moments = Vec::with_capacity(orders.iter().map(Vec::len).sum());
     for (object, order) in objects.iter().zip(orders) {
         let mut moment = 0;

@@ -13,8 +13,8 @@ use crate::{
 /// history.
 ///
 /// Call [`call`](Self::call) before each request, and [`returned`](PendingCall::returned) after its response.
-/// After a timeout, drop the
-/// [`PendingCall`]: the request may still take effect. At the end, call [`check`](Self::check).
+/// After a timeout, drop the [`PendingCall`]: the request may still take effect. At the end, call
+/// [`check`](Self::check).
 ///
 /// ```
 /// # use synod_linearizability_core as synod_linearizability;
@@ -110,16 +110,19 @@ impl<O, R> Recorder<O, R> {
         if keys.iter().any(Option::is_some) {
             return Err(unchecked("a model sees no keys: use `check`, or `call` and `Model::object`"));
         }
+
         // The page takes only clients and times from this history.
         let times = History::new(calls.iter().map(|call| operation(call, None, Op::Read, |_| Output::Null)));
         let label = |number: usize| match &calls[number] {
             Call { op, returned: Some((_, output)), .. } => (format!("{op:?} → {output:?}"), number),
             Call { op, .. } => (format!("{op:?} → ?"), number),
         };
+
         let mut verdict = crate::check_model(model, &calls, options).map_err(unchecked)?;
-        if let Verdict::NotLinearizable(it) = &mut verdict {
-            let name = format!("operation {}", it.stuck);
-            it.reason = it.reason.replacen(&name, &format!("{name} ({})", abridged(&label(it.stuck).0)), 1);
+        if let Verdict::NotLinearizable(violation) = &mut verdict {
+            let name = format!("operation {}", violation.stuck);
+            let (text, _) = label(violation.stuck);
+            violation.reason = violation.reason.replacen(&name, &format!("{name} ({})", abridged(&text)), 1);
         }
         verdict_to_result(&times.map_err(unchecked)?, &verdict, &label)
     }
@@ -127,7 +130,8 @@ impl<O, R> Recorder<O, R> {
     fn begin(&self, key: Option<Value>, op: O) -> PendingCall<O, R> {
         let state = &mut *self.state();
         let client = state.idle_clients.pop().unwrap_or(state.clients + 1);
-        (state.now, state.clients) = (state.now + 1, state.clients.max(client));
+        state.now += 1;
+        state.clients = state.clients.max(client);
         state.calls.push(Some((Call { client, call: state.now, op, returned: None }, key)));
         PendingCall(Recorder(self.0.clone()), state.calls.len() - 1)
     }
@@ -150,7 +154,10 @@ impl Recorder {
     pub fn history(&self) -> Result<History, HistoryError> {
         let calls = &self.state().calls;
         History::new(
-            calls.iter().flatten().map(|(it, key)| operation(it, key.clone(), it.op.clone(), Output::clone)),
+            calls
+                .iter()
+                .flatten()
+                .map(|(call, key)| operation(call, key.clone(), call.op.clone(), Output::clone)),
         )
     }
 
@@ -166,9 +173,10 @@ impl Recorder {
             }
             error => unchecked(without_lines(&error)),
         })?;
+
         let mut verdict = crate::check(&history, options);
-        if let Verdict::NotLinearizable(it) = &mut verdict {
-            it.reason = without_lines(it);
+        if let Verdict::NotLinearizable(violation) = &mut verdict {
+            violation.reason = without_lines(violation);
         }
         verdict_to_result(&history, &verdict, &|number| html::label(&history, number))
     }
@@ -187,7 +195,9 @@ impl<O, R> PendingCall<O, R> {
     /// Removes a call that certainly had no effect, and never will. A timeout does not show that.
     pub fn refused(self) {
         let state = &mut *self.0.state();
-        state.idle_clients.extend(state.calls[self.1].take().map(|(call, _)| call.client));
+        if let Some((call, _)) = state.calls[self.1].take() {
+            state.idle_clients.push(call.client);
+        }
     }
 }
 
@@ -227,21 +237,27 @@ fn verdict_to_result(history: &History, verdict: &Verdict, label: html::Label<'_
         let end = returned.map_or("∞)".into(), |end| format!("{}]", end.at));
         format!("\n  operation {name}: {} [{call}, {end}", abridged(&text))
     };
+
     let explanation = match verdict {
-        Verdict::NotLinearizable(it) => {
-            let rows = String::from_iter(nearest(history, it).iter().map(row));
-            let heading = match it.counterexample.len() {
+        Verdict::NotLinearizable(violation) => {
+            let rows = String::from_iter(nearest(history, violation).iter().map(row));
+            let heading = match violation.counterexample.len() {
                 ..=MAX_ROWS => String::new(),
                 all => format!("\n  the nearest {MAX_ROWS} of the counterexample's {all} operations:"),
             };
-            format!("not linearizable: {it}{heading}{rows}")
+            format!("not linearizable: {violation}{heading}{rows}")
         }
-        Verdict::Linearizable { .. } if history.operations().any(|it| it.returned.is_some()) => return Ok(()),
+        Verdict::Linearizable { .. }
+            if history.operations().any(|operation| operation.returned.is_some()) =>
+        {
+            return Ok(());
+        }
         Verdict::Unknown { why, .. } => {
             format!("not decided: {why}; raise that bound, or record fewer calls")
         }
         _ => "not checked: no call has an answer; record each answer with `returned`".into(),
     };
+
     let mut page = Vec::new();
     html::write_labelled(&mut page, "Recorded calls", history, verdict, label).map_err(unchecked)?;
     Err(Rejection { explanation, html: String::from_utf8_lossy(&page).into() })

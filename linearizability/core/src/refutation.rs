@@ -1,7 +1,4 @@
 //! The raw result of a fast path or search that found no linearization.
-//!
-//! An *object* is an independent part of a history, such as one key. An *open* operation never got a
-//! response.
 use crate::{
     DataType,
     fast::Operations,
@@ -38,6 +35,7 @@ pub(crate) fn called_by(operations: Operations<'_>, stuck: u32) -> Vec<u32> {
     if operations.history.data_type() == DataType::EtcdStore {
         return (0..operations.len() as u32).collect();
     }
+
     let end = operations.get(stuck).returned;
     let called = operations.iter().take_while(|(_, operation)| operation.call <= end);
     let mut put = FastSet::from_iter([operations.history.initial_symbol()]);
@@ -51,6 +49,7 @@ pub(crate) fn called_by(operations: Operations<'_>, stuck: u32) -> Vec<u32> {
             _ => put.insert(class.arguments[0]),
         };
     }
+
     let found = |class: &Class| match (class.function, class.answer) {
         (Function::Cas, _) => Some(class.arguments[0]),
         (Function::Deq | Function::Pop | Function::DeleteMin | Function::GetAndSet, Answer::Value(taken)) => {

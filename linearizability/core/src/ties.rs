@@ -18,8 +18,6 @@
 //! 4. Otherwise there is the order from step 2, in which some operations of a client are exchanged. The
 //!    responses at shared moments get an order near it. If that is refuted, the moments that the refutation
 //!    is about are ignored again, and get another order next.
-//!
-//! A `Plan` says how the ties of one shared moment are ordered: `InStep` is step 1, and `Ignored` is step 2.
 use crate::{
     History, Options, Verdict, Violation,
     check::{Checked, check_as_timed},
@@ -53,22 +51,27 @@ pub(crate) fn check<H: Tied>(history: &H, options: &Options) -> Checked {
     let all = |plan: Plan| attempt.planned(&vec![plan; attempt.moments.len()]);
     // If this is `None`, the times are so large that there is no room for longer moments.
     let Some(in_step) = all(Plan::InStep) else { return history.check_in_turn(&[], options).into() };
+
     if !attempt.moments.is_any_shared() {
         return in_step.check_how_far(options);
     }
+
     if let found @ Verdict::Linearizable { .. } = attempt.check_bounded(&in_step) {
         return found.into();
     }
     drop(in_step);
+
     let Some(ignored) = all(Plan::Ignored) else { return history.check_in_turn(&[], options).into() };
     let order = match ignored.check_how_far(options) {
         Checked { verdict: Verdict::Linearizable { order }, .. } => order,
         decided => return decided,
     };
+
     // The order that ignores the ties may happen to reverse no client's operations.
     if attempt.moments.exchanged(&moments::positions(&order, attempt.moments.operations())).is_empty() {
         return Verdict::Linearizable { order }.into();
     }
+
     match history.check_in_turn(&order, &attempt.within(STEPS, MEMORY)) {
         Verdict::Unknown { .. } => {}
         decided => return decided.into(),
@@ -113,16 +116,21 @@ impl<H: Tied> Attempt<'_, H> {
         let mut plans = vec![Plan::Ignored; self.moments.len()];
         let mut attempts = vec![0; self.moments.len()];
         let mut left = PLANS;
+
         loop {
             let positions = moments::positions(&order, self.moments.operations());
             let exchanged = self.moments.exchanged(&positions);
             if exchanged.is_empty() {
                 return Some(Verdict::Linearizable { order });
             }
-            exchanged.iter().for_each(|&moment| attempts[moment] += 1);
+
+            for &moment in &exchanged {
+                attempts[moment] += 1;
+            }
             for (moment, plan) in plans.iter_mut().enumerate().filter(|(_, plan)| **plan == Plan::Ignored) {
                 *plan = self.moments.near(moment, &positions, attempts[moment]);
             }
+
             // The latest moment that a refutation is about is ignored again; if that does not help, the two
             // before it, and so on.
             let mut ignored = 1;
@@ -140,7 +148,9 @@ impl<H: Tied> Attempt<'_, H> {
                     // The refutation does not depend on any plan, so no other plan can avoid it.
                     return Some(history.check_as_timed(self.options));
                 }
-                about.iter().rev().take(ignored).for_each(|&moment| plans[moment] = Plan::Ignored);
+                for &moment in about.iter().rev().take(ignored) {
+                    plans[moment] = Plan::Ignored;
+                }
                 ignored *= 2;
             }
         }
@@ -188,6 +198,6 @@ fn violation(history: &History, Contradiction { reason, operations }: Contradict
     let stuck = *operations.iter().max_by_key(end).expect("nothing at all is linearizable");
     let key = |&number: &usize| history.operation(number).key;
     let is_of_one_key = operations.iter().all(|number| key(number) == key(&stuck));
-    let key = key(&stuck).filter(|_| is_of_one_key);
+    let key = if is_of_one_key { key(&stuck) } else { None };
     Violation::new(stuck, key, reason, operations)
 }

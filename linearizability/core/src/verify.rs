@@ -97,6 +97,7 @@ pub(crate) fn gives_the_answers(history: &History, order: &[usize]) -> Result<()
         return constant::contradiction(history)
             .map_or(Ok(()), |(_, number)| Err(OrderError::WrongAnswer(number)));
     }
+
     let object = AnyObject::of(history);
     let mut states = FastMap::<(u32, Option<Value>), _>::default();
     for &number in order {

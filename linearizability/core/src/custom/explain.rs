@@ -2,8 +2,7 @@
 //!
 //! A counterexample can lose reads and whole objects, because they change nothing for the other operations.
 //! Every other operation must stay: without it, a correct response could look wrong. So a counterexample may
-//! be long, and the reason sums it up by the state that it leads to. `stuck` is the operation whose return
-//! the search could not get past.
+//! be long, and the reason sums it up by the state that it leads to.
 use super::Custom;
 use crate::{
     Model, Options, Violation,
@@ -46,6 +45,7 @@ impl<M: Model<Op: Send + Sync, Output: Send + Sync, State: Send> + Sync> Custom<
         // blame must not move.
         let still_fails = |rest: &[u32], budget: &mut u64| self.refute(rest, budget, options) == Some(stuck);
         shrink(&mut kept, &reads, steps, options, &still_fails);
+
         let reason = match kept.len() {
             1 => format!("operation {stuck} returned a result that the model does not allow"),
             _ => format!(
@@ -58,6 +58,7 @@ impl<M: Model<Op: Send + Sync, Output: Send + Sync, State: Send> + Sync> Custom<
             Some(fault) => format!("{reason}; but the model may be at fault: {fault}"),
             None => reason,
         };
+
         let counterexample = kept.into_iter().map(|number| number as usize).collect();
         Violation::new(stuck as usize, None, reason, counterexample)
     }
@@ -80,6 +81,7 @@ impl<M: Model<Op: Send + Sync, Output: Send + Sync, State: Send> + Sync> Custom<
                 None if output.is_none() => continue,
                 None => return None,
             };
+
             if next != state && self.model.is_read_only(&call.op, output) {
                 return Some(format!("operation {number} changes the state, but `is_read_only` is true"));
             }
@@ -98,7 +100,8 @@ impl<M: Model<Op: Send + Sync, Output: Send + Sync, State: Send> + Sync> Custom<
     pub(super) fn violation_in_turn(&self, options: &Options) -> Violation {
         let still_fails = |rest: &[u32], budget: &mut u64| {
             let rest = FastSet::from_iter(rest);
-            let within = |object: &Vec<u32>| object.iter().copied().filter(|it| rest.contains(it)).collect();
+            let within =
+                |object: &Vec<u32>| object.iter().copied().filter(|number| rest.contains(number)).collect();
             let shorter = Custom { objects: self.objects.iter().map(within).collect(), ..*self };
             let found = shorter.order_in_turn(&[], &options.clone().steps(STEPS_IN_TURN));
             if found.is_err() {
@@ -106,6 +109,7 @@ impl<M: Model<Op: Send + Sync, Output: Send + Sync, State: Send> + Sync> Custom<
             }
             found == Ok(None)
         };
+
         let mut kept = self.objects.concat();
         sort::by_key(&mut kept, |&number| self.calls[number as usize].span().turn(number as usize));
         shrink(&mut kept, &self.objects, 0, options, &still_fails);
@@ -162,9 +166,13 @@ fn shrink(
     if !options.explain || groups.is_empty() {
         return;
     }
+
     let mut budget = BASE_BUDGET + 2 * (kept.len() as u64 + steps);
     let mut batches = vec![groups];
-    while let Some(batch) = batches.pop().filter(|_| budget > 0 && options.has_time()) {
+    while let Some(batch) = batches.pop()
+        && budget > 0
+        && options.has_time()
+    {
         let removed = FastSet::from_iter(batch.iter().flatten());
         let rest = Vec::from_iter(kept.iter().copied().filter(|number| !removed.contains(number)));
         budget = budget.saturating_sub(kept.len() as u64);
@@ -190,7 +198,8 @@ fn alternatives(states: &[String]) -> String {
 
 /// Puts a text on one line, and cuts out its middle if it is long. Queues and logs change at their ends.
 pub(crate) fn abridged(text: &str) -> String {
-    let mut chars = Vec::from_iter(Vec::from_iter(text.lines().map(str::trim)).join(" ").chars());
+    let line = Vec::from_iter(text.lines().map(str::trim)).join(" ");
+    let mut chars = Vec::from_iter(line.chars());
     if chars.len() > MAX_CHARS {
         chars.splice(MAX_CHARS / 2..chars.len() - MAX_CHARS / 2, ['…']);
     }

@@ -65,6 +65,7 @@ pub(crate) fn violation(
     let steps_per_probe = STEPS.saturating_add(steps);
     let steps = EFFORT.saturating_add(steps.saturating_mul(VERDICTS));
     let mut search = Search { history, options, steps_per_probe, steps };
+
     let everything = (0..history.len()).collect::<Vec<_>>();
     let mut object = object.operations.iter().map(|&number| number as usize).collect::<Vec<_>>();
     let wrong_total = WrongTotal::first(history, object.iter().copied());
@@ -85,6 +86,7 @@ pub(crate) fn violation(
         object = everything.iter().copied().filter(|&number| history.object(number) == name).collect();
         found = search.first(&object, earlier);
     }
+
     // Explain the object as it was at the contradiction. If `mistake` finds a lost or unwritten value, that
     // makes a better reason.
     let mut violation = Prefix::new(history, &object, found.at).explained(&found, options);
@@ -93,6 +95,7 @@ pub(crate) fn violation(
         violation.reason = format!("{}, but {mistake}", history.blamed(wrong));
         violation.mistake = Some(mistake);
     }
+
     // A wrong total is easier to see than whatever went wrong before it.
     if let Some(later) = wrong_total.filter(|later| later.read != wrong) {
         violation.reason +=
@@ -133,11 +136,13 @@ impl Search<'_> {
     fn first(&mut self, object: &[usize], mut found: Contradiction) -> Contradiction {
         let mut moments = self.moments(object).filter(|moment| *moment <= found.at).collect::<Vec<_>>();
         moments.sort_unstable();
+
         // Counts the responses up to the last response of `core`.
         let needed = |core: &[usize]| {
             let last = self.moments(core).filter(|moment| *moment <= found.at).max();
             last.map_or(0, |last| moments.partition_point(|moment| *moment <= last))
         };
+
         // The first `right` answers are taken to have an order, and the first `wrong` answers have none.
         let mut right = 0;
         let mut wrong = moments.len();
@@ -152,7 +157,11 @@ impl Search<'_> {
             let next =
                 if (right + 1..wrong).contains(&guess) { guess } else { usize::midpoint(right, wrong) };
             match self.probe(object, moments[next - 1]) {
-                Probe::Wrong(earlier) => (wrong, found, guess) = (next, earlier, next.saturating_sub(stride)),
+                Probe::Wrong(earlier) => {
+                    wrong = next;
+                    found = earlier;
+                    guess = next.saturating_sub(stride);
+                }
                 probe => {
                     is_right_proved = matches!(probe, Probe::Right);
                     right = next;
@@ -161,6 +170,7 @@ impl Search<'_> {
             }
             stride = stride.saturating_mul(4);
         }
+
         if is_right_proved {
             found.at = moments[wrong - 1];
             found.is_first = true;
@@ -174,6 +184,7 @@ impl Search<'_> {
         if self.steps == 0 || !self.options.has_time() {
             return Probe::NotDecided;
         }
+
         let steps = self.steps_per_probe.min(self.steps);
         let options = self.options.clone().steps(steps).explain(false);
         let truncated = Prefix::new(self.history, numbers, at);
@@ -196,7 +207,8 @@ struct Prefix {
 
 impl Prefix {
     fn new(history: &History, numbers: &[usize], at: Moment) -> Prefix {
-        let is_called = |&&number: &&usize| history.packed()[number].call <= at.0;
+        let (time, _) = at;
+        let is_called = |&&number: &&usize| history.packed()[number].call <= time;
         let numbers = numbers.iter().filter(is_called).copied().collect::<Vec<_>>();
         let is_open = |index: usize, operation: &Packed| (operation.returned, numbers[index]) > at;
         Prefix { history: history.restricted_to(&numbers).with_open(is_open), numbers }
@@ -209,11 +221,14 @@ impl Prefix {
         let whole = |&number: &u32| self.numbers[number as usize];
         let locals = object.operations.iter().map(whole).zip(0..).collect::<FastMap<usize, u32>>();
         let core = found.core.iter().filter_map(|number| locals.get(number).copied());
-        let wrong = locals.get(&found.at.1).copied().filter(|_| found.is_first);
+        let (_, last_response) = found.at;
+        let wrong = if found.is_first { locals.get(&last_response).copied() } else { None };
+
         let mut refutation = Refutation::of(core.collect());
         let is_answered =
             |local: &&u32| !self.history.packed()[object.operations[**local as usize] as usize].is_open();
         refutation.stuck = *locals.get(&found.stuck).filter(is_answered).unwrap_or(&refutation.stuck);
+
         let violation = explain(&self.history, object, refutation, wrong, options);
         self.renumber(violation)
     }
@@ -222,7 +237,9 @@ impl Prefix {
     fn renumber(&self, mut violation: Violation) -> Violation {
         let numbers =
             violation.counterexample.iter_mut().chain(&mut violation.prefix).chain([&mut violation.stuck]);
-        numbers.for_each(|number| *number = self.numbers[*number]);
+        for number in numbers {
+            *number = self.numbers[*number];
+        }
         violation
     }
 }

@@ -1,8 +1,4 @@
 //! Explains a wrong result by a value that it lacks, or that it should not have.
-//!
-//! An operation's `class` holds its function, its interned arguments and its answer. `class.put()` is the
-//! value that it stores, unless it was refused. A `Symbol` is an interned value, and `is_whole` marks a read
-//! of a whole set or log.
 use crate::{
     DataType, History, Value,
     fast::bank::WrongTotal,
@@ -20,9 +16,10 @@ pub(crate) fn mistake(history: &History, object: &[usize], number: usize) -> Opt
             WrongTotal::first(history, object.iter().copied()).filter(|wrong| wrong.read == number)?;
         return Some(format!("it {}", wrong.in_words(history)));
     }
+
     let blamed_op = &history.packed()[number];
     let class = blamed_op.class;
-    let (found, is_whole) = match class.answer {
+    let (found, reads_whole_object) = match class.answer {
         _ if class.function == Function::Etcd => return None,
         Answer::Array(node) if class.function == Function::GetVersioned => {
             (history.interner().arrays().symbols(node)[..1].to_vec(), false)
@@ -34,23 +31,25 @@ pub(crate) fn mistake(history: &History, object: &[usize], number: usize) -> Opt
         Answer::Bool(true) if class.function == Function::Cas => (vec![class.arguments[0]], false),
         _ => return None,
     };
+
     let object =
         Object { history, operations: object.iter().map(|&number| &history.packed()[number]).collect() };
     if object.combines_values() {
         return None;
     }
-    if is_whole && let Some(lost) = object.lost(blamed_op, &found) {
+    if reads_whole_object && let Some(lost) = object.lost(blamed_op, &found) {
         return Some(lost);
     }
+
     let called = object.puts().filter(|(operation, _)| operation.call <= blamed_op.returned);
     let called = called.map(|(_, value)| value).collect::<FastSet<Symbol>>();
     let is_unwritten = |value: &Symbol| !called.contains(value) && *value != history.initial_symbol();
     let unwritten = found.into_iter().find(is_unwritten)?;
-    match object.origin(blamed_op.key, unwritten, if is_whole { "" } else { " it" }) {
-        Some(origin) if is_whole => {
+    match object.origin(blamed_op.key, unwritten, if reads_whole_object { "" } else { " it" }) {
+        Some(origin) if reads_whole_object => {
             Some(format!("it has {}, which {origin}", object.format_value(unwritten)))
         }
-        None if is_whole => Some(format!(
+        None if reads_whole_object => Some(format!(
             "it has {}, which no operation had {}",
             object.format_value(unwritten),
             object.verb()
@@ -76,8 +75,8 @@ impl Object<'_> {
     /// Returns whether a result may combine several operations, as a sum or a concatenation does.
     fn combines_values(&self) -> bool {
         let is_text = self.history.data_type().is_register();
-        let functions = self.operations.iter().map(|operation| operation.class.function);
-        functions.into_iter().any(|function| function.counts() || is_text && function == Function::Append)
+        let mut functions = self.operations.iter().map(|operation| operation.class.function);
+        functions.any(|function| function.counts() || is_text && function == Function::Append)
     }
 
     /// Describes a value that a read of the whole object lacks, although it was stored earlier. Returns
@@ -94,16 +93,19 @@ impl Object<'_> {
         Some(format!("it lacks {value}, which line {} had {verb}", operation.line))
     }
 
-    /// Describes the possible origin of a value that no operation had stored by then. `it` stands for the
-    /// value in the sentence.
-    fn origin(&self, key: Symbol, value: Symbol, it: &str) -> Option<String> {
+    /// Describes the possible origin of a value that no operation had stored by then. The sentence refers to
+    /// the value by `pronoun`.
+    fn origin(&self, key: Symbol, value: Symbol, pronoun: &str) -> Option<String> {
         let verb = self.verb();
-        let tried =
-            self.operations.iter().filter(|it| put(it.class.function, it.class.arguments) == Some(value));
-        let (refused, later): (Vec<&Packed>, Vec<_>) = tried.partition(|it| it.class.put().is_none());
-        let failed = self.history.failed_writes(key, value).chain(refused.iter().map(|it| it.line));
+        let tried = self
+            .operations
+            .iter()
+            .filter(|write| put(write.class.function, write.class.arguments) == Some(value));
+        let (refused, later): (Vec<&Packed>, Vec<_>) = tried.partition(|write| write.class.put().is_none());
+        let failed = self.history.failed_writes(key, value).chain(refused.iter().map(|write| write.line));
         let failed = failed.collect::<Vec<_>>();
-        let later = later.iter().map(|it| it.line).collect::<Vec<_>>();
+        let later = later.iter().map(|write| write.line).collect::<Vec<_>>();
+
         let fate = match (&failed[..], &later[..]) {
             ([], []) => None,
             (_, []) => Some("failed"),
@@ -114,18 +116,20 @@ impl Object<'_> {
             let mut lines = [failed, later].concat();
             lines.sort_unstable();
             return Some(match &lines[..] {
-                [line] => format!("only line {line} {verb}{it}, and that {fate}"),
+                [line] => format!("only line {line} {verb}{pronoun}, and that {fate}"),
                 [first @ .., last] if first.len() < LINES => {
                     let first = first.iter().map(u32::to_string).collect::<Vec<_>>().join(", ");
-                    format!("only lines {first} and {last} {verb}{it}, and each of them {fate}")
+                    format!("only lines {first} and {last} {verb}{pronoun}, and each of them {fate}")
                 }
                 _ => format!(
-                    "{} operations {verb}{it}, from line {} on, and each of them {fate}",
+                    "{} operations {verb}{pronoun}, from line {} on, and each of them {fate}",
                     lines.len(),
                     lines[0]
                 ),
             });
         }
+
+        // No operation tried to store this value, but one may have stored it in another spelling.
         let found = self.history.interner().value(value)?;
         let is_alike =
             |put: &Symbol| self.history.interner().value(*put).is_some_and(|put| bare(&put) == bare(&found));

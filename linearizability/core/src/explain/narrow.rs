@@ -1,7 +1,5 @@
 //! Uses the data type to find a small contradiction, in cases where removing operations one by one would not
 //! get far.
-//!
-//! `stuck` is the operation with the wrong response. Both use `local` indices, which count within the object.
 use super::{MANY, shrink::shrink};
 use crate::{
     DataType, History, Options, Value,
@@ -34,6 +32,7 @@ pub(super) fn narrow(
     if operations.get(stuck).is_open() {
         return None;
     }
+
     match history.data_type() {
         DataType::Set if history.is_read_whole() => {
             let suspects = suspects(operations, stuck).into_iter().take(SUSPECTS);
@@ -50,7 +49,7 @@ pub(super) fn narrow(
         DataType::FencedLock => {
             let (other, _) = operations
                 .iter()
-                .find(|(other, it)| *other != stuck && outranks(history, it, operations.get(stuck)))?;
+                .find(|(other, grant)| *other != stuck && outranks(history, grant, operations.get(stuck)))?;
             Some(Narrowed { core: vec![other.min(stuck), other.max(stuck)], remark: None })
         }
         _ => None,
@@ -65,9 +64,8 @@ fn outranks(history: &History, one: &Packed, other: &Packed) -> bool {
         }
         _ => None,
     };
-    fence(one)
-        .zip(fence(other))
-        .is_some_and(|(first, second)| first == second || first > second && one.returned < other.call)
+    let (Some(first), Some(second)) = (fence(one), fence(other)) else { return false };
+    first == second || first > second && one.returned < other.call
 }
 
 /// The maximum number of elements of a set that are checked by themselves, and the most steps for each.
@@ -82,15 +80,19 @@ const STEPS: u64 = 300_000;
 fn suspects(operations: Operations<'_>, stuck: u32) -> Vec<Symbol> {
     let reader = operations.get(stuck);
     let Some(found) = elements(operations.history, reader) else { return vec![reader.class.arguments[0]] };
-    let before = operations.iter().filter(|(_, it)| it.returned < reader.call);
-    let (reads, others): (Vec<_>, Vec<_>) = before.partition(|(_, it)| it.class.function == Function::Read);
+
+    let before = operations.iter().filter(|(_, earlier)| earlier.returned < reader.call);
+    let (reads, others): (Vec<_>, Vec<_>) =
+        before.partition(|(_, earlier)| earlier.class.function == Function::Read);
     // Operations stand in call order, so the last call of each element remains.
-    let last_calls = FastMap::from_iter(others.iter().map(|(_, it)| (it.class.arguments[0], it.call)));
+    let last_calls =
+        FastMap::from_iter(others.iter().map(|(_, earlier)| (earlier.class.arguments[0], earlier.call)));
     let last_read = reads.last().map_or(0, |(_, read)| read.call);
     let may_be_last = |operation: &Packed, element: &Symbol| {
         operation.returned >= last_read
             && last_calls.get(element).is_none_or(|call| operation.returned >= *call)
     };
+
     let mut suspects = Vec::new();
     for &(local, operation) in &others {
         let Class { function, arguments: [element, ..], answer } = operation.class;
@@ -100,14 +102,17 @@ fn suspects(operations: Operations<'_>, stuck: u32) -> Vec<Symbol> {
             suspects.push((local, element));
         }
     }
+
     for &(local, read) in reads.iter().filter(|(_, read)| read.returned >= last_read) {
         let earlier = elements(operations.history, read).unwrap_or_default();
         let differing = earlier.symmetric_difference(&found).filter(|element| may_be_last(read, element));
         suspects.extend(differing.map(|&element| (local, element)));
     }
+
     // A set begins empty.
     let untouched = found.iter().filter(|element| reads.is_empty() && !last_calls.contains_key(element));
     suspects.extend(untouched.map(|&element| (stuck, element)));
+
     suspects.sort_unstable();
     let mut listed = FastSet::default();
     suspects.into_iter().map(|(_, element)| element).filter(|element| listed.insert(*element)).collect()
@@ -123,10 +128,11 @@ fn elements(history: &History, operation: &Packed) -> Option<FastSet<Symbol>> {
 /// itself.
 fn on_element(history: &History, reader: &Packed, element: Symbol) -> Option<String> {
     let value = history.interner().value(element)?;
-    Some(match elements(history, reader)?.contains(&element) {
-        true => format!("it has {value}, which is not in the set then"),
-        false => format!("it lacks {value}, which is in the set then"),
-    })
+    if elements(history, reader)?.contains(&element) {
+        Some(format!("it has {value}, which is not in the set then"))
+    } else {
+        Some(format!("it lacks {value}, which is in the set then"))
+    }
 }
 
 /// Returns the contradiction about one element, if there is one that needs `stuck`.
@@ -137,16 +143,23 @@ fn of_element(
     stuck: u32,
     options: &Options,
 ) -> Option<Vec<u32>> {
-    let is_about = |it: &Packed| it.class.function == Function::Read || it.class.arguments[0] == element;
-    let about = Operations::of(history, object).iter().filter(|(_, it)| is_about(it));
+    let is_about = |operation: &Packed| {
+        operation.class.function == Function::Read || operation.class.arguments[0] == element
+    };
+    let about = Operations::of(history, object).iter().filter(|(_, operation)| is_about(operation));
     let locals = about.map(|(local, _)| local).collect::<Vec<_>>();
     let numbers = locals.iter().map(|&local| object.operations[local as usize] as usize);
+
     // Turn each read of the whole set into a test for this one element.
     let alone = history.restricted_to(&numbers.collect::<Vec<_>>()).asking_for(element);
     // Give up unless the check finishes and finds a violation.
-    refute(&alone, &options.clone().steps(STEPS)).0.ok()??;
+    let (verdict, _) = refute(&alone, &options.clone().steps(STEPS));
+    if !matches!(verdict, Ok(Some(_))) {
+        return None;
+    }
+
     let all = Object { key: object.key, operations: (0..locals.len() as u32).collect() };
     let kept = shrink(&alone, &all, all.operations.clone(), options).kept;
-    Some(kept.into_iter().map(|index| locals[index as usize]).collect::<Vec<_>>())
-        .filter(|core| core.contains(&stuck))
+    let core = kept.into_iter().map(|index| locals[index as usize]).collect::<Vec<_>>();
+    core.contains(&stuck).then_some(core)
 }

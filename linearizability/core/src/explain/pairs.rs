@@ -17,6 +17,7 @@ pub(super) fn undoing<'a>(kept: impl Iterator<Item = (u32, &'a Packed)>) -> Vec<
     let answered = kept.filter(|(_, operation)| !operation.is_open()).collect::<Vec<_>>();
     let last_but_one =
         (0..answered.len()).rev().filter(|&index| !answered[index].1.class.only_reads()).nth(1).unwrap_or(0);
+
     let mut pairs = Vec::new();
     let mut index = 0;
     let mut last_return = None;
@@ -29,7 +30,8 @@ pub(super) fn undoing<'a>(kept: impl Iterator<Item = (u32, &'a Packed)>) -> Vec<
             index += 2;
             last_return = Some(end);
         } else {
-            (index, last_return) = (index + 1, last_return.max(Some(one.returned)));
+            index += 1;
+            last_return = last_return.max(Some(one.returned));
         }
     }
     pairs
@@ -38,9 +40,10 @@ pub(super) fn undoing<'a>(kept: impl Iterator<Item = (u32, &'a Packed)>) -> Vec<
 fn undoes(one: &Packed, other: &Packed) -> bool {
     let one = one.class;
     let other = other.class;
-    matches!(
+    let are_opposites = matches!(
         (one.function, other.function),
         (Add, Remove) | (Remove, Add) | (Acquire, Release) | (Release, Acquire)
-    ) && [one.answer, other.answer] == [Answer::Bool(true); 2]
-        && one.arguments[0] == other.arguments[0]
+    );
+    let both_succeeded = [one.answer, other.answer] == [Answer::Bool(true); 2];
+    are_opposites && both_succeeded && one.arguments[0] == other.arguments[0]
 }

@@ -16,9 +16,12 @@ pub(super) fn unseen<'a>(history: &History, kept: impl Iterator<Item = (u32, &'a
         match (operation.class.function, operation.class.answer) {
             (Function::Add, _) => additions.push((local, operation.class.arguments[0])),
             (_, Answer::Array(node)) => seen.extend(history.interner().arrays().symbols(node)),
-            _ => drop(seen.insert(operation.class.arguments[0])),
+            _ => {
+                seen.insert(operation.class.arguments[0]);
+            }
         }
     }
+
     let mut groups = FastMap::<Symbol, Vec<u32>>::default();
     for (local, element) in additions.into_iter().filter(|(_, element)| !seen.contains(element)) {
         groups.entry(element).or_default().push(local);

@@ -38,17 +38,20 @@ pub(super) fn shrink<'a>(
 ) -> Cut<'a> {
     let effort = Effort { steps: EFFORT, options };
     let mut cut = Cut { history, object, since: 0, kept: core, effort };
+
     // Only reads can be taken from a counter or a bank, and without them the search has even more to try.
     let is_sum = matches!(history.data_type(), DataType::Counter | DataType::Bank);
     if is_sum && cut.kept.len() > MANY && !cut.is_refuted(0, &cut.kept.clone()) {
         return cut;
     }
+
     let mut without_beginning = cut.clone();
     // In a long history, most operations end well before the contradiction begins.
     let is_long = cut.kept.len() > MANY && without_beginning.remove_prefix();
     if is_long {
         cut = without_beginning.clone();
     }
+
     cut.remove_groups();
     if !is_long && cut.kept.len() > FEW && without_beginning.remove_prefix() {
         without_beginning.remove_groups();
@@ -123,6 +126,7 @@ impl Cut<'_> {
         if !self.is_register() || self.counts() {
             return false;
         }
+
         let whole = self.kept.clone();
         let mut ends = distinct(whole.iter().map(|&local| self.get(local).returned));
         ends.pop_if(|last| *last == u64::MAX);
@@ -136,6 +140,7 @@ impl Cut<'_> {
             let is_refuted = cut.initials(&rest).len() <= VALUES && cut.is_refuted(since, &rest);
             is_refuted.then_some((since, rest))
         };
+
         let mut found = loop {
             match refuted(self, enough) {
                 Some(found) => break found,
@@ -143,6 +148,7 @@ impl Cut<'_> {
                 None => (too_few, enough) = (enough, (2 * enough).min(ends.len())),
             }
         };
+
         while enough - too_few > 1 {
             let middle = usize::midpoint(too_few, enough);
             match refuted(self, middle) {
@@ -150,6 +156,7 @@ impl Cut<'_> {
                 None => too_few = middle,
             }
         }
+
         (self.since, self.kept) = found;
         self.kept.len() < whole.len()
     }
@@ -164,29 +171,42 @@ impl Cut<'_> {
             let mut chunk = groups.len().div_ceil(2).max(1);
             let mut left = groups;
             while !left.is_empty() && checks < CHECKS {
-                let mut survivors = Vec::new();
-                for part in left.chunks(chunk) {
-                    if !self.effort.allows(0) {
-                        return;
-                    }
-                    checks += 1;
-                    let gone = part.iter().flatten().copied().collect::<FastSet<_>>();
-                    let rest =
-                        self.kept.iter().copied().filter(|local| !gone.contains(local)).collect::<Vec<_>>();
-                    if self.is_refuted(self.since, &rest) {
-                        self.kept = rest;
-                    } else {
-                        survivors.extend(part.iter().cloned());
-                    }
-                }
+                let Some(survivors) = self.remove_chunks(&left, chunk, &mut checks) else { return };
                 left = if chunk == 1 { Vec::new() } else { survivors };
                 chunk = (chunk / 2).max(1);
             }
+
             // Without a read that was just removed, the writes of its value may be removable, too.
             if self.kept.len() == before || checks >= CHECKS {
                 return;
             }
         }
+    }
+
+    /// Tries to remove these groups, `chunk` of them at a time, and counts the checks. Returns the groups
+    /// that had to stay, or `None` if the budget is used up.
+    fn remove_chunks(
+        &mut self,
+        groups: &[Vec<u32>],
+        chunk: usize,
+        checks: &mut usize,
+    ) -> Option<Vec<Vec<u32>>> {
+        let mut survivors = Vec::new();
+        for part in groups.chunks(chunk) {
+            if !self.effort.allows(0) {
+                return None;
+            }
+            *checks += 1;
+
+            let gone = part.iter().flatten().copied().collect::<FastSet<_>>();
+            let rest = self.kept.iter().copied().filter(|local| !gone.contains(local)).collect::<Vec<_>>();
+            if self.is_refuted(self.since, &rest) {
+                self.kept = rest;
+            } else {
+                survivors.extend(part.iter().cloned());
+            }
+        }
+        Some(survivors)
     }
 
     /// Lists groups of operations. Removing any of these groups cannot create a contradiction.
@@ -204,6 +224,7 @@ impl Cut<'_> {
         if toggles && groups.is_empty() {
             groups = pairs::undoing(self.kept.iter().map(|&local| (local, self.get(local))));
         }
+
         let alone = self.kept.iter().filter(|&&local| self.get(local).class.only_reads());
         groups.extend(alone.map(|&local| vec![local]));
         groups
@@ -243,12 +264,14 @@ impl Cut<'_> {
         if is_inseparable || self.is_register() && self.counts() {
             return None;
         }
+
         let appends = self.kept.iter().any(|&local| self.get(local).class.function == Function::Append);
         // With appends, each text has to be searched for each value, which takes too long for many
         // operations.
         if appends && self.is_register() && self.kept.len() > MANY {
             return None;
         }
+
         let arrays = self.kept.iter().filter_map(|&local| match self.get(local).class.answer {
             Answer::Array(node) if appends => Some(node),
             _ => None,
@@ -256,6 +279,7 @@ impl Cut<'_> {
         let in_logs = self.history.interner().arrays().union(arrays);
         let is_seen =
             |value: Symbol| in_logs.contains(&value) || self.is_register() && self.is_in_text(value);
+
         let mut values = BTreeMap::<Symbol, Vec<u32>>::new();
         let mut needed = FastSet::default();
         for &local in &self.kept {
@@ -287,6 +311,7 @@ impl Cut<'_> {
             };
             values.entry(value).or_default().push(local);
         }
+
         // A value that a compare-and-set expects must stay, or that operation would lose its explanation.
         values.retain(|value, _| !needed.contains(value));
         Some(values)
@@ -317,6 +342,7 @@ impl Cut<'_> {
                 self.effort.allows(kept.len()) && self.refutes(self.attempt_since(&object, since, initial))
             });
         }
+
         if !self.effort.allows(kept.len()) {
             return false;
         }
@@ -338,6 +364,7 @@ impl Cut<'_> {
         if !self.effort.options.has_time() {
             return None;
         }
+
         let object = self.object.only(&self.kept);
         let stuck = |(attempted, _): (Attempted, u64)| match attempted {
             Attempted::Refuted { stuck, states } => {
@@ -348,6 +375,7 @@ impl Cut<'_> {
         if self.since == 0 {
             return stuck(self.attempt_whole(&object));
         }
+
         let mut latest: Option<Stuck> = None;
         for initial in self.initials(&self.kept) {
             let found = stuck(self.attempt_since(&object, self.since, initial))?;
@@ -375,6 +403,7 @@ impl Cut<'_> {
                 mentioned.insert(value);
             }
         }
+
         let interner = self.history.interner();
         let other = Value::from(SOMETHING_ELSE);
         mentioned.into_iter().map(|symbol| interner.value(symbol)).chain([Some(other)]).collect()

@@ -42,14 +42,15 @@ impl Object for Accounts {
     /// Returns the next state if the operation can give the recorded `output`, which is `None` without a
     /// response.
     fn answered(&self, state: &Self::State, op: &Op, output: Option<&Output>) -> Option<Self::State> {
+        let (is_known, _) = *state;
         let (after, answer) = self.apply(state, op)?;
         match (op, output) {
             (Op::Transfer { .. }, None | Some(Output::Null)) => Some(after),
             (Op::Transfer { .. }, Some(Output::Bool(false))) => {
-                (!state.0 || answer == Output::Bool(false)).then(|| state.clone())
+                (!is_known || answer == Output::Bool(false)).then(|| state.clone())
             }
             // The first read reveals the balances.
-            (Op::Read, Some(Output::Array(values))) if !state.0 => {
+            (Op::Read, Some(Output::Array(values))) if !is_known => {
                 let number = |value: &Value| match value {
                     Value::Number(number) => Some(*number),
                     Value::Text(_) => None,

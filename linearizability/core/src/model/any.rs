@@ -1,7 +1,4 @@
 //! An enum of the built-in objects, so that the checker is compiled only once.
-//!
-//! An *object* is the sequential specification of a data type. `apply` runs an operation, and `answered` also
-//! requires its recorded response. `Start::Open` means that a bank's initial balances are unknown.
 use super::{
     Accounts, AppendLog, Bank, Counter, FencedLock, KeyValue, Lock, Object, PriorityQueue, Queue,
     ReentrantLock, Set, Stack, WholeSet, etcd::Etcd, versioned::Versioned,
@@ -113,8 +110,8 @@ impl AnyObject {
         }
     }
 
-    /// Makes an object of this type. `initial` replaces the usual initial value of the type. Only a bank has
-    /// `accounts`.
+    /// Makes an object of this type. `initial` replaces the default initial value of the type. Only a bank
+    /// has `accounts`.
     pub(crate) fn new(data_type: DataType, initial: Option<&Value>, accounts: usize) -> Self {
         match data_type {
             DataType::Register | DataType::CasRegister | DataType::KeyValue => {

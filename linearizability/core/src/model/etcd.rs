@@ -1,7 +1,4 @@
 //! The key–value API of etcd. One revision counts the changes of all keys, so the whole store is one object.
-//!
-//! `shown` extracts from a recorded response the revision that its request made, if any, and the entries that
-//! it reveals, each with its revision.
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
@@ -39,8 +36,8 @@ impl Etcd {
             else {
                 continue;
             };
-            let (made, entries) = shown(&request, &reported);
-            etcd.taken.extend(made);
+            let (made_revision, entries) = shown(&request, &reported);
+            etcd.taken.extend(made_revision);
             for (text, revision) in entries {
                 etcd.written.entry(revision).or_insert_with(|| text.to_owned());
             }
@@ -80,6 +77,7 @@ impl Store {
     fn respond(&mut self, request: &Request) -> Option<Response> {
         let mut response = Response::default();
         let refused = |error: &str| Some(Response { client_error: error.to_owned(), ..Response::default() });
+
         let changes = self.changes.len();
         match (request.r#type, request.range.revision) {
             (Kind::Range, ..=0) => response.range = find(&self.keys, &request.range),
@@ -87,27 +85,14 @@ impl Store {
             (Kind::Range, past) if Some(past) < self.compacted => return refused(COMPACTED),
             (Kind::Range, past) => response.range = find(&self.keys_at(past), &request.range),
             (Kind::Txn, _) => {
-                response.txn.failure = request.txn.conditions.iter().any(|condition| {
-                    let entry = self.keys.get(&*condition.key);
-                    let (version, changed) =
-                        entry.map_or((0, 0), |(entry, _)| (entry.version, entry.mod_revision));
-                    match condition.expected_version {
-                        0 => changed != condition.expected_revision,
-                        expected => version != expected,
-                    }
-                });
+                response.txn.failure = self.fails_a_condition(request);
                 let steps = request.steps(response.txn.failure).iter();
                 response.txn.results = steps.map(|step| self.take(step)).collect::<Option<_>>()?;
             }
-            (Kind::LeaseGrant, _) => drop(self.leases.insert(request.lease_grant.id)),
-            (Kind::LeaseRevoke, _) => {
-                let id = self.leases.take(&request.lease_revoke.id);
-                for (key, _) in
-                    self.keys.clone().iter().filter(|(_, (_, lease))| *lease != 0 && Some(*lease) == id)
-                {
-                    self.change(key, None);
-                }
+            (Kind::LeaseGrant, _) => {
+                self.leases.insert(request.lease_grant.id);
             }
+            (Kind::LeaseRevoke, _) => self.revoke(request.lease_revoke.id),
             (Kind::Compact, _) if Some(request.compact.revision) <= self.compacted => {
                 return refused(COMPACTED);
             }
@@ -116,8 +101,32 @@ impl Store {
             (Kind::Defragment, _) => {}
             (Kind::Put | Kind::Delete | Kind::Missing, _) => return None,
         }
+
         self.revision += i64::from(self.changes.len() > changes);
         Some(Response { revision: self.revision, ..response })
+    }
+
+    /// Returns whether one of a transaction's conditions is false.
+    fn fails_a_condition(&self, request: &Request) -> bool {
+        request.txn.conditions.iter().any(|condition| {
+            let entry = self.keys.get(&*condition.key);
+            let (version, changed) = entry.map_or((0, 0), |(entry, _)| (entry.version, entry.mod_revision));
+            match condition.expected_version {
+                0 => changed != condition.expected_revision,
+                expected => version != expected,
+            }
+        })
+    }
+
+    /// Ends a lease, and deletes the keys that are attached to it.
+    fn revoke(&mut self, id: i64) {
+        let revoked = self.leases.take(&id);
+        let keys = Arc::clone(&self.keys);
+        for (key, (_, lease)) in keys.iter() {
+            if *lease != 0 && Some(*lease) == revoked {
+                self.change(key, None);
+            }
+        }
     }
 
     /// Takes one step of a transaction. A put with a lease that does not exist fails.
@@ -148,7 +157,9 @@ impl Store {
             Some(new) => keys.insert(key.into(), new),
             None => keys.remove(key),
         };
-        let Entry { value: Content { value, hash }, mod_revision, version, .. } = &*old.unwrap_or_default().0;
+
+        let (old, _) = old.unwrap_or_default();
+        let Entry { value: Content { value, hash }, mod_revision, version, .. } = &*old;
         let change: [Value; 6] = [
             (*version).into(),
             (*mod_revision).into(),
@@ -194,6 +205,7 @@ fn find(keys: &Keys, Range { start, end, limit, keys_only, .. }: &Range) -> Foun
         "\0" => key >= &**start,
         end => (&**start..end).contains(&key),
     };
+
     let within = keys.iter().filter(|(key, _)| is_within(key)).map(|(_, (entry, _))| &**entry);
     let shown = |entry: &Entry| Entry {
         value: if *keys_only { Content::default() } else { entry.value.clone() },
@@ -217,8 +229,8 @@ impl Object for Etcd {
     fn apply(&self, store: &Store, op: &Op) -> Option<(Store, Output)> {
         let mut store = store.clone();
         let request = request(op)?;
-        // `true` includes the entries' versions in the output.
-        let output = store.respond(&request)?.output(request.r#type, true);
+        let has_versions = true;
+        let output = store.respond(&request)?.output(request.r#type, has_versions);
         Some((store, output))
     }
 
@@ -229,17 +241,18 @@ impl Object for Etcd {
         let request = request(op)?;
         let before = store.revision;
         let response = store.respond(&request)?;
-        let may_be = || {
-            store.revision == before
-                || self.may_be_unanswered(store.revision, request.steps(response.txn.failure))
-        };
-        // A recorded response may come with or without the entries' versions, so both forms match.
-        let matches_response = |output: &Output| {
-            [true, false]
+
+        let is_possible = match output {
+            None => {
+                store.revision == before
+                    || self.may_be_unanswered(store.revision, request.steps(response.txn.failure))
+            }
+            // A recorded response may come with or without the entries' versions, so both forms match.
+            Some(output) => [true, false]
                 .into_iter()
-                .any(|has_versions| response.output(request.r#type, has_versions) == *output)
+                .any(|has_versions| response.output(request.r#type, has_versions) == *output),
         };
-        output.map_or_else(may_be, matches_response).then_some(store)
+        is_possible.then_some(store)
     }
 
     fn is_read_only(&self, op: &Op, output: Option<&Output>) -> bool {

@@ -106,7 +106,9 @@ impl Object for FencedLock {
         let (after, answer) = self.apply(state, op)?;
         match (&answer, output) {
             (Output::Value(_), Some(Output::Value(Value::Number(fence)))) => {
-                (*fence > state.1).then(|| (after.0.clone(), *fence))
+                let (_, last_fence) = *state;
+                let (holder, _) = after;
+                (*fence > last_fence).then_some((holder, *fence))
             }
             (Output::Value(_), Some(Output::Bool(got))) => got.then_some(after),
             (answer, output) => output.is_none_or(|output| output == answer).then_some(after),

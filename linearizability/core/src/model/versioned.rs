@@ -38,7 +38,8 @@ impl Object for Versioned {
         let fits = match (op, output) {
             (_, None) | (Op::PutIfVersion { .. }, Some(Output::Null)) => true,
             (Op::PutIfVersion { .. }, Some(Output::Value(found))) => {
-                answer == Output::Bool(false) && *found == state.1.into()
+                let (_, version) = *state;
+                answer == Output::Bool(false) && *found == version.into()
             }
             (_, Some(output)) => *output == answer,
         };

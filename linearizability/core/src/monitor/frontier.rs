@@ -1,9 +1,5 @@
 //! Computes the frontier of an object: every state to which some order of the operations before a moment
 //! leads.
-//!
-//! The online monitor keeps a *window* of recent operations whose order is not settled. Times are event
-//! numbers, and an operation is identified by the number of its call. An operation is *given up* if it will
-//! get no response, so it may take effect at any later time or never. A *swap* is a compare-and-set.
 use super::watch::{End, Entry, Task};
 use crate::{
     Model, Op, Output, Value,
@@ -65,6 +61,7 @@ pub(super) fn advanced(
 ) -> Option<Vec<Position>> {
     let mut ends = Vec::<Position>::new();
     let mut left = STEPS;
+
     for position in positions {
         let since = Since { object, initial: position.state.clone() };
         let task = Task::new(window, position, (until, matters));
@@ -90,6 +87,7 @@ pub(super) fn advanced(
         }
         left = left.saturating_sub(search.steps());
     }
+
     Some(ends)
 }
 
@@ -153,10 +151,10 @@ pub(super) fn may_matter(
         !matches!(entry.end, End::Returned(..)) && !Object::is_read_only(object, &entry.op, None)
     };
     let unanswered = before().filter(is_unanswered);
-    let appends = || before().any(|entry| matches!(entry.op, Op::Append(_)));
-    let counts = |entry: &Entry| matches!(entry.op, Op::Inc(_) | Op::FetchAdd(_));
+
     // Values can show which calls matter only where writes overwrite the state. In these cases, every
     // unanswered call is kept.
+    let counts = |entry: &Entry| matches!(entry.op, Op::Inc(_) | Op::FetchAdd(_));
     let is_any_needed = !object.is_overwritten()
         || before().any(counts)
         || before().any(|entry| deleted(entry, 1))
@@ -165,7 +163,9 @@ pub(super) fn may_matter(
     if is_any_needed {
         return unanswered.map(|entry| entry.call).collect();
     }
+
     let observed = before().filter_map(observed).collect::<Vec<_>>();
+    let appends = || before().any(|entry| matches!(entry.op, Op::Append(_)));
     let matters = |entry: &&Entry| match &entry.op {
         Op::Delete => before().any(found_nothing) || appends(),
         Op::Write(value) | Op::Put(value) | Op::Cas { to: value, .. } => {
@@ -201,23 +201,21 @@ fn failed_despite_possible_match(
     swap: &Entry,
 ) -> bool {
     let (Op::Cas { from, .. }, Some(Output::Bool(false))) = (&swap.op, swap.output()) else { return false };
-    let writes = |entry: &&Entry| match &entry.op {
-        Op::Cas { .. } if entry.output() == Some(&Output::Bool(false)) => false,
-        Op::Write(value) | Op::Put(value) | Op::GetAndSet(value) | Op::Cas { to: value, .. } => {
-            is_grown_from(from, value)
-        }
-        Op::Append(value) => contains(from, value),
-        _ => false,
-    };
+
     let finds = |state: &AnyState| {
         object.apply(state, &swap.op).is_some_and(|(_, answer)| answer == Output::Bool(true))
     };
-    let written_by = window.iter().filter(writes).map(|entry| entry.returned().unwrap_or(u64::MAX)).max();
+    let written_by = window
+        .iter()
+        .filter(|entry| may_write(entry, from))
+        .map(|entry| entry.returned().unwrap_or(u64::MAX))
+        .max();
     let shows_another_value = |entry: &Entry| match entry.op {
         Op::Write(_) | Op::Put(_) | Op::Append(_) | Op::Delete => true,
         Op::Read | Op::Get => observed(entry) != Some(from),
         _ => false,
     };
+
     // The expected value is certainly gone if another one shows after its last write and after the position,
     // but before the swap.
     let is_gone = |position: &Position| {
@@ -225,6 +223,18 @@ fn failed_despite_possible_match(
             .any(|entry| shows_another_value(entry) && !position.taken.contains(&entry.call))
     };
     positions.iter().any(|position| (written_by.is_some() || finds(&position.state)) && !is_gone(position))
+}
+
+/// Returns whether an operation may have written this value, or a part of it.
+fn may_write(entry: &Entry, wanted: &Value) -> bool {
+    match &entry.op {
+        Op::Cas { .. } if entry.output() == Some(&Output::Bool(false)) => false,
+        Op::Write(value) | Op::Put(value) | Op::GetAndSet(value) | Op::Cas { to: value, .. } => {
+            is_grown_from(wanted, value)
+        }
+        Op::Append(value) => contains(wanted, value),
+        _ => false,
+    }
 }
 
 /// Returns whether a response shows that the key had no value.

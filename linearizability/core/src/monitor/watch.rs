@@ -1,10 +1,9 @@
 //! Monitors one object: its possible positions, and the calls since then.
 //!
-//! The online monitor keeps a *window* of recent operations whose order is not settled. Times are event
-//! numbers, and an operation is identified by the number of its call. A *position* is a possible state of the
-//! object before the window, with the window's operations that it already includes. *Cutting* advances the
-//! positions and drops the settled operations. `matters` lists the unanswered calls whose effect may be
-//! observable.
+//! The monitor keeps a *window* of recent operations whose order is not settled. Times are event numbers, and
+//! an operation is identified by the number of its call. A *position* is a possible state of the object
+//! before the window, with the window's operations that it already includes. *Cutting* advances the positions
+//! and drops the settled operations.
 use super::{
     Found,
     frontier::{Difference, Position, Since, advanced, may_end_with_append, may_matter},
@@ -97,34 +96,43 @@ impl Watch {
         let mut left = steps;
         let mut states = Vec::new();
         // Marks the positions whose search ran out of steps.
-        let mut is_open = vec![false; self.positions.len()];
+        let mut is_undecided = vec![false; self.positions.len()];
         let matters = self.may_matter(Difference::ToAnswers);
+
         for number in 0..self.positions.len() {
             let before = left;
             let outcome = self.check_window_from(&self.positions[number], &matters, &mut left, &mut states);
             self.work += self.window.len() as u64 + before.saturating_sub(left);
             match outcome {
                 Outcome::Found => {
-                    // The positions before this one are permanently refuted, unless their search ran out of
-                    // steps.
-                    let mut number_of = 0..;
-                    self.positions.retain(|_| number_of.next().is_none_or(|at| at >= number || is_open[at]));
-                    // Move the successful position to the front. Only the undecided ones are left before it.
-                    let last = self.positions.len() - 1;
-                    self.positions.swap(0, last.min(is_open.iter().filter(|&&open| open).count()));
+                    self.promote(number, &is_undecided);
                     return Found::Order;
                 }
                 Outcome::Exhausted => {}
-                Outcome::OutOfSteps => is_open[number] = true,
+                Outcome::OutOfSteps => is_undecided[number] = true,
             }
         }
-        if is_open.contains(&true) {
+
+        if is_undecided.contains(&true) {
             return Found::Undecided;
         }
         sort::by(&mut states, Ord::cmp);
         states.dedup();
         states.truncate(4);
         Found::Nothing(states)
+    }
+
+    /// Moves the position that led to an order to the front. The positions before it are refuted for good,
+    /// and are dropped, unless their search ran out of steps.
+    fn promote(&mut self, successful: usize, is_undecided: &[bool]) {
+        let mut indices = 0..;
+        self.positions
+            .retain(|_| indices.next().is_none_or(|index| index >= successful || is_undecided[index]));
+
+        // Only the undecided positions are left before the successful one.
+        let undecided = is_undecided.iter().filter(|&&is_undecided| is_undecided).count();
+        let last = self.positions.len() - 1;
+        self.positions.swap(0, last.min(undecided));
     }
 
     /// Searches from one position. It subtracts its steps from `left`, and adds the states in which a refuted
@@ -148,6 +156,7 @@ impl Watch {
                 None => search.run(*left),
             };
         }
+
         // A search that is stuck at an earlier response knows only the states before another operation.
         let is_latest = |stuck: u32| {
             task.intervals[stuck as usize].returned == self.window.iter().filter_map(Entry::returned).max()
@@ -172,6 +181,7 @@ impl Watch {
         for (at, op) in (0..).zip(content) {
             builder.push(Operation::called(at, at, op).returned(at, Output::Null)).ok()?;
         }
+
         let is_wanted = |entry: &&Entry| {
             let is_needless = entry.returned().is_none() && self.object.is_read_only(&entry.op, None);
             !is_needless && !position.taken.contains(&entry.call)
@@ -185,14 +195,14 @@ impl Watch {
             };
             builder.push(operation).ok()?;
         }
+
         let history = builder.finish().ok()?;
-        match &objects::split(&history)[..] {
-            [object] => match fast::try_decide(&history, object) {
-                Shortcut::Order(_) => Some(true),
-                Shortcut::Core(_) => Some(false),
-                Shortcut::DoesNotApply => None,
-            },
-            _ => None,
+        let objects = objects::split(&history);
+        let [object] = &objects[..] else { return None };
+        match fast::try_decide(&history, object) {
+            Shortcut::Order(_) => Some(true),
+            Shortcut::Core(_) => Some(false),
+            Shortcut::DoesNotApply => None,
         }
     }
 
@@ -204,6 +214,7 @@ impl Watch {
         if self.window.iter().filter(has_ended).count() < self.cut_threshold {
             return;
         }
+
         let until = self.quietest(limit);
         let matters = self.may_matter(Difference::ToPositionsAt(until));
         let ends = advanced(&self.object, &self.window, &self.positions, until, &matters, &mut self.work);
@@ -213,6 +224,7 @@ impl Watch {
             self.cut_threshold += SHORT;
             return;
         };
+
         // An operation that took effect in every position is settled, whether it was answered or not.
         let is_over = |entry: &Entry| match entry.end {
             End::Returned(at, _) => at < until,
@@ -240,6 +252,7 @@ impl Watch {
                 |entry: &&Entry| entry.call < until && entry.returned().is_some_and(|at| at > until);
             self.window.iter().filter(is_open).count()
         };
+
         let middle = &calls[calls.len().min(SHORT) / 3..calls.len().min(2 * SHORT)];
         let is_any_abandoned = self.window.iter().any(|entry| matches!(entry.end, End::GivenUp));
         let multiplies = |until| {
@@ -323,6 +336,7 @@ impl Task {
             if !is_wanted || position.taken.contains(&entry.call) {
                 continue;
             }
+
             let classes = &mut task.classes;
             let class = *numbers.entry((&entry.op, entry.output())).or_insert_with(|| {
                 classes.push((entry.op.clone(), entry.output().cloned()));

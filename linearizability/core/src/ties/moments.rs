@@ -1,9 +1,7 @@
 //! Moments at which clients are answered and call again, and a clock on which such a moment has a length.
 //!
 //! Equal timestamps count as concurrent, which would lose the order of a client's own operations. So such a
-//! moment is *stretched* into several ticks. A `Span` is an operation's client, call time and return time;
-//! `span.turn` is a sort key that keeps each client's order. A parameter `positions` gives each operation's
-//! position in a candidate linearization.
+//! moment is *stretched* into several ticks.
 use crate::{
     distinct,
     generate::Random,
@@ -55,6 +53,7 @@ impl Moments {
         if !in_turn.is_sorted_by_key(turn) {
             sort::by_key(&mut in_turn, turn);
         }
+
         let mut latest = FastMap::<u64, usize>::default();
         let mut turns: Vec<(u64, Turn)> = Vec::new();
         for called in in_turn {
@@ -65,11 +64,15 @@ impl Moments {
                 turns.push((call, Turn { client, answered, called }));
             }
         }
+
         // The turns are in call order.
-        let moment = |turns: &[(u64, Turn)]| Moment {
-            at: turns[0].0,
-            turns: turns.iter().map(|&(_, turn)| turn).collect(),
-            is_shared: turns.iter().any(|(_, turn)| turn.client != turns[0].1.client),
+        let moment = |turns: &[(u64, Turn)]| {
+            let (at, first) = turns[0];
+            Moment {
+                at,
+                turns: turns.iter().map(|&(_, turn)| turn).collect(),
+                is_shared: turns.iter().any(|(_, turn)| turn.client != first.client),
+            }
         };
         let moments = turns.chunk_by(|(one, _), (next, _)| one == next).map(moment).collect();
         Moments { spans, moments }
@@ -103,6 +106,7 @@ impl Moments {
             }
             lengths.push((moment.at, length));
         }
+
         let clock = Clock::new(&self.spans, &lengths)?;
         let times = self.spans.iter().zip(positions).map(|(span, (called, answered))| {
             let returned = match span.returned {
@@ -114,7 +118,8 @@ impl Moments {
         Some((times.collect(), clock))
     }
 
-    /// Returns the moments at which an order has a client's operations the wrong way round.
+    /// Returns the moments at which an order has a client's operations the wrong way round. The order is
+    /// given by the [`positions`] of its operations.
     pub(super) fn exchanged(&self, positions: &[u64]) -> Vec<usize> {
         let is_exchanged = |turn: &Turn| positions[turn.called] < positions[turn.answered];
         (0..self.moments.len())
@@ -130,11 +135,15 @@ impl Moments {
         let mut random = Random::new(at ^ u64::from(attempt) << 48);
         let mut latest = FastMap::<u64, u64>::default();
         let mut keys = Vec::with_capacity(turns.len());
+
         for (number, turn) in turns.iter().enumerate() {
             let answered = positions[turn.answered];
             // An operation that is missing from the order did not take effect, so its call can come right
             // after the response.
-            let called = Some(positions[turn.called]).filter(|&index| index < u64::MAX).unwrap_or(answered);
+            let called = match positions[turn.called] {
+                u64::MAX => answered,
+                position => position,
+            };
             // Keys are doubled positions, so that the sum of two positions is their midpoint.
             let key = match attempt {
                 _ if answered <= called => answered + called,
@@ -148,9 +157,12 @@ impl Moments {
             *own = key.max(*own);
             keys.push((*own, number));
         }
+
         keys.sort_unstable();
         let mut order = vec![0; turns.len()];
-        (0..).zip(keys).for_each(|(index, (_, number))| order[number] = index);
+        for (index, (_, number)) in (0..).zip(keys) {
+            order[number] = index;
+        }
         Plan::InOrder(order)
     }
 
@@ -192,6 +204,8 @@ impl Moment {
 /// Returns where each operation stands in an order; `u64::MAX` if it did not take effect.
 pub(super) fn positions(order: &[usize], operations: usize) -> Vec<u64> {
     let mut positions = vec![u64::MAX; operations];
-    (0..).zip(order).for_each(|(position, &number)| positions[number] = position);
+    for (position, &number) in (0..).zip(order) {
+        positions[number] = position;
+    }
     positions
 }
