@@ -53,6 +53,7 @@ impl Config {
         if self.keys == 0 {
             return Err(ConfigError::NoKeys);
         }
+
         if self.patience.is_zero() || self.resend.is_zero() {
             return Err(ConfigError::NoPatience);
         }
@@ -114,14 +115,14 @@ impl Config {
     pub(crate) fn is_among(&self, participant: NodeId, participants: &[NodeId]) -> bool {
         participants.contains(&participant)
             && participants.is_sorted_by(|one, next| one < next)
-            && participants.iter().all(|it| self.members.contains(it))
+            && participants.iter().all(|node| self.members.contains(node))
     }
 
-    /// Returns how long a participant waits in doubt before it takes over, in 3PC. The timeouts are
-    /// staggered, so that each has finished or failed before the next begins.
+    /// Returns how long a participant waits in doubt before it takes over, in 3PC. The timeouts are staggered
+    /// by `rank`, its position among the participants, so that each takeover has finished or failed before
+    /// the next begins.
     pub fn doubt_of_rank(&self, rank: usize) -> Range<Duration> {
-        // `rank` is the node's position among the transaction's participants. A takeover lasts up to two
-        // `patience` timeouts, so five leave a margin.
+        // A takeover lasts up to two `patience` timeouts, so five leave a margin.
         let wait = self.doubt.start + self.patience * 5 * (rank as u32);
         wait..wait + self.patience / 10
     }

@@ -13,9 +13,6 @@
 //! votes. The fifth is about the end of a run: after the faults are healed, every prepared participant that
 //! is up must learn the decision (`Simulated::pending_work`, and `live.cfg` of the specs). This module checks
 //! what the current states can show.
-//!
-//! `Branches::past` says whether a transaction that is not prepared has ended there (`Closed`), was
-//! superseded by a later one of its client (`Forgotten`), or was not voted on (`Never`).
 use alloc::{
     borrow::ToOwned,
     collections::BTreeSet,
@@ -26,7 +23,7 @@ use alloc::{
 
 use synod_protocol::{Nodes, Violation};
 
-use crate::{Branch, Close, Decision, Fact, Locks, Past, Protocol, TxnId};
+use crate::{Branch, Close, Decision, Fact, Locks, MicroOp, Past, Protocol, TxnId};
 
 pub(crate) mod name {
     pub(crate) const AGREEMENT: &str = "AC1 Agreement";
@@ -55,10 +52,12 @@ pub type Checked = Result<(), Violation>;
 /// # Errors
 /// The first property that does not hold.
 pub fn check<N: Protocol>(nodes: Nodes<'_, N>) -> Checked {
-    nodes.iter().try_for_each(|(id, node)| {
-        locks_are_kept(node)
-            .map_err(|broken| Violation { story: format!("{id}: {}", broken.story), ..broken })
-    })
+    for (id, node) in nodes.iter() {
+        if let Err(violation) = locks_are_kept(node) {
+            return Err(Violation { story: format!("{id}: {}", violation.message()), ..violation });
+        }
+    }
+    Ok(())
 }
 
 /// Checks that exactly the prepared transactions have locks, and that no two of them need the same list
@@ -69,31 +68,32 @@ pub fn check<N: Protocol>(nodes: Nodes<'_, N>) -> Checked {
 pub fn locks_are_kept<N: Protocol>(node: &N) -> Checked {
     let prepared: Vec<(TxnId, &Branch)> =
         node.branches().prepared().map(|(txn, branch)| (txn, &**branch)).collect();
+
     for (index, (txn, branch)) in prepared.iter().enumerate() {
         for (other, other_branch) in &prepared[..index] {
-            let clash = branch.ops.iter().find(|op| {
-                let clashes = |theirs: &&crate::MicroOp| {
-                    theirs.key() == op.key() && !(theirs.is_read() && op.is_read())
-                };
-                other_branch.ops.iter().any(|theirs| clashes(&theirs))
-            });
+            let clash =
+                branch.ops.iter().find(|op| other_branch.ops.iter().any(|other| conflicts(op, other)));
             if let Some(op) = clash {
                 let message = format!("{other} and {txn} are both prepared with a lock on {}", op.key());
                 return Err(Violation::new(name::LOCKS, message));
             }
         }
     }
+
     if *node.locks() != Locks::of(node.branches()) {
         let names: Vec<String> = prepared.iter().map(|(txn, _)| txn.to_string()).collect();
-        let message = match names.is_empty() {
-            true => "a node holds locks, but has no prepared transaction".to_owned(),
-            false => {
-                format!("a node has prepared {}, but its locks do not match", names.join(", "))
-            }
+        let message = if names.is_empty() {
+            "a node holds locks, but has no prepared transaction".to_owned()
+        } else {
+            format!("a node has prepared {}, but its locks do not match", names.join(", "))
         };
         return Err(Violation::new(name::LOCKS, message));
     }
     Ok(())
+}
+
+fn conflicts(one: &MicroOp, other: &MicroOp) -> bool {
+    one.key() == other.key() && !(one.is_read() && other.is_read())
 }
 
 /// AC1: no two participants have ended a transaction differently.
@@ -125,6 +125,7 @@ pub fn decided_rightly<N: Protocol>(fact: &Fact, takes_part: bool, node: &N) -> 
     let (Fact::Decided { txn, decision } | Fact::Closed { txn, decision }) = fact else { return Ok(()) };
     let branches = node.branches();
     let txn = *txn;
+
     match branches.past(txn) {
         Past::Closed(Close::Refused) if *decision == Decision::Commit => {
             let message = format!("{txn} commits, but a participant had refused");

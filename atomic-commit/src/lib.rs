@@ -45,7 +45,7 @@
 //! | termination needs | the coordinator back, or a node that knows the decision | any node that is up | a majority |
 //! | who knows the decision | the coordinator's disk | all nodes, before any commits | a majority of disks |
 //! | one-way delays until the client knows | 2 | 4 | 3 |
-//! | messages, n participants, m acceptors | 4n | 6n | n + n·m + n·m + 2n + m |
+//! | messages, n participants, m acceptors | 4n | 6n | 2nm + 3n + m |
 //!
 //! (The counts are for a commit without failures. They include acknowledgements, `Forget`, and a node's
 //! messages to itself.)

@@ -106,6 +106,7 @@ impl Node for PaxosCommit {
         for (txn, _) in durable.branches.prepared() {
             out.set_timer(Timer::Doubt(txn), config.doubt.clone());
         }
+
         PaxosCommit {
             id,
             config: config.clone(),
@@ -121,6 +122,7 @@ impl Node for PaxosCommit {
         if !self.config.members.contains(&from) {
             return out.note(CommitEvent::IgnoredNonsense { from });
         }
+
         let txn = message.txn;
         match &message.body {
             Body::Prepare(branch) if self.config.is_part_of(self.id, branch) => {
@@ -169,6 +171,7 @@ impl Node for PaxosCommit {
 
 impl Protocol for PaxosCommit {
     const NAME: &'static str = "paxos-commit";
+
     fn fact(effect: &Effect<Self>) -> Option<Fact> {
         match effect {
             Effect::Persist(Record::Branch(record)) => Some(Fact::of_branch(record)),

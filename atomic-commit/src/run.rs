@@ -49,7 +49,9 @@ impl Run {
                 MicroOp::Append { value, .. } => (1, *value as u64),
                 MicroOp::Read { .. } => (2, 0),
             };
-            [kind, op.key().0, value].into_iter().for_each(|word| digest.word(word));
+            digest.word(kind);
+            digest.word(op.key().0);
+            digest.word(value);
         }
         Run::of_digest(&digest)
     }

@@ -117,16 +117,17 @@ impl Branches {
     }
 
     fn close(&mut self, txn: TxnId, close: Close) {
-        let latest = self.closed.entry(txn.client).or_insert((txn, close));
-        if latest.0 == txn {
-            latest.1 = close;
-        } else if txn.outdates(latest.0) {
-            *latest = (txn, close);
+        let (latest, latest_close) = self.closed.entry(txn.client).or_insert((txn, close));
+        if *latest == txn {
+            *latest_close = close;
+        } else if txn.outdates(*latest) {
+            *latest = txn;
+            *latest_close = close;
             let gone: Vec<TxnId> = self.rivals.range(txn.of_client()).map(|(rival, _)| *rival).collect();
             for rival in gone {
                 self.rivals.remove(&rival);
             }
-        } else if latest.0.is_rival_of(txn) && !latest.0.outdates(txn) {
+        } else if latest.is_rival_of(txn) && !latest.outdates(txn) {
             self.rivals.insert(txn, close);
         }
     }
@@ -218,14 +219,17 @@ impl Locks {
     /// Returns the locks of all prepared branches.
     pub fn of(branches: &Branches) -> Locks {
         let mut locks = Locks::default();
-        branches.prepared().for_each(|(txn, branch)| locks.take(txn, &branch.ops));
+        for (txn, branch) in branches.prepared() {
+            locks.take(txn, &branch.ops);
+        }
         locks
     }
 
     /// Returns a transaction that holds a lock which conflicts with these operations.
     pub fn conflict(&self, ops: &[MicroOp]) -> Option<TxnId> {
         ops.iter().find_map(|op| match self.0.get(&op.key())? {
-            Lock::Shared(readers) => readers.first().filter(|_| !op.is_read()).copied(),
+            Lock::Shared(_) if op.is_read() => None,
+            Lock::Shared(readers) => readers.first().copied(),
             Lock::Exclusive(holder) => Some(*holder),
         })
     }
@@ -234,12 +238,10 @@ impl Locks {
     pub fn take(&mut self, txn: TxnId, ops: &[MicroOp]) {
         for op in ops {
             let lock = self.0.entry(op.key()).or_insert_with(|| Lock::Shared(BTreeSet::new()));
-            match lock {
-                _ if !op.is_read() => *lock = Lock::Exclusive(txn),
-                Lock::Shared(readers) => {
-                    readers.insert(txn);
-                }
-                Lock::Exclusive(_) => {}
+            if !op.is_read() {
+                *lock = Lock::Exclusive(txn);
+            } else if let Lock::Shared(readers) = lock {
+                readers.insert(txn);
             }
         }
     }

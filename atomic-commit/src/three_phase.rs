@@ -114,18 +114,23 @@ impl Node for ThreePhase {
     fn boot(id: NodeId, config: &Config, durable: Persistent, out: &mut Effects<Self>) -> Self {
         config.must_admit(id);
         out.note(CommitEvent::Restarted { life: 0 });
+
+        let begun = durable.begun.iter().map(|(txn, begun)| (*txn, begun));
         let (decided, undecided): (BTreeMap<TxnId, &Begun>, BTreeMap<TxnId, &Begun>) =
-            durable.begun.iter().map(|(txn, begun)| (*txn, begun)).partition(|(_, it)| it.decision.is_some());
+            begun.partition(|(_, begun)| begun.decision.is_some());
         let promised = durable.branches.prepared().map(|(txn, _)| txn);
         let recovered: BTreeSet<TxnId> = undecided.into_keys().chain(promised).collect();
         for txn in &recovered {
             out.set_timer(Timer::Doubt(*txn), Duration::ZERO..config.patience);
         }
+
+        // Acknowledgements are not durable, so each decision goes to all its participants again.
         for txn in decided.keys() {
             out.set_timer(Timer::Resend(*txn), Duration::ZERO..config.resend);
         }
         let unacknowledged =
             decided.iter().map(|(txn, begun)| (*txn, begun.participants.iter().copied().collect())).collect();
+
         ThreePhase {
             id,
             config: config.clone(),
@@ -144,6 +149,7 @@ impl Node for ThreePhase {
         if !self.config.members.contains(&from) {
             return out.note(CommitEvent::IgnoredNonsense { from });
         }
+
         let txn = message.txn;
         match &message.body {
             Body::Prepare(branch) => self.on_prepare(from, txn, branch, out),
@@ -185,6 +191,7 @@ impl Node for ThreePhase {
 
 impl Protocol for ThreePhase {
     const NAME: &'static str = "3pc";
+
     fn fact(effect: &Effect<Self>) -> Option<Fact> {
         match effect {
             Effect::Persist(Record::Branch(record)) => Some(Fact::of_branch(record)),

@@ -88,6 +88,7 @@ impl Node for TwoPhase {
     fn boot(id: NodeId, config: &Config, durable: Persistent, out: &mut Effects<Self>) -> Self {
         config.must_admit(id);
         assert!(durable.life < Run::LAST_LIFE, "Exactly once: no two lives of {id} have the same number");
+
         let mut node = TwoPhase {
             id,
             config: config.clone(),
@@ -100,8 +101,10 @@ impl Node for TwoPhase {
             voting: BTreeMap::new(),
             persistent: Stable::recovered(durable),
         };
+
         out.note(CommitEvent::Restarted { life: node.persistent.life.saturating_add(1) });
         node.persistent.write(Record::Booted, out);
+
         for (txn, _) in node.persistent.branches.prepared() {
             out.set_timer(Timer::Doubt(txn), config.doubt.clone());
         }
@@ -115,6 +118,7 @@ impl Node for TwoPhase {
         if !self.config.members.contains(&from) {
             return out.note(CommitEvent::IgnoredNonsense { from });
         }
+
         let txn = message.txn;
         match &message.body {
             Body::Prepare(branch) if self.config.is_part_of(self.id, branch) => {
@@ -180,6 +184,7 @@ impl TwoPhase {
 
 impl Protocol for TwoPhase {
     const NAME: &'static str = "2pc";
+
     fn fact(effect: &Effect<Self>) -> Option<Fact> {
         match effect {
             Effect::Persist(Record::Branch(record)) => Some(Fact::of_branch(record)),

@@ -2,8 +2,7 @@
 //!
 //! These are the properties of Bernstein, Hadzilacos & Goodman (1987): all nodes decide alike (AC1), a commit
 //! needs every yes (AC2), a coordinator with every yes does not abort (AC3), and no decision is reversed
-//! (AC4). Throughout, `needs` is the number of a node's records that must survive a crash for a fact to
-//! stand.
+//! (AC4).
 use alloc::{
     collections::{BTreeMap, BTreeSet, VecDeque},
     format,
@@ -88,12 +87,15 @@ impl<N: Protocol> Observer<N> for Watch<N> {
             }
             StepKind::Handled { effects, .. } => {
                 self.effects(id, effects)?;
-                nodes.get(id).map_or(Ok(()), |node| self.chosen(id, node, effects))?;
-                self.steps += 1;
-                match self.steps < MOMENT_EVERY || self.steps.is_multiple_of(MOMENT_EVERY) {
-                    true => invariants::check(nodes),
-                    false => Ok(()),
+                if let Some(node) = nodes.get(id) {
+                    self.chosen(id, node, effects)?;
                 }
+
+                self.steps += 1;
+                if self.steps < MOMENT_EVERY || self.steps.is_multiple_of(MOMENT_EVERY) {
+                    invariants::check(nodes)?;
+                }
+                Ok(())
             }
             StepKind::Synced { records } => {
                 let Disk { unsynced, taken, .. } = self.disks.entry(id).or_default();
@@ -129,14 +131,15 @@ impl<N: Protocol> Watch<N> {
         for effect in effects {
             match *effect {
                 Effect::Event(CommitEvent::Accepted { txn, .. }) => {
-                    // A step that accepts votes writes only that record, so `written` is the number that the
-                    // acceptance needs.
+                    // A step that accepts votes writes only that record, so the acceptance needs all records
+                    // so far.
                     let Disk { written, taken, .. } = self.disks.entry(id).or_default();
                     taken.extend(self.tally.count(id, node, txn).into_iter().map(|new| (*written, txn, new)));
                     self.tally.chosen_once(node, txn, &|_| true)?;
                 }
                 Effect::Event(CommitEvent::Decided { txn, decision }) => {
-                    let participants = self.transactions.get(&txn).and_then(|it| it.participants.as_deref());
+                    let known = self.transactions.get(&txn);
+                    let participants = known.and_then(|known| known.participants.as_deref());
                     self.tally.decided(node, txn, decision, participants.unwrap_or_default())?;
                 }
                 _ => {}
@@ -173,10 +176,12 @@ impl<N: Protocol> Watch<N> {
         if decision == Decision::Commit {
             self.exactly_once(txn)?;
         }
+
+        let (id, _) = who;
         let known = self.transactions.entry(txn).or_default();
-        known.unanimity(txn, who, decision)?;
+        known.unanimity(txn, id, decision)?;
         known.stability(txn, who, decision)?;
-        known.agreement(txn, who, decision)?;
+        known.agreement(txn, id, decision)?;
         known.decisions.insert(who, (needs, decision));
         Ok(())
     }
@@ -202,11 +207,13 @@ impl<N: Protocol> Watch<N> {
         for (_, txn, proposal) in taken.into_iter().filter(|(needs, ..)| *needs > records) {
             self.tally.retract(id, txn, proposal);
         }
+
         for (_, txn) in unsynced.into_iter().filter(|(needs, _)| *needs > records) {
             let Some(known) = self.transactions.get_mut(&txn) else { continue };
             known.yes.retain(|node, needs| *node != id || *needs <= records);
             known.decisions.retain(|(node, _), (needs, _)| *node != id || *needs <= records);
         }
+
         for txn in heard {
             self.transactions.entry(txn).or_default().heard.remove(&id);
         }
@@ -214,23 +221,24 @@ impl<N: Protocol> Watch<N> {
 }
 
 impl Facts {
-    fn agreement(&self, txn: TxnId, who: (NodeId, Role), decision: Decision) -> Checked {
+    fn agreement(&self, txn: TxnId, id: NodeId, decision: Decision) -> Checked {
         let other = self.decisions.iter().find(|(_, (_, other))| *other != decision);
         let Some(((other, _), (_, theirs))) = other else { return Ok(()) };
-        let message = format!("of {txn}, {} decides {decision}, and {other} decided {theirs}", who.0);
+        let message = format!("of {txn}, {id} decides {decision}, and {other} decided {theirs}");
         Err(Violation::new(name::AGREEMENT, message))
     }
 
-    fn unanimity(&self, txn: TxnId, who: (NodeId, Role), decision: Decision) -> Checked {
+    fn unanimity(&self, txn: TxnId, id: NodeId, decision: Decision) -> Checked {
         if decision == Decision::Abort {
             return Ok(());
         }
+
         let everybody = self.participants.as_deref().unwrap_or_default();
         let silent = everybody.iter().find(|participant| !self.yes.contains_key(participant));
         let message = match silent {
-            Some(silent) => format!("{} commits {txn}, but {silent} has not voted yes", who.0),
+            Some(silent) => format!("{id} commits {txn}, but {silent} has not voted yes"),
             None if everybody.is_empty() => {
-                format!("{} commits {txn}, but no participant has voted yes", who.0)
+                format!("{id} commits {txn}, but no participant has voted yes")
             }
             None => return Ok(()),
         };
@@ -250,11 +258,10 @@ impl Facts {
         Ok(())
     }
 
-    fn stability(&self, txn: TxnId, who: (NodeId, Role), decision: Decision) -> Checked {
-        match self.decisions.get(&who) {
+    fn stability(&self, txn: TxnId, (id, role): (NodeId, Role), decision: Decision) -> Checked {
+        match self.decisions.get(&(id, role)) {
             Some((_, before)) if *before != decision => {
-                let message =
-                    format!("{} decides to {decision} {txn}, which it had decided to {before}", who.0);
+                let message = format!("{id} decides to {decision} {txn}, which it had decided to {before}");
                 Err(Violation::new(name::STABILITY, message))
             }
             _ => Ok(()),

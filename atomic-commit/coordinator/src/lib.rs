@@ -9,7 +9,8 @@
 //! use synod_atomic_commit_coordinator::{Coordinator, Outcome};
 //!
 //! # let folder = tempfile::tempdir()?;
-//! let mut coordinator = Coordinator::open(&folder, [("east", Lists::default()), ("west", Lists::default())])?;
+//! let resources = [("east", Lists::default()), ("west", Lists::default())];
+//! let mut coordinator = Coordinator::open(&folder, resources)?;
 //! let ops = |value| vec![MicroOp::Append { key: Key(0), value }, MicroOp::Read { key: Key(0) }];
 //! match coordinator.execute([("east", ops(7)), ("west", ops(8))])? {
 //!     Outcome::Committed(outputs) => assert_eq!(*outputs["west"][0], [8]),
@@ -82,7 +83,7 @@ impl<R: Resource> Coordinator<R> {
 
         let run = Run::in_life(RandomState::new().hash_one(0) as u32 % Run::LAST_LIFE);
         let mut coordinator = Coordinator { members, store, run, is_busy: false };
-        // A resource that fails here stays unsettled, so the next call that needs it gets the error.
+        // A resource that fails here still needs recovery, so the next call that needs it gets the error.
         _ = coordinator.recover();
         Ok(coordinator)
     }
@@ -119,6 +120,7 @@ impl<R: Resource> Coordinator<R> {
             for index in 0..coordinator.members.len() {
                 errors.extend(coordinator.settle(index).err());
             }
+
             // A resource that is merely down must not hide one that needs an operator.
             errors.into_iter().min_by_key(|error| matches!(error, Error::Resource { .. })).map_or(Ok(()), Err)
         })
@@ -159,7 +161,7 @@ impl<R: Resource> Coordinator<R> {
         self.index(name).ok().map(|index| &mut self.members[index].resource)
     }
 
-    /// `parts` has the work of each participant, by its index.
+    /// Runs one transaction. `parts` maps the index of each participant to its work.
     fn run_both_phases(
         &mut self,
         parts: &BTreeMap<usize, R::Work>,
@@ -179,8 +181,7 @@ impl<R: Resource> Coordinator<R> {
         let decision = if prepared.len() == parts.len() { Decision::Commit } else { Decision::Abort };
         self.store.write(vec![Change::Decision(txn, decision), Change::Latest(txn.number, outcome)])?;
 
-        // A failure cannot change the outcome any more. It unsettles the resource, whose recovery repeats the
-        // decision.
+        // A failure cannot change the outcome any more. The resource's recovery repeats the decision.
         for index in prepared {
             _ = self.members[index].finish(txn, decision);
         }

@@ -100,7 +100,9 @@ impl<O: Data, F: Data> Replay for State<O, F> {
 
     fn record(&mut self, content: &[u8]) -> Result<(), String> {
         let changes: Vec<Change<O, F>> = codec::read(content)?;
-        changes.into_iter().for_each(|change| self.apply(change));
+        for change in changes {
+            self.apply(change);
+        }
         Ok(())
     }
 }
@@ -118,6 +120,7 @@ impl<O: Data, F: Data> Store<O, F> {
     pub(crate) fn open<E>(path: &Path) -> Result<Self, Error<E>> {
         let folder = OsFolder::open(path)
             .map_err(|source| explain(path, LogError::Disk { path: path.into(), source }))?;
+
         let owner = Owner {
             cluster: "coordinator".into(),
             algorithm: "2pc-coordinator".into(),
@@ -131,8 +134,10 @@ impl<O: Data, F: Data> Store<O, F> {
             is_upgraded: false,
             managers: compat::Managers::default(),
         };
+
         let opened = Log::open(Arc::new(folder), &owner, CHECKPOINT_BYTES, &mut state);
         let opened = opened.map_err(|error| explain(path, error))?;
+
         let client = ClientId((opened.identity.folder as u32).max(compat::CLIENT.0 + 1));
         Ok(Store { path: path.into(), log: opened.log, state, client })
     }
@@ -161,7 +166,9 @@ impl<O: Data, F: Data> Store<O, F> {
         let mut framed = Vec::new();
         frame::append(&mut framed, number, |bytes| bytes.extend(entry));
         self.log.commit(&framed, number + 1).map_err(|error| explain(&self.path, error))?;
-        changes.into_iter().for_each(|change| self.state.apply(change));
+        for change in changes {
+            self.state.apply(change);
+        }
 
         if self.log.bytes_since_snapshot() >= CHECKPOINT_BYTES as u64 {
             let state = self.encode(&self.state)?;

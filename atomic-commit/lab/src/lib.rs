@@ -1,8 +1,5 @@
 //! Two-phase commit, three-phase commit and Paxos Commit in the lab. This crate lets the harnesses simulate,
 //! model-check, validate and draw them.
-//!
-//! In a registry entry, `with_trace_validation` enables trace validation against the TLA+ spec, and
-//! `explored` enables model checking.
 use synod_atomic_commit::{paxos_commit::PaxosCommit, three_phase::ThreePhase, two_phase::TwoPhase};
 // This lets the modules below refer to the lab's core as `crate::…`.
 use synod_lab_core::*;

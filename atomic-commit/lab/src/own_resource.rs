@@ -127,10 +127,12 @@ pub fn model_check<P: CommitProtocol + ResourceProtocol, R: Workload>(
 ) -> ModelCheck<CommitOver<P, R>> {
     let scripts = Vec::from_iter(transactions.into_iter().map(|work| vec![validated::<R>(work)]));
     let config = Commit::<P>::config(R::RESOURCES);
+
     // A call only sends messages, which may be late, so no order of the resources' calls is lost if all begin
     // at once.
     let call = |index: u8| Opening::Call(index, config.home(ClientId(u32::from(index) + 1)));
     let opening = (0..u8::MAX).take(scripts.len()).map(call).collect();
+
     let about = "concurrent transactions, while a resource crashes";
     let scope = Scope::new("small", about, R::RESOURCES, config, Budget { timers: 1, ..Budget::default() });
     ModelCheck::of_scope(Scope { scripts, opening, fires: server::Timer::is_crash, ..scope })
@@ -225,9 +227,10 @@ fn check_each<P: ResourceProtocol, R: Workload>(
     nodes: Nodes<'_, Server<P, R>>,
     property: Property,
 ) -> Result<(), String> {
-    nodes.iter().try_for_each(|(id, server)| {
-        server.checked().verdict(property).map_err(|why| format!("at {id}, {why}"))
-    })
+    for (id, server) in nodes.iter() {
+        server.checked().verdict(property).map_err(|why| format!("at {id}, {why}"))?;
+    }
+    Ok(())
 }
 
 /// A resource that never commits is trivially serializable, so this observer says when it had nothing to
@@ -264,7 +267,8 @@ fn learned_in<P: ResourceProtocol, R: Workload>(step: &Step<'_, Server<P, R>>) -
 
 fn check_together<P: ResourceProtocol, R: Workload>(nodes: Nodes<'_, Server<P, R>>) -> Result<(), String> {
     let idle = (1..=R::RESOURCES).map(|id| nodes.get(NodeId(id))?.idle_resource());
-    idle.collect::<Option<Vec<&R>>>().map_or(Ok(()), |resources| R::check(&resources))
+    let Some(resources) = idle.collect::<Option<Vec<&R>>>() else { return Ok(()) };
+    R::check(&resources)
 }
 
 /// A workload may rightly be refused for ever, as when stock runs out. So a commit is a coverage goal, and

@@ -7,14 +7,13 @@
 //!
 //! A transaction is *over* when every participant has its decision on disk. It is *outdated* here if this
 //! acceptor has no state for it, and has dropped a call of the same client with the same or a higher number.
-//! The durable counter `taken_up` counts the outdated transactions that the acceptor has joined nevertheless.
 use alloc::collections::BTreeMap;
 
 use synod_protocol::{Effects, NodeId};
 
 use crate::{
     Ballot, CommitEvent, TxnId,
-    paxos_commit::{Ballots, Body, PaxosCommit, Record, Votes},
+    paxos_commit::{Ballots, Body, PaxosCommit, Record, Vote, Votes},
 };
 
 impl PaxosCommit {
@@ -70,18 +69,21 @@ impl PaxosCommit {
         if ballot.leader != Some(from) || ballot.round == 0 {
             return out.note(CommitEvent::IgnoredNonsense { from });
         }
+
         let taken_up = self.persistent.taken_up;
         let never_had_any = || (not_over == Some(taken_up)).then(Ballots::default);
         let Some(ballots) = self.ballots(txn).or_else(never_had_any) else {
             out.note(CommitEvent::IgnoredStale { txn });
             return self.send(from, txn, Body::Outdated { taken_up }, out);
         };
+
         if ballots.promised > ballot {
             return self.send(from, txn, Body::Promised { ballot: ballots.promised }, out);
         }
         if ballots.promised == ballot {
             return out.note(CommitEvent::IgnoredStale { txn });
         }
+
         out.note(CommitEvent::Promised { txn, ballot });
         self.persistent.write(Record::Promised { txn, ballot }, out);
         self.send(from, txn, Body::Phase1b { ballot, accepted: ballots.accepted }, out);
@@ -104,7 +106,7 @@ impl PaxosCommit {
         // only the leader proposes.
         let may_propose = match ballot.leader {
             None => ballot.round == 0 && votes.keys().all(|of| *of == from),
-            Some(leads) => ballot.round > 0 && leads == from,
+            Some(proposer) => ballot.round > 0 && proposer == from,
         };
         let is_known = |node: &NodeId| self.config.members.contains(node);
         let nonsense = CommitEvent::IgnoredNonsense { from };
@@ -112,13 +114,17 @@ impl PaxosCommit {
             return out.note(nonsense);
         }
         let Some(of) = votes.keys().next().copied() else { return out.note(nonsense) };
+
         let Some(ballots) = self.ballots(txn) else { return out.note(CommitEvent::IgnoredStale { txn }) };
         if ballots.promised > ballot {
             return self.send(leader, txn, Body::Promised { ballot: ballots.promised }, out);
         }
-        let has =
-            |(of, vote)| ballots.accepted.get(of).is_some_and(|(at, taken)| *at == ballot && taken == vote);
-        if !votes.iter().all(has) {
+
+        // A repeated proposal needs no second record, and is answered again.
+        let is_accepted = |(of, vote)| {
+            ballots.accepted.get(of).is_some_and(|(at, accepted)| *at == ballot && accepted == vote)
+        };
+        if !votes.iter().all(is_accepted) {
             out.note(CommitEvent::Accepted { txn, ballot, of });
             self.persistent.write(Record::Accepted { txn, ballot, votes: votes.clone() }, out);
         }
@@ -136,10 +142,8 @@ impl PaxosCommit {
 }
 
 /// Returns, for each participant, the vote with the highest ballot among those that the acceptors reported.
-pub(crate) fn latest(
-    answers: impl IntoIterator<Item = BTreeMap<NodeId, (Ballot, crate::paxos_commit::Vote)>>,
-) -> Votes {
-    let mut latest: BTreeMap<NodeId, (Ballot, crate::paxos_commit::Vote)> = BTreeMap::new();
+pub(crate) fn latest(answers: impl IntoIterator<Item = BTreeMap<NodeId, (Ballot, Vote)>>) -> Votes {
+    let mut latest: BTreeMap<NodeId, (Ballot, Vote)> = BTreeMap::new();
     for (of, (ballot, vote)) in answers.into_iter().flatten() {
         if latest.get(&of).is_none_or(|(known, _)| *known < ballot) {
             latest.insert(of, (ballot, vote));

@@ -77,6 +77,8 @@ impl PaxosCommit {
     ) {
         let Caller { client, number, .. } = from;
         let txn = TxnId { client, number, run };
+
+        // A retry waits for the outcome of the transaction that this node already leads.
         if let Some(leading) = self.leading.get_mut(&txn) {
             out.note(CommitEvent::SawCallAgain { txn });
             if participants.as_deref() != Some(&*leading.participants) {
@@ -86,10 +88,12 @@ impl PaxosCommit {
             leading.caller = Some(from);
             return self.answer(txn, out);
         }
+
         let is_another = !self.knows(txn) && self.knows_rival(txn);
         if is_another || self.persistent.is_outdated(txn) {
             return out.note(CommitEvent::SawCallAgain { txn });
         }
+
         // The participants are checked only now, so that a known call number gets no new response, whatever
         // its operations are.
         let Some(participants) = participants else {
@@ -103,6 +107,7 @@ impl PaxosCommit {
         if !self.participants_with_accepted_votes(txn).all(|voter| participants.contains(&voter)) {
             return out.note(CommitEvent::SawCallAgain { txn });
         }
+
         let participants: Arc<[NodeId]> = participants.into();
         out.note(CommitEvent::Began { txn, participants: participants.len() as u32 });
         for &participant in participants.iter() {
@@ -110,6 +115,7 @@ impl PaxosCommit {
             let branch = Branch { participants: Arc::clone(&participants), ops };
             self.send(participant, txn, Body::Prepare(Arc::new(branch)), out);
         }
+
         let leading = Leading {
             participants,
             transaction: Some(transaction.clone()),
@@ -136,41 +142,46 @@ impl PaxosCommit {
         let Some(leading) = self.leading.get_mut(&txn).filter(|leading| leading.ballot == ballot) else {
             return out.note(CommitEvent::IgnoredStale { txn });
         };
-        let Phase::Two(taken) = &mut leading.phase else {
+        let Phase::Two(accepted) = &mut leading.phase else {
             return out.note(CommitEvent::IgnoredStale { txn });
         };
+
         // In one ballot, only one vote of each participant can be accepted.
         let is_well_formed = |(of, vote): (&NodeId, &Vote)| {
-            leading.participants.contains(of) && taken.get(of).is_none_or(|(known, _)| known == vote)
+            leading.participants.contains(of) && accepted.get(of).is_none_or(|(known, _)| known == vote)
         };
         if !votes.iter().all(is_well_formed) {
             return out.note(CommitEvent::IgnoredNonsense { from });
         }
+
         let quorum = &self.quorum;
         let is_chosen = |by: &BTreeSet<NodeId>| quorum.reached(|acceptor| by.contains(&acceptor));
         for (of, vote) in votes {
-            let (_, by) = taken.entry(*of).or_insert_with(|| (vote.clone(), BTreeSet::new()));
+            let (_, by) = accepted.entry(*of).or_insert_with(|| (vote.clone(), BTreeSet::new()));
             let was_chosen = is_chosen(by);
             by.insert(from);
             if is_chosen(by) && !was_chosen {
                 out.note(CommitEvent::GotVote { txn, from: *of, yes: *vote != Vote::Aborted });
             }
         }
-        let mut chosen = taken.iter().filter(|(_, (_, by))| is_chosen(by));
+
         // One chosen `Aborted` is enough to abort. A commit needs the votes of all participants.
+        let chosen = accepted.iter().filter(|(_, (_, by))| is_chosen(by));
         let is_aborted = chosen.clone().any(|(_, (vote, _))| *vote == Vote::Aborted);
-        if !is_aborted && chosen.by_ref().count() < leading.participants.len() {
+        if !is_aborted && chosen.count() < leading.participants.len() {
             return;
         }
+
         let decision = if is_aborted { Decision::Abort } else { Decision::Commit };
         out.note(CommitEvent::Decided { txn, decision });
         let votes: Votes = match decision {
-            Decision::Commit => taken.iter().map(|(of, (vote, _))| (*of, vote.clone())).collect(),
+            Decision::Commit => accepted.iter().map(|(of, (vote, _))| (*of, vote.clone())).collect(),
             Decision::Abort => Votes::new(),
         };
         let participants = Arc::clone(&leading.participants);
         let unacknowledged = participants.iter().copied().collect();
         leading.phase = Phase::Decided { votes, unacknowledged };
+
         self.send_decision(txn, &participants, out);
         out.set_timer(Timer::Resend(txn), self.config.resend..self.config.resend * 2);
         self.answer(txn, out);
@@ -182,13 +193,15 @@ impl PaxosCommit {
         let Some(leading) = self.leading.get_mut(&txn) else { return };
         let Phase::Decided { votes, .. } = &leading.phase else { return };
         let (Some(caller), Some(transaction)) = (leading.caller.take(), &leading.transaction) else { return };
+
         let reads = |participant: NodeId| match votes.get(&participant)? {
             Vote::Prepared { reads } => Some(reads.as_slice()),
             Vote::Aborted => None,
         };
-        let response = match votes.is_empty() {
-            true => Response::Aborted { why: Why::NotUnanimous },
-            false => committed(&self.config, transaction, reads),
+        let response = if votes.is_empty() {
+            Response::Aborted { why: Why::NotUnanimous }
+        } else {
+            committed(&self.config, transaction, reads)
         };
         out.reply(caller, response);
     }
@@ -236,12 +249,14 @@ impl PaxosCommit {
         if !unacknowledged.remove(&from) {
             return out.note(CommitEvent::IgnoredStale { txn });
         }
+
         out.note(CommitEvent::GotAck { txn, from });
         if unacknowledged.is_empty() {
             self.leading.remove(&txn);
             out.cancel_timer(Timer::Resend(txn));
             self.to_acceptors(txn, &Body::Forget, out);
         }
+
         // The participant is reachable again, so resume sending the decisions that were held back for it.
         for next in self.held_back.acknowledged(from, txn) {
             self.remind(next, &[from], out);
@@ -259,6 +274,7 @@ impl PaxosCommit {
         let participants = Arc::clone(&branch.participants);
         out.note(CommitEvent::InDoubt { txn });
         out.set_timer(Timer::Doubt(txn), self.config.doubt.clone());
+
         if let Entry::Vacant(vacant) = self.leading.entry(txn) {
             vacant.insert(Leading {
                 participants,
@@ -291,23 +307,30 @@ impl PaxosCommit {
     pub(crate) fn start_ballot(&mut self, txn: TxnId, out: &mut Effects<Self>) {
         let me = self.id;
         let is_prepared = self.persistent.branches.branch(txn).is_some();
-        // `own` is this node's state as an acceptor, or `None` if it may have dropped that state (point 3).
-        let own = self.ballots(txn).or_else(|| is_prepared.then(Ballots::default));
+        // Only a prepared node may start from an empty state for an outdated transaction (point 3).
+        let acceptor_state = self.ballots(txn).or_else(|| is_prepared.then(Ballots::default));
         let Some(leading) = self.leading.get_mut(&txn).filter(|leading| !leading.is_decided()) else {
             return;
         };
-        let Some(Ballots { promised, accepted, .. }) = own else { return self.stop_leading(txn, out) };
+        let Some(Ballots { promised, accepted, .. }) = acceptor_state else {
+            return self.stop_leading(txn, out);
+        };
         let Some(ballot) = leading.seen.max(promised).next(me) else {
             return out.note(CommitEvent::OutOfBallots { txn });
         };
+
+        // The leader promises its own ballot before it asks the others (point 1).
         leading.ballot = ballot;
         leading.phase = Phase::One(BTreeMap::from([(me, accepted)]));
         out.note(CommitEvent::StartedBallot { txn, ballot });
         self.persistent.write(Record::Promised { txn, ballot }, out);
+
         for acceptor in self.quorum.each().filter(|acceptor| *acceptor != me) {
             self.send(acceptor, txn, Body::Phase1a { ballot, not_over: None }, out);
         }
         out.set_timer(Timer::Lead(txn), self.config.doubt.clone());
+
+        // In a cluster of one, that promise is already a majority.
         self.propose(txn, out);
     }
 
@@ -333,9 +356,10 @@ impl PaxosCommit {
             return out.note(CommitEvent::IgnoredStale { txn });
         };
         // A correct acceptor promises a ballot only if all its accepted votes are from earlier ones.
-        if accepted.values().any(|(taken, _)| *taken >= ballot) {
+        if accepted.values().any(|(accepted_in, _)| *accepted_in >= ballot) {
             return out.note(CommitEvent::IgnoredNonsense { from });
         }
+
         promises.insert(from, accepted.clone());
         self.propose(txn, out);
     }
@@ -352,11 +376,13 @@ impl PaxosCommit {
         if !self.quorum.reached(|acceptor| promises.contains_key(&acceptor)) {
             return;
         }
+
         let mut votes = latest(core::mem::take(promises).into_values());
         votes.retain(|of, _| leading.participants.contains(of));
         for &participant in leading.participants.iter() {
             votes.entry(participant).or_insert(Vote::Aborted);
         }
+
         leading.phase = Phase::Two(BTreeMap::new());
         let ballot = leading.ballot;
         out.note(CommitEvent::Proposed { txn, ballot });

@@ -1,8 +1,5 @@
 //! The participant proposes its own vote to the acceptors, and takes over transactions whose leader is
 //! silent.
-//!
-//! `Past` says whether a transaction that is not prepared has ended here (`Closed`), was superseded by a
-//! later one of its client (`Forgotten`), or was not voted on (`Never`).
 use alloc::{collections::BTreeMap, sync::Arc};
 
 use synod_protocol::{Effects, NodeId};
@@ -40,6 +37,7 @@ impl PaxosCommit {
             let reads = Arc::new(branches.reads(branch));
             return self.vote(from, txn, Vote::Prepared { reads }, out);
         }
+
         match branches.past(txn) {
             Past::Closed(Close::Refused) => return self.vote(from, txn, Vote::Aborted, out),
             // This node no longer knows its vote in ballot 0. The acceptors do.
@@ -54,18 +52,21 @@ impl PaxosCommit {
             }
             Past::Never => {}
         }
-        let holder = self.locks.conflict(&branch.ops);
+
         // Vote no if another transaction holds a lock, if this node knows a different transaction (a rival)
         // under the same call number, or if the resource refuses.
+        let holder = self.locks.conflict(&branch.ops);
         if holder.is_some() || self.knows_rival(txn) || !prepare_resource() {
             out.note(CommitEvent::Refused { txn, holder });
             self.persistent.write(Record::Branch(BranchRecord::Refused { txn }), out);
             return self.vote(from, txn, Vote::Aborted, out);
         }
+
         out.note(CommitEvent::Prepared { txn });
         let record = BranchRecord::Prepared { txn, branch: Arc::clone(branch) };
         self.persistent.write(Record::Branch(record), out);
         self.locks.take(txn, &branch.ops);
+
         let reads = Arc::new(self.persistent.branches.reads(branch));
         self.vote(from, txn, Vote::Prepared { reads }, out);
         out.set_timer(Timer::Doubt(txn), self.config.doubt.clone());

@@ -129,12 +129,14 @@ impl Persistent {
     ///
     /// Spec: PaxosCommitForgets!GoOn
     fn forget_earlier(&mut self, txn: TxnId) {
-        let is_over = |(other, ballots): &(&TxnId, &Ballots)| other.number < txn.number && ballots.is_over;
-        let over: Vec<TxnId> = self.of_client(txn).filter(is_over).map(|(other, _)| *other).collect();
-        for over in over {
-            self.ballots.remove(&over);
+        let is_earlier_and_over =
+            |(other, ballots): &(&TxnId, &Ballots)| other.number < txn.number && ballots.is_over;
+        let over: Vec<TxnId> =
+            self.of_client(txn).filter(is_earlier_and_over).map(|(other, _)| *other).collect();
+        for earlier in over {
+            self.ballots.remove(&earlier);
             let forgotten = self.forgotten.entry(txn.client).or_default();
-            *forgotten = over.number.max(*forgotten);
+            *forgotten = earlier.number.max(*forgotten);
         }
     }
 }

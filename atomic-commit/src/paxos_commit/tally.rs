@@ -41,6 +41,7 @@ impl Tally {
     /// The violation, if an instance has.
     pub fn follow<N: Protocol>(&mut self, id: NodeId, node: &N, is_up: impl Fn(NodeId) -> bool) -> Checked {
         let Some(acceptor) = node.acceptor() else { return Ok(()) };
+
         // Retract the acceptances that this node has lost in a crash. Outdated transactions were dropped on
         // purpose, and still count.
         for (txn, proposals) in self.0.iter_mut().filter(|(txn, _)| !acceptor.is_outdated(**txn)) {
@@ -53,6 +54,7 @@ impl Tally {
             });
         }
         self.0.retain(|_, proposals| !proposals.is_empty());
+
         for txn in acceptor.ballots.keys() {
             self.count(id, node, *txn);
         }
@@ -74,15 +76,16 @@ impl Tally {
         if leader.acceptor().is_none() {
             return Ok(());
         }
+
         let chosen = || self.chosen(leader, txn, &|_| true);
-        let lacks_a_yes = |of: &&NodeId| !chosen().any(|it| it.of == **of && it.yes);
+        let lacks_a_yes = |of: &&NodeId| !chosen().any(|vote| vote.of == **of && vote.yes);
         match (decision, participants.iter().find(lacks_a_yes)) {
             (Decision::Commit, Some(of)) => {
                 let message =
                     format!("{txn} commits, but no majority has accepted a yes from {of} in one ballot");
                 Err(Violation::new(name::UNANIMITY, message))
             }
-            (Decision::Abort, _) if chosen().all(|it| it.yes) => {
+            (Decision::Abort, _) if chosen().all(|vote| vote.yes) => {
                 let message = format!("{txn} aborts, but no majority has accepted a no in one ballot");
                 Err(Violation::new(name::AGREEMENT, message))
             }
@@ -92,12 +95,19 @@ impl Tally {
 
     /// Counts this acceptor's votes for a transaction, and returns the new ones.
     pub(crate) fn count<N: Protocol>(&mut self, id: NodeId, node: &N, txn: TxnId) -> Vec<Proposal> {
-        let ballots = node.acceptor().and_then(|acceptor| acceptor.ballots.get(&txn));
-        let taken = ballots.into_iter().flat_map(|ballots| &ballots.accepted);
-        taken
-            .map(|(of, (ballot, vote))| Proposal { of: *of, yes: *vote != Vote::Aborted, ballot: *ballot })
-            .filter(|proposal| self.0.entry(txn).or_default().entry(*proposal).or_default().insert(id))
-            .collect()
+        let mut new = Vec::new();
+        let Some(ballots) = node.acceptor().and_then(|acceptor| acceptor.ballots.get(&txn)) else {
+            return new;
+        };
+
+        for (of, (ballot, vote)) in &ballots.accepted {
+            let proposal = Proposal { of: *of, yes: *vote != Vote::Aborted, ballot: *ballot };
+            let acceptors = self.0.entry(txn).or_default().entry(proposal).or_default();
+            if acceptors.insert(id) {
+                new.push(proposal);
+            }
+        }
+        new
     }
 
     /// Removes an acceptance whose record a crash has lost. No other node has seen it.

@@ -40,14 +40,16 @@ use crate::{Close, CommitEvent, Config, Decision, Fact, Past, Response, TxnId, W
 /// let config = Config::new([NodeId(1), NodeId(2)]);
 /// let (mut managers, mut queue, mut out) = (BTreeMap::new(), VecDeque::new(), Vec::new());
 /// for &id in &config.members {
-///     managers.insert(id, Manager::<TwoPhase, _>::boot(id, &config, Default::default(), Lists::default(), &mut out));
+///     let (durable, lists) = (Default::default(), Lists::default());
+///     managers.insert(id, Manager::<TwoPhase, _>::boot(id, &config, durable, lists, &mut out));
 ///     queue.extend(out.drain(..).map(|effect| (id, effect)));
 /// }
 ///
 /// let home = config.home(ClientId(1));
 /// let append = |value| vec![MicroOp::Append { key: Key(0), value }];
 /// let work = BTreeMap::from([(NodeId(1), append(7)), (NodeId(2), append(8))]);
-/// managers.get_mut(&home).unwrap().on_request(Caller { client: ClientId(1), number: 1, via: home }, &work, &mut out);
+/// let caller = Caller { client: ClientId(1), number: 1, via: home };
+/// managers.get_mut(&home).unwrap().on_request(caller, &work, &mut out);
 /// queue.extend(out.drain(..).map(|effect| (home, effect)));
 ///
 /// while let Some((from, effect)) = queue.pop_front() {
@@ -93,8 +95,11 @@ impl<P: ResourceProtocol, R: Resource> Manager<P, R> {
         let Persistent { protocol, votes, deferred_commits } = durable;
         let mut effects = Effects::default();
         let node = P::boot(id, config, protocol, &mut effects);
+
         let mut manager = Manager { id, node, resource, prepared: None, deferred_commits, votes };
-        effects.drain().for_each(|effect| manager.pass_on(effect, None, out));
+        for effect in effects.drain() {
+            manager.pass_on(effect, None, out);
+        }
         manager.recover(out);
         manager
     }
@@ -114,20 +119,23 @@ impl<P: ResourceProtocol, R: Resource> Manager<P, R> {
         let txn = TxnId { client: from.client, number: from.number, run: self.node.run_of(work) };
         let unknown = work.keys().copied().find(|node| !self.node.config().members.contains(node));
         let participants = unknown.is_none().then(|| work.keys().copied().collect());
+
         let mut effects = Effects::default();
         self.node.begin(from, txn.run, participants, &mut effects);
         let is_retry = effects.as_slice().contains(&NodeEffect::Event(CommitEvent::SawCallAgain { txn }));
+
+        // The protocol knows nothing of the work, so its requests and immediate answers are completed here.
         let reply = |outcome| Effect::Reply(from, Answer::Done(outcome));
         for effect in effects.drain() {
             match effect {
                 NodeEffect::Send(to, protocol) if P::branch_in(&protocol).is_some() => {
-                    out.push(Effect::Send(
-                        to,
-                        Message { protocol, payload: Payload::Work(work[&to].clone()) },
-                    ));
+                    let payload = Payload::Work(work[&to].clone());
+                    out.push(Effect::Send(to, Message { protocol, payload }));
                 }
                 NodeEffect::Reply(_, Answer::Done(Response::Aborted { why: Why::UnknownKey })) => {
-                    out.extend(unknown.map(Outcome::UnknownParticipant).map(reply));
+                    if let Some(node) = unknown {
+                        out.push(reply(Outcome::UnknownParticipant(node)));
+                    }
                 }
                 NodeEffect::Reply(_, Answer::Done(_)) if work.is_empty() && !is_retry => {
                     out.push(reply(Outcome::Committed(BTreeMap::new())));
@@ -142,17 +150,21 @@ impl<P: ResourceProtocol, R: Resource> Manager<P, R> {
         let Message { protocol, payload } = message;
         let txn = P::txn_of(protocol);
         let config = self.node.config();
+
         let mut effects = Effects::default();
         match (P::branch_in(protocol), payload) {
             _ if !config.members.contains(&from) => effects.note(CommitEvent::IgnoredNonsense { from }),
             (Some(branch), Payload::Work(work)) if config.is_among(self.id, &branch.participants) => {
                 self.recover(out);
+
+                // The protocol asks the resource only if the node is still free to vote yes.
                 let mut result = None;
                 let prepare_resource = || {
                     result = self.prepared.is_some().then(|| self.resource.prepare(txn, work));
                     matches!(result, Some(Ok(Vote::Yes(_))))
                 };
                 self.node.prepare(from, txn, branch, prepare_resource, &mut effects);
+
                 match result {
                     Some(Ok(vote)) => self.note_vote(txn, vote),
                     Some(Err(error)) => self.on_error(error, out),
@@ -166,7 +178,10 @@ impl<P: ResourceProtocol, R: Resource> Manager<P, R> {
             (None, Payload::Nothing) => self.node.on_message(from, protocol, &mut effects),
             _ => effects.note(CommitEvent::IgnoredNonsense { from }),
         }
-        effects.drain().for_each(|effect| self.pass_on(effect, Some(txn), out));
+
+        for effect in effects.drain() {
+            self.pass_on(effect, Some(txn), out);
+        }
     }
 
     /// Handles a timer that has fired.
@@ -174,7 +189,9 @@ impl<P: ResourceProtocol, R: Resource> Manager<P, R> {
         let Timer::Protocol(timer) = timer else { return self.recover(out) };
         let mut effects = Effects::default();
         self.node.on_timer(timer, &mut effects);
-        effects.drain().for_each(|effect| self.pass_on(effect, Some(P::txn_of_timer(timer)), out));
+        for effect in effects.drain() {
+            self.pass_on(effect, Some(P::txn_of_timer(timer)), out);
+        }
     }
 
     /// Returns the resource.
@@ -201,11 +218,12 @@ impl<P: ResourceProtocol, R: Resource> Manager<P, R> {
 
 /// These functions add the resources' data to the protocol's effects.
 impl<P: ResourceProtocol, R: Resource> Manager<P, R> {
-    /// `txn` is the transaction that the step was about.
+    /// Converts one effect of the node's step on `txn`, and applies any decision in it to the resource.
     fn pass_on(&mut self, effect: NodeEffect<P>, txn: Option<TxnId>, out: &mut Vec<Effect<P, R>>) {
         if let Some(Fact::Closed { txn, decision }) = P::fact(&effect) {
             self.finish(txn, decision, out);
         }
+
         match effect {
             NodeEffect::Persist(record) => {
                 let change = match P::stores_votes(&record).map(|txn| self.votes.on(txn)) {
@@ -220,13 +238,18 @@ impl<P: ResourceProtocol, R: Resource> Manager<P, R> {
                 out.push(Effect::Persist(Record(change)));
             }
             NodeEffect::Send(to, protocol) => {
-                let votes = P::reports_votes(&protocol).then(|| self.votes.on(P::txn_of(&protocol)));
-                let payload = votes.map_or(Payload::Nothing, |(txn, votes)| Payload::Votes(txn, votes));
+                let payload = if P::reports_votes(&protocol) {
+                    let (txn, votes) = self.votes.on(P::txn_of(&protocol));
+                    Payload::Votes(txn, votes)
+                } else {
+                    Payload::Nothing
+                };
                 out.push(Effect::Send(to, Message { protocol, payload }));
             }
             NodeEffect::Reply(to, Answer::Done(response)) => {
-                let outcome = txn.and_then(|txn| self.outcome(txn, &response));
-                out.extend(outcome.map(|outcome| Effect::Reply(to, Answer::Done(outcome))));
+                if let Some(outcome) = txn.and_then(|txn| self.outcome(txn, &response)) {
+                    out.push(Effect::Reply(to, Answer::Done(outcome)));
+                }
             }
             NodeEffect::Reply(to, Answer::Elsewhere(node)) => {
                 out.push(Effect::Reply(to, Answer::Elsewhere(node)))
@@ -265,6 +288,7 @@ impl<P: ResourceProtocol, R: Resource> Manager<P, R> {
                 self.on_error(error, out);
             }
         }
+
         // The protocol forgets an acknowledged commit, and recovery would then presume an abort.
         if self.prepared.is_none() && decision == Decision::Commit {
             self.deferred_commits.insert(txn);

@@ -26,7 +26,9 @@ impl<V: Clone> Votes<V> {
         if self.later_than(txn).is_some() {
             return;
         }
-        self.0.extract_if(txn.of_client(), |other, _| txn.outdates(*other)).for_each(drop);
+
+        // The iterator removes only the entries that it yields.
+        for _ in self.0.extract_if(txn.of_client(), |other, _| txn.outdates(*other)) {}
         self.0.entry(txn).or_default().extend(votes);
     }
 
@@ -52,14 +54,20 @@ impl<O: Clone, F: Clone> Votes<Vote<O, F>> {
     pub(super) fn outcome(&self, txn: TxnId, decision: Decision) -> Option<Outcome<O, F>> {
         // A restarted coordinator of two-phase commit answers a retry with the outcome of an earlier run.
         let (_, votes) = self.0.range(txn.of_call()).find(|(run, _)| **run == txn || txn.outdates(**run))?;
+
         let mut outputs = BTreeMap::new();
         let mut refusals = BTreeMap::new();
         for (node, vote) in votes.clone() {
             match vote {
-                Vote::Yes(output) => drop(outputs.insert(node, output)),
-                Vote::No(refusal) => drop(refusals.insert(node, refusal)),
+                Vote::Yes(output) => {
+                    outputs.insert(node, output);
+                }
+                Vote::No(refusal) => {
+                    refusals.insert(node, refusal);
+                }
             }
         }
+
         Some(match decision {
             Decision::Commit => Outcome::Committed(outputs),
             Decision::Abort => Outcome::Aborted(refusals),

@@ -1,7 +1,6 @@
 //! The coordinator collects the votes, announces that all were yes, and only then commits.
 //!
-//! A client's calls are all coordinated by one node, its `home`. `patience` is the timeout for votes and for
-//! the acknowledgements of a pre-commit. A vote's `reads` are `None` for a no.
+//! A client's calls are all coordinated by one node, its home.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
@@ -49,6 +48,7 @@ impl ThreePhase {
         if !self.coordinates(txn) {
             return out.redirect(from, Some(self.config.home(client)));
         }
+
         match self.persistent.sessions.seen(client, number) {
             Seen::Latest(response) => {
                 out.note(CommitEvent::SawCallAgain { txn });
@@ -65,6 +65,7 @@ impl ThreePhase {
         if let Some(open) = self.persistent.undecided(txn) {
             return out.note(CommitEvent::PutOff { txn, open });
         }
+
         // The transaction is checked only now, so that a decided call number gets its outcome, whatever its
         // operations are.
         let Some(participants) = self.config.participants(transaction) else {
@@ -73,6 +74,7 @@ impl ThreePhase {
         if participants.is_empty() {
             return out.reply(from, Response::Committed { reads: Vec::new() });
         }
+
         let participants: Arc<[NodeId]> = participants.into();
         out.note(CommitEvent::Began { txn, participants: participants.len() as u32 });
         self.persistent.write(Record::Began { txn, participants: Arc::clone(&participants) }, out);
@@ -82,12 +84,15 @@ impl ThreePhase {
             self.send(participant, txn, Body::Prepare(Arc::new(branch)), out);
         }
         out.set_timer(Timer::Patience(txn), self.config.patience..self.config.patience);
+
         self.callers.insert(txn, from);
         let transaction = transaction.clone();
         let yes = BTreeMap::new();
         self.leading.insert(txn, Leading { transaction, participants, yes, pre_committed: None });
     }
 
+    /// Counts a vote: a yes with its `reads`, or a no without.
+    ///
     /// Spec: ThreePhase!HandleVote
     pub(crate) fn on_vote(
         &mut self,
@@ -103,6 +108,7 @@ impl ThreePhase {
         if !leading.participants.contains(&from) {
             return out.note(CommitEvent::IgnoredNonsense { from });
         }
+
         out.note(CommitEvent::GotVote { txn, from, yes: reads.is_some() });
         let Some(reads) = reads else { return self.decide(txn, Decision::Abort, out) };
         leading.yes.insert(from, reads.clone());
@@ -122,6 +128,7 @@ impl ThreePhase {
         let response = committed(&self.config, &leading.transaction, reads);
         leading.pre_committed = Some(BTreeSet::new());
         let participants = Arc::clone(&leading.participants);
+
         out.note(CommitEvent::StartedPreCommit { txn });
         self.persistent.write(Record::AllVotedYes { txn, response }, out);
         for &participant in participants.iter() {
@@ -139,6 +146,7 @@ impl ThreePhase {
         if !participants.contains(&from) {
             return out.note(CommitEvent::IgnoredNonsense { from });
         }
+
         acked.insert(from);
         out.note(CommitEvent::GotPreAck { txn, from });
         if acked.len() == participants.len() {
@@ -163,13 +171,16 @@ impl ThreePhase {
     pub(crate) fn decide(&mut self, txn: TxnId, decision: Decision, out: &mut Effects<Self>) {
         let undecided = self.persistent.begun.get(&txn).filter(|begun| begun.decision.is_none());
         let Some(participants) = undecided.map(|begun| Arc::clone(&begun.participants)) else { return };
+
         out.note(CommitEvent::Decided { txn, decision });
         self.persistent.write(Record::Decided { txn, decision }, out);
         self.leading.remove(&txn);
         self.recovered.remove(&txn);
+
         self.unacknowledged.insert(txn, participants.iter().copied().collect());
         self.tell(txn, &participants, out);
         out.set_timer(Timer::Resend(txn), self.config.resend..self.config.resend * 2);
+
         if let Some(caller) = self.callers.remove(&txn)
             && let Seen::Latest(response) = self.persistent.sessions.seen(txn.client, txn.number)
         {
@@ -218,6 +229,7 @@ impl ThreePhase {
         if !waiting.remove(&from) {
             return out.note(CommitEvent::IgnoredStale { txn });
         }
+
         out.note(CommitEvent::GotAck { txn, from });
         if waiting.is_empty() {
             self.unacknowledged.remove(&txn);
@@ -225,6 +237,7 @@ impl ThreePhase {
             self.persistent.write(Record::Forgotten { txn }, out);
             out.cancel_timer(Timer::Resend(txn));
         }
+
         // The participant is reachable again, so resume sending the decisions that were held back for it.
         for next in self.held_back.acknowledged(from, txn) {
             self.remind(next, &[from], out);

@@ -1,8 +1,6 @@
 //! The participant prepares, learns that all others did, and applies the decision.
 //!
-//! `Past::Never` means that this node has not voted on the transaction, and still may. The coordinator is the
-//! client's `home` node, and may be a participant too. `recovered` holds the transactions that were undecided
-//! when this node restarted, and `asking` those for which it is collecting the others' states.
+//! The coordinator is the client's home node, and may be a participant too.
 use alloc::sync::Arc;
 use core::{ops::Range, time::Duration};
 
@@ -33,6 +31,7 @@ impl ThreePhase {
         if branches.branch(txn).is_some() || branches.past(txn) != Past::Never {
             return out.note(CommitEvent::IgnoredStale { txn });
         }
+
         let holder = self.locks.conflict(&branch.ops);
         // If this node began the transaction in an earlier life, it counts as failed, and promises nothing
         // more.
@@ -40,10 +39,12 @@ impl ThreePhase {
             self.refuse(txn, holder, out);
             return self.send(from, txn, Body::VoteNo, out);
         }
+
         out.note(CommitEvent::Prepared { txn });
         let record = BranchRecord::Prepared { txn, branch: Arc::clone(branch) };
         self.persistent.write(Record::Branch(record), out);
         self.locks.take(txn, &branch.ops);
+
         let reads = self.persistent.branches.reads(branch);
         self.send(from, txn, Body::VoteYes { reads }, out);
         out.set_timer(Timer::Doubt(txn), self.doubt(branch));
@@ -65,7 +66,7 @@ impl ThreePhase {
 
     /// Returns how long to wait in doubt: participants take over one after the other.
     pub(crate) fn doubt(&self, branch: &Branch) -> Range<Duration> {
-        let rank = branch.participants.iter().position(|it| *it == self.id).unwrap_or_default();
+        let rank = branch.participants.iter().position(|node| *node == self.id).unwrap_or_default();
         self.config.doubt_of_rank(rank)
     }
 
@@ -76,11 +77,13 @@ impl ThreePhase {
         let Some(branch) = self.persistent.branches.branch(txn).cloned() else {
             return out.note(CommitEvent::IgnoredStale { txn });
         };
+
         if !self.persistent.pre_committed.contains(&txn) {
             out.note(CommitEvent::PreCommitted { txn });
             self.persistent.write(Record::PreCommitted { txn }, out);
         }
         self.send(from, txn, Body::PreAck, out);
+
         // The sender is still driving the transaction, so postpone this node's takeover, unless it has
         // already begun.
         if !self.asking.contains_key(&txn) {

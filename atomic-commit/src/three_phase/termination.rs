@@ -1,8 +1,6 @@
 //! Termination without the coordinator, and recovery (Bernstein, Hadzilacos & Goodman 1987, §7.5).
 //!
-//! A `Standing` is a transaction's state at one node: uncertain, pre-committed or decided, in ascending
-//! order. A node "was down" if it restarted while the transaction was undecided. `patience` is the timeout
-//! for replies.
+//! A node "was down" if it restarted while the transaction was undecided.
 use alloc::{collections::BTreeMap, sync::Arc, vec::Vec};
 
 use synod_protocol::{Effects, NodeId};
@@ -39,16 +37,20 @@ impl ThreePhase {
         let branch = self.persistent.branches.branch(txn).map(|branch| Arc::clone(&branch.participants));
         let begun = self.persistent.begun.get(&txn).map(|begun| Arc::clone(&begun.participants));
         let Some(participants) = branch.or(begun) else { return };
+
         match self.standing(txn) {
             Some(Standing::Decided(decision)) => return self.on_decision(txn, decision, out),
             Some(_) => {}
             None => return,
         }
+
         let was_down = self.recovered.contains(&txn);
-        match was_down {
-            true => out.note(CommitEvent::InDoubt { txn }),
-            false => out.note(CommitEvent::TookOver { txn }),
+        if was_down {
+            out.note(CommitEvent::InDoubt { txn });
+        } else {
+            out.note(CommitEvent::TookOver { txn });
         }
+
         let asking = Asking { participants, states: BTreeMap::new(), is_pre_committing: false };
         for node in self.others(txn, &asking.participants) {
             self.send(node, txn, Body::AskState { was_down }, out);
@@ -73,6 +75,7 @@ impl ThreePhase {
             (None, Some(_)) => Standing::PreCommitted,
             (None, None) => Standing::Uncertain,
         });
+
         let branches = &self.persistent.branches;
         let as_participant = match branches.branch(txn) {
             Some(_) if self.persistent.pre_committed.contains(&txn) => Some(Standing::PreCommitted),
@@ -82,6 +85,8 @@ impl ThreePhase {
                 Past::Never | Past::Forgotten => None,
             },
         };
+
+        // States are ordered by progress, so the role that knows more counts.
         as_coordinator.max(as_participant)
     }
 
@@ -101,10 +106,12 @@ impl ThreePhase {
         if never_voted && self.takes_part(txn) {
             self.refuse(txn, None, out);
         }
+
         let Some(standing) = self.standing(txn) else { return out.note(CommitEvent::IgnoredStale { txn }) };
         out.note(CommitEvent::ToldState { txn, to: from });
         let was_down = self.recovered.contains(&txn);
         self.send(from, txn, Body::State { standing, was_down }, out);
+
         // The node that asks has taken over, so this one waits once more before it takes over itself. It does
         // not wait for a node that was down, which ends nothing and asks again and again: it would wait
         // forever.
@@ -132,6 +139,7 @@ impl ThreePhase {
         if !asking.participants.contains(&from) && self.config.home(txn.client) != from {
             return out.note(CommitEvent::IgnoredNonsense { from });
         }
+
         out.note(CommitEvent::GotState { txn, from });
         asking.states.insert(from, (standing, was_down));
         if let Standing::Decided(decision) = standing {
@@ -145,6 +153,7 @@ impl ThreePhase {
     pub(crate) fn conclude(&mut self, txn: TxnId, out: &mut Effects<Self>) {
         let (Some(asking), Some(standing)) = (self.asking.get(&txn), self.standing(txn)) else { return };
         let was_down = self.recovered.contains(&txn);
+
         // This node may have decided meanwhile, as the coordinator, or by refusing when another node asked.
         if let Standing::Decided(decision) = standing {
             return self.end(txn, decision, out);
@@ -152,6 +161,7 @@ impl ThreePhase {
         if asking.is_pre_committing {
             return self.end(txn, Decision::Commit, out);
         }
+
         // Each node that answered, and this one: its id, its state, and whether it was down.
         let all: Vec<(NodeId, Standing, bool)> = asking
             .states
@@ -159,6 +169,7 @@ impl ThreePhase {
             .map(|(node, (standing, was_down))| (*node, *standing, *was_down))
             .chain([(self.id, standing, was_down)])
             .collect();
+
         if was_down {
             // Unless all nodes were down and are back, this one must wait: a node that was up all the time
             // will tell the decision, or one that is still down may know it.
@@ -172,6 +183,7 @@ impl ThreePhase {
             let decision = if is_committable { Decision::Commit } else { Decision::Abort };
             return self.end(txn, decision, out);
         }
+
         let up: Vec<(NodeId, Standing)> = all
             .iter()
             .filter(|(_, _, was_down)| !*was_down)
@@ -181,6 +193,7 @@ impl ThreePhase {
         if up.iter().all(|(_, standing)| *standing == Standing::Uncertain) {
             return self.end(txn, Decision::Abort, out);
         }
+
         // One node knows that all voted yes. All nodes that are up must know it before any commits.
         out.note(CommitEvent::StartedPreCommit { txn });
         for (node, _) in up.iter().filter(|(_, standing)| *standing == Standing::Uncertain) {

@@ -1,8 +1,7 @@
 //! The coordinator collects votes, decides, and remembers a commit for as long as a participant may ask for
 //! it.
 //!
-//! A client's calls are all coordinated by one node, its `home`. `life` is this node's incarnation number,
-//! which is part of each transaction's id. `patience` is the timeout for votes.
+//! A client's calls are all coordinated by one node, its home.
 use alloc::{collections::BTreeMap, sync::Arc, vec::Vec};
 
 use synod_protocol::{Caller, Effects, NodeId};
@@ -46,6 +45,7 @@ impl TwoPhase {
         if !self.coordinates(txn) {
             return out.redirect(from, Some(self.config.home(client)));
         }
+
         match self.persistent.sessions.seen(client, number) {
             Seen::Latest(response) => {
                 out.note(CommitEvent::SawCallAgain { txn });
@@ -57,6 +57,7 @@ impl TwoPhase {
             }
             Seen::Never => {}
         }
+
         // The transaction is checked only now, so that a decided call number gets its outcome, whatever its
         // operations are.
         let Some(participants) = participants else {
@@ -65,6 +66,7 @@ impl TwoPhase {
         if participants.is_empty() {
             return out.reply(from, Response::Committed { reads: Vec::new() });
         }
+
         let participants: Arc<[NodeId]> = participants.into();
         out.note(CommitEvent::Began { txn, participants: participants.len() as u32 });
         for &participant in participants.iter() {
@@ -73,6 +75,7 @@ impl TwoPhase {
             self.send(participant, txn, Body::Prepare(Arc::new(branch)), out);
         }
         out.set_timer(Timer::Votes(txn), self.config.patience..self.config.patience);
+
         let transaction = transaction.clone();
         let yes = BTreeMap::new();
         self.voting.insert(txn, Voting { caller: from, transaction, participants, yes });
@@ -97,6 +100,7 @@ impl TwoPhase {
         if !voting.participants.contains(&from) {
             return out.note(CommitEvent::IgnoredNonsense { from });
         }
+
         out.note(CommitEvent::GotVote { txn, from, yes: reads.is_some() });
         let Some(reads) = reads else { return self.abort(txn, out) };
         voting.yes.insert(from, reads.clone());
@@ -115,6 +119,7 @@ impl TwoPhase {
         };
         let response =
             committed(&self.config, &transaction, |participant| yes.get(&participant).map(Vec::as_slice));
+
         out.note(CommitEvent::Decided { txn, decision: Decision::Commit });
         let record =
             Record::Committed { txn, participants: Arc::clone(&participants), response: response.clone() };
@@ -123,6 +128,7 @@ impl TwoPhase {
             self.send(participant, txn, Body::Commit, out);
         }
         out.reply(caller, response);
+
         out.cancel_timer(Timer::Votes(txn));
         out.set_timer(Timer::Resend(txn), self.config.resend..self.config.resend * 2);
         self.unacknowledged.insert(txn, participants.iter().copied().collect());
@@ -158,6 +164,7 @@ impl TwoPhase {
         if !waiting.remove(&from) {
             return out.note(CommitEvent::IgnoredStale { txn });
         }
+
         out.note(CommitEvent::GotAck { txn, from });
         if waiting.is_empty() {
             self.unacknowledged.remove(&txn);
@@ -188,6 +195,7 @@ impl TwoPhase {
         if txn.run > Run::in_life(self.persistent.life) {
             return out.note(CommitEvent::IgnoredNonsense { from });
         }
+
         if self.persistent.committed.contains_key(&txn) {
             out.note(CommitEvent::Told { txn, to: from, decision: Decision::Commit });
             return self.send(from, txn, Body::Commit, out);

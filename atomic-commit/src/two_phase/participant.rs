@@ -1,7 +1,6 @@
 //! The participant votes, waits for the decision, asks for it if necessary, and applies it.
 //!
-//! The coordinator is the client's `home` node. `Past` is what this node knows of a transaction that is not
-//! prepared here.
+//! The coordinator is the client's home node.
 use alloc::sync::Arc;
 
 use synod_protocol::{Effects, NodeId};
@@ -35,16 +34,19 @@ impl TwoPhase {
         if branches.branch(txn).is_some() || branches.past(txn) != Past::Never {
             return out.note(CommitEvent::IgnoredStale { txn });
         }
+
         if let Some(holder) = self.locks.conflict(&branch.ops) {
             return self.refuse(from, txn, Some(holder), out);
         }
         if !prepare_resource() {
             return self.refuse(from, txn, None, out);
         }
+
         out.note(CommitEvent::Prepared { txn });
         let record = BranchRecord::Prepared { txn, branch: Arc::clone(branch) };
         self.persistent.write(Record::Branch(record), out);
         self.locks.take(txn, &branch.ops);
+
         let reads = self.persistent.branches.reads(branch);
         self.send(from, txn, Body::VoteYes { reads }, out);
         out.set_timer(Timer::Doubt(txn), self.config.doubt.clone());
@@ -80,6 +82,7 @@ impl TwoPhase {
                 Decision::Abort => out.note(CommitEvent::IgnoredStale { txn }),
             };
         };
+
         out.note(CommitEvent::Learned { txn, decision });
         self.persistent.write(Record::Branch(BranchRecord::Closed { txn, decision }), out);
         self.locks.release(txn, &branch.ops);
@@ -115,6 +118,7 @@ impl TwoPhase {
         if branches.branch(txn).is_some() {
             return;
         }
+
         let decision = match branches.past(txn) {
             Past::Closed(close) => close.decision(),
             Past::Forgotten => return out.note(CommitEvent::IgnoredStale { txn }),
@@ -123,6 +127,7 @@ impl TwoPhase {
                 Decision::Abort
             }
         };
+
         out.note(CommitEvent::Told { txn, to: from, decision });
         let body = if decision == Decision::Commit { Body::Commit } else { Body::Abort };
         self.send(from, txn, body, out);

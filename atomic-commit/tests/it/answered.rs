@@ -64,7 +64,9 @@ fn is_answered<P: Protocol>(is_locked: bool, crashes: &[CrashPoint]) -> Option<b
     let mut left = crashes.iter().peekable();
     for step in 0..STEPS {
         if let Some((_, records)) = left.next_if(|(at, _)| *at == step) {
-            cluster.network.first().filter(|it| it.to.0 == 1)?;
+            if cluster.network.first()?.to.0 != 1 {
+                return None;
+            }
             cluster.crash_during_delivery(*records);
             cluster.restart(1);
         } else if advance(&mut cluster, &mut fired).is_none() {

@@ -113,6 +113,7 @@ fn in_paxos_commit() {
     let with_body = |body| PaxosCommitMessage { txn, body };
     let votes = |of: &[u32]| -> Votes { of.iter().map(|of| (n(*of), prepared())).collect() };
     let propose = |ballot, of, leader| Phase2a { ballot, votes: votes(of), leader: n(leader) };
+
     // These ballots have no leader, a different leader, or one that may not lead.
     for ballot in
         [ballot(0, Some(2)), ballot(1, None), ballot(u64::MAX, None), ballot(1, Some(1)), Ballot::ZERO]
@@ -125,25 +126,30 @@ fn in_paxos_commit() {
     for ballot in [Ballot::ZERO, ballot(u64::MAX, None), ballot(u64::MAX, Some(9))] {
         assert_ignored(&cluster, 2, 4, with_body(Promised { ballot }));
     }
+
     // These votes of ballot 0 belong to another node, no node or a non-member, or are to be reported to a
     // non-member.
     assert_ignored(&cluster, 2, 3, with_body(propose(Ballot::ZERO, &[1], 4)));
     assert_ignored(&cluster, 2, 3, with_body(propose(Ballot::ZERO, &[], 4)));
     assert_ignored(&cluster, 2, 3, with_body(propose(Ballot::ZERO, &[2], 9)));
     assert_ignored(&cluster, 2, 3, with_body(propose(ballot(1, Some(2)), &[1, 2, 9], 2)));
+
     // A commit before the vote.
     assert_ignored(&cluster, 4, 1, with_body(Commit));
+
     // A non-participant votes, and a vote differs from the one accepted in the same ballot.
     assert_ignored(&cluster, 2, 4, with_body(Phase2b { ballot: Ballot::ZERO, votes: votes(&[3]) }));
     cluster.hand(2, 4, with_body(Phase2b { ballot: Ballot::ZERO, votes: votes(&[1]) }));
     let other = Votes::from([(n(1), Vote::Aborted)]);
     assert_ignored(&cluster, 3, 4, with_body(Phase2b { ballot: Ballot::ZERO, votes: other }));
+
     // A promise reports a vote from the promised ballot or a later one.
     cluster.fire(4, "Lead", txn);
     for taken in [ballot(1, Some(4)), ballot(2, Some(1)), ballot(u64::MAX, Some(1))] {
         let accepted = BTreeMap::from([(n(1), (taken, prepared()))]);
         assert_ignored(&cluster, 1, 4, with_body(Phase1b { ballot: ballot(1, Some(4)), accepted }));
     }
+
     cluster.deliver();
     assert!(cluster.has_committed(3, 1) || cluster.has_aborted(3, 1));
 }

@@ -23,7 +23,7 @@ fn are_ascending(ballots: &[Ballot]) -> bool {
 
 /// The promises that are in flight: the network may repeat them.
 fn promises(cluster: &Cluster<PaxosCommit>) -> Vec<Envelope<PaxosCommitMessage>> {
-    let is_promise = |it: &&Envelope<PaxosCommitMessage>| matches!(it.message.body, Body::Phase1b { .. });
+    let is_promise = |sent: &&Envelope<PaxosCommitMessage>| matches!(sent.message.body, Body::Phase1b { .. });
     cluster.network.iter().filter(is_promise).cloned().collect()
 }
 
@@ -41,19 +41,22 @@ fn a_ballot_is_not_begun_again_after_a_crash() {
     let mut cluster = Cluster::<PaxosCommit>::new(3);
     cluster.call(3, 3, 1, &ops);
     cluster.deliver_kind("Prepare");
+
     // Both votes reach only n2.
     cluster.deliver_kind_to("Phase2a", 2);
     cluster.drop_if(|_| true);
     cluster.fire(3, "Lead", txn_id);
-    let late = cluster.network.iter().find(|it| it.to == n(2)).cloned().expect("n2 is asked, too");
-    cluster.drop_if(|it| it.to == n(2));
+    let late = cluster.network.iter().find(|sent| sent.to == n(2)).cloned().expect("n2 is asked, too");
+    cluster.drop_if(|sent| sent.to == n(2));
     cluster.deliver_kind("Phase1a");
-    let of_n1 = promises(&cluster).into_iter().filter(|it| it.from == n(1)).collect();
+    let of_n1 = promises(&cluster).into_iter().filter(|sent| sent.from == n(1)).collect();
+
     // Neither n1 nor n3 has accepted a vote, so the ballot aborts. The client hears that, but the
     // participants do not.
-    cluster.deliver_if(|it| it.to != n(2) && it.message.body != Body::Abort);
+    cluster.deliver_if(|sent| sent.to != n(2) && sent.message.body != Body::Abort);
     assert!(cluster.has_aborted(3, 1));
     cluster.drop_if(|_| true);
+
     // n2 promises only now, and reports both yes votes.
     cluster.hand(3, 2, late.message);
     let of_n2 = promises(&cluster);
@@ -82,12 +85,13 @@ fn a_ballot_is_not_begun_again_when_a_client_asks_again() {
     cluster.drop_if(|_| true);
     cluster.fire(3, "Lead", txn_id);
     cluster.deliver_kind("Phase1a");
+
     // Three of five promises report no vote. They would lead to an abort, but the promise of n2, with the
     // yes, arrives first.
     let empty: Vec<_> =
-        promises(&cluster).into_iter().filter(|it| [1, 4, 5].map(n).contains(&it.from)).collect();
+        promises(&cluster).into_iter().filter(|sent| [1, 4, 5].map(n).contains(&sent.from)).collect();
     assert_eq!(empty.len(), 3);
-    cluster.deliver_if(|it| it.from == n(2));
+    cluster.deliver_if(|sent| sent.from == n(2));
     cluster.deliver();
     assert!(cluster.has_committed(3, 1) && !cluster.is_armed(3, "Resend", txn_id));
 

@@ -62,6 +62,7 @@ impl<P: Protocol> World<P> {
         let mut predecessors: Vec<Vec<usize>> = vec![vec![]];
         let mut explored = Explored::default();
         let mut ended = Vec::new();
+
         let mut current = 0;
         while current < states.len() {
             let state = states[current].clone();
@@ -71,6 +72,7 @@ impl<P: Protocol> World<P> {
             }
             explored.committed_without +=
                 usize::from(state.victim == Some(n(self.asked)) && self.has_committed(&state));
+
             for (next, crashes) in self.successors(&state) {
                 let number = *numbers.entry(fingerprint(&next)).or_insert(states.len());
                 if number == states.len() {
@@ -81,16 +83,19 @@ impl<P: Protocol> World<P> {
                     predecessors[number].push(current);
                 }
             }
+
             // Only its number is needed any more.
             states[current].nodes.clear();
             current += 1;
         }
+
         let mut comes_to_an_end = vec![false; states.len()];
         while let Some(current) = ended.pop() {
             if !std::mem::replace(&mut comes_to_an_end[current], true) {
                 ended.extend(&predecessors[current]);
             }
         }
+
         explored.states = states.len();
         explored.blocked = comes_to_an_end.iter().filter(|ends| !**ends).count();
         explored
@@ -110,6 +115,7 @@ impl<P: Protocol> World<P> {
     fn successors(&self, state: &State<P>) -> Vec<(State<P>, bool)> {
         let mut next = Vec::new();
         let is_up = |id: NodeId| state.nodes[id.0 as usize - 1].is_some();
+
         for index in 0..state.network.len() {
             let (from, to, message) = &state.network[index];
             let mut without = state.clone();
@@ -120,10 +126,11 @@ impl<P: Protocol> World<P> {
                 next.push((without, false));
             }
         }
+
         if state.network.is_empty() {
             let armed = (1..).map(NodeId).zip(&state.armed);
             let armed: Vec<_> =
-                armed.flat_map(|(id, timers)| timers.iter().map(move |it| (id, *it))).collect();
+                armed.flat_map(|(id, timers)| timers.iter().map(move |timer| (id, *timer))).collect();
             let first = armed.iter().map(|(id, timer)| (self.rank)(*id, timer)).min();
             for (id, timer) in armed.iter().filter(|(id, timer)| Some((self.rank)(*id, timer)) == first) {
                 let mut fired = state.clone();
@@ -131,6 +138,7 @@ impl<P: Protocol> World<P> {
                 next.push((after_step(&fired, *id, &Input::Timer(*timer)), false));
             }
         }
+
         if state.victim.is_none() {
             for id in (1..=self.nodes).map(NodeId) {
                 let mut crashed = state.clone();
@@ -191,7 +199,7 @@ fn fingerprint<P: Protocol>(state: &State<P>) -> u128 {
     };
     let nodes = of(&|hasher| (&state.nodes, &state.armed, state.victim).hash(hasher));
     // The network is hashed as a multiset.
-    let network = state.network.iter().map(|it| of(&|hasher| it.hash(hasher)));
+    let network = state.network.iter().map(|message| of(&|hasher| message.hash(hasher)));
     u128::from(nodes) << 64 | u128::from(network.fold(0, u64::wrapping_add))
 }
 

@@ -150,6 +150,7 @@ fn paxos_commit_message() -> impl Strategy<Value = paxos_commit::PaxosCommitMess
         prop_oneof![any, of_n1]
     };
     let accepted = vec((node(), (ballot(), vote())), 0..3).prop_map(BTreeMap::from_iter);
+
     let body = prop_oneof![
         1 => branch().prop_map(Body::Prepare),
         1 => (ballot(), option::of(0u64..2)).prop_map(|(ballot, not_over)| Body::Phase1a { ballot, not_over }),
@@ -206,6 +207,7 @@ fn check_laws<P: Protocol>(actions: Vec<Action<P::Message>>) -> Result<(), TestC
     let mut armed = std::collections::BTreeSet::new();
     let mut to_itself = Vec::new();
     let mut node = out.boot(Time::ZERO, id, &config, durable.clone());
+
     let mut actions = actions.into_iter();
     loop {
         prop_assert!(out.is_cut_clean(), "{:?}", out.as_slice());
@@ -219,6 +221,7 @@ fn check_laws<P: Protocol>(actions: Vec<Action<P::Message>>) -> Result<(), TestC
             }
         }
         invariants::check(Nodes::new(&[Some(node.clone())])).expect("its locks are those of its promises");
+
         let input = match actions.next() {
             None => return Ok(()),
             Some(Action::Message(from, message)) => Input::Message(from, message),
@@ -242,6 +245,7 @@ fn check_laws<P: Protocol>(actions: Vec<Action<P::Message>>) -> Result<(), TestC
                 continue;
             }
         };
+
         out.step(Time::ZERO, &mut node, &input);
         prop_assert!(!out.clock_was_read());
     }
@@ -299,9 +303,9 @@ proptest! {
             prop_assert!(transaction.0.iter().any(|op| op.key().0 >= 6));
             return Ok(());
         };
-        let parts: Vec<_> = participants.iter().flat_map(|it| config.part_of(*it, &transaction)).collect();
+        let parts = Vec::from_iter(participants.iter().flat_map(|id| config.part_of(*id, &transaction)));
         prop_assert_eq!(parts.len(), transaction.0.len());
-        prop_assert!(participants.iter().all(|it| !config.part_of(*it, &transaction).is_empty()));
+        prop_assert!(participants.iter().all(|id| !config.part_of(*id, &transaction).is_empty()));
     }
 }
 

@@ -96,6 +96,7 @@ impl Model {
             if matches!(message.body, Body::VoteNo | Body::Ack | Body::Inquire) {
                 continue;
             }
+
             let before = state.nodes[to.0 as usize - 1].persistent().clone();
             let (next, events) = self.step(state, to, &Input::Message(from, message), true);
             let decides = |event: &CommitEvent| matches!(event, CommitEvent::Decided { .. });
@@ -109,8 +110,11 @@ impl Model {
             }
             frontier.push_back(next);
         }
+
         let votes = Input::Timer(Timer::Votes(self.txn));
         frontier.push_back(self.step(state, coordinator, &votes, true).0);
+
+        // A participant that has not voted refuses when another asks it.
         for id in (1..=self.participants).map(NodeId) {
             let branches = state.nodes[id.0 as usize - 1].branches();
             if branches.branch(self.txn).is_none() && branches.past(self.txn) == Past::Never {
@@ -167,17 +171,10 @@ impl Model {
                 (None, _) => "working",
             }
         });
+
         let coordinator = NodeId(self.participants + 1);
-        let sent = |wanted: &dyn Fn(&NodeId, &Body) -> bool| {
-            let is_it = |number: &usize| wanted(&self.messages[*number].0, &self.messages[*number].2.body);
-            (0..self.messages.len())
-                .filter(|number| state.network >> number & 1 == 1)
-                .filter(is_it)
-                .fold(0, |set, number| set | 1u16 << self.messages[number].0.0)
-        };
-        let says = |body: Body| sent(&|from, it| *from == coordinator && *it == body) != 0;
-        let commit = says(Body::Commit);
-        let abort = says(Body::Abort);
+        let commit = self.senders(state, |from, body| from == coordinator && *body == Body::Commit) != 0;
+        let abort = self.senders(state, |from, body| from == coordinator && *body == Body::Abort) != 0;
         let tm_state = if commit {
             "committed"
         } else if abort {
@@ -185,8 +182,21 @@ impl Model {
         } else {
             "init"
         };
-        let yes = sent(&|_, body| matches!(body, Body::VoteYes { .. }));
+
+        let yes = self.senders(state, |_, body| matches!(body, Body::VoteYes { .. }));
         (rm_state.collect(), tm_state, state.heard, yes, [commit, abort])
+    }
+
+    /// Returns the nodes that have sent a wanted message, one bit per node id.
+    fn senders(&self, state: &State, is_wanted: impl Fn(NodeId, &Body) -> bool) -> u16 {
+        let mut senders = 0;
+        for (number, (from, _, message)) in self.messages.iter().enumerate() {
+            let was_sent = state.network >> number & 1 == 1;
+            if was_sent && is_wanted(*from, &message.body) {
+                senders |= 1 << from.0;
+            }
+        }
+        senders
     }
 }
 

@@ -42,6 +42,7 @@ fn outcomes<P: Protocol>(run: Run, timers: &[&str]) -> Outcomes {
                     else {
                         break;
                     };
+
                     outcomes.runs += 1;
                     let mut up = cluster.ids().filter(|id| *id != victim);
                     if up.any(|id| cluster.is_prepared(id, txn)) {
@@ -76,8 +77,12 @@ fn run_with_crash<P: Protocol>(
     let mut cluster = Cluster::<P>::new(nodes);
     cluster.call(home, txn.client.0, txn.number, &ops());
     for _ in 0..after {
-        cluster.deliver_oldest().then_some(())?;
+        if !cluster.deliver_oldest() {
+            return None;
+        }
     }
+
+    // The victim's last messages never left it.
     let of_victim: Vec<usize> =
         (0..cluster.network.len()).filter(|index| cluster.network[*index].from == n(victim)).collect();
     if of_victim.len() < unsent {
@@ -87,6 +92,7 @@ fn run_with_crash<P: Protocol>(
         cluster.network.remove(index);
     }
     cluster.crash(victim);
+
     // These are more rounds than any protocol needs to terminate without the victim.
     for _ in 0..40 {
         while cluster.deliver_oldest() {}

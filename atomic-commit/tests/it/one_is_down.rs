@@ -1,6 +1,4 @@
 //! A participant that is down costs its coordinators few messages, however many decisions it misses.
-//!
-//! `runs_of(client, number)` returns the transaction ids of a call that have a timer armed.
 use synod_atomic_commit::{
     CommitEvent, Protocol, TxnId, paxos_commit::PaxosCommit, three_phase::ThreePhase, two_phase::TwoPhase,
 };

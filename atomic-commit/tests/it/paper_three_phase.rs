@@ -46,7 +46,7 @@ fn nobody_commits_before_all_know() {
     cluster.deliver_kind("VoteYes");
     cluster.deliver_kind_to("PreCommit", 2);
     cluster.deliver_kind("PreAck");
-    assert!(!cluster.has_committed(3, 1) && cluster.network.iter().all(|it| it.to == n(3)));
+    assert!(!cluster.has_committed(3, 1) && cluster.network.iter().all(|sent| sent.to == n(3)));
 }
 
 /// Uncertain participants whose coordinator crashed abort, without waiting for it.
@@ -68,7 +68,7 @@ fn one_that_knows_makes_all_commit() {
     cluster.deliver_kind("VoteYes");
     cluster.deliver_kind_to("PreCommit", 3);
     cluster.crash(1);
-    cluster.deliver_if(|it| it.to != n(2));
+    cluster.deliver_if(|sent| sent.to != n(2));
     cluster.drop_if(|_| true);
     // The uncertain one takes over, and learns of the other.
     finish(&mut cluster, 2);

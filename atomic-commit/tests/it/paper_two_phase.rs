@@ -47,7 +47,7 @@ fn a_promise_survives_a_crash() {
     cluster.reboot(2);
     assert!(cluster.is_prepared(2, txn(3, 1, 1)));
     cluster.call(2, 1, 1, &[read(1)]);
-    cluster.deliver_if(|it| it.message.txn == txn(1, 1, 2));
+    cluster.deliver_if(|sent| sent.message.txn == txn(1, 1, 2));
     assert!(cluster.has_aborted(1, 1), "the lock on k1 was not taken anew");
     cluster.deliver();
     assert_eq!(cluster.list(1), [7]);

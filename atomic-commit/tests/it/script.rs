@@ -1,8 +1,7 @@
 //! The commands of a dialogue, and the format of its transcript.
 //!
 //! A dialogue is a golden file in `tests/dialogues`: commands that drive a scripted cluster, each followed by
-//! its expected output. `open` handles the first command. `act` runs any other, and prints the steps (`told`)
-//! and the responses that it caused.
+//! its expected output.
 use std::fmt::Write;
 
 use serde::Serialize;
@@ -54,8 +53,16 @@ fn run<P: Protocol>(cluster: &mut Cluster<P>, words: &[&str]) -> String {
         ["deliver", kind, "to", to] => drop(cluster.deliver_kind_to(kind, node(to))),
         ["lose"] => cluster.drop_if(|_| true),
         ["lose", kind, "to", to] => cluster.lose_kind_to(kind, node(to)),
-        ["crash", ids @ ..] => ids.iter().for_each(|id| cluster.crash(node(id))),
-        ["restart", ids @ ..] => ids.iter().for_each(|id| cluster.restart(node(id))),
+        ["crash", ids @ ..] => {
+            for id in ids {
+                cluster.crash(node(id));
+            }
+        }
+        ["restart", ids @ ..] => {
+            for id in ids {
+                cluster.restart(node(id));
+            }
+        }
         ["part", id] => cluster.isolate(node(id)),
         ["heal"] => cluster.heal(),
         ["expect", "violations"] => cluster.expect_violations(),

@@ -43,7 +43,9 @@ fn settle(cluster: &mut Cluster<PaxosCommit>, names: &[TxnId]) {
     for _ in 0..20 {
         cluster.deliver();
         for name in names {
-            for (id, timer) in cluster.ids().flat_map(|id| ["Doubt", "Lead", "Resend"].map(|it| (id, it))) {
+            for (id, timer) in
+                cluster.ids().flat_map(|id| ["Doubt", "Lead", "Resend"].map(|timer| (id, timer)))
+            {
                 if cluster.is_armed(id, timer, *name) {
                     cluster.fire_and_deliver(id, timer, *name);
                 }
@@ -108,7 +110,7 @@ fn at_most_one_of_two_that_meet() {
             cluster.call(3, 3, 1, &other);
             let earlier = if first_comes_first { call(&first) } else { call(&other) };
             let later = if first_comes_first { call(&other) } else { call(&first) };
-            cluster.deliver_if(|it| it.message.txn == earlier && it.to == n(2));
+            cluster.deliver_if(|sent| sent.message.txn == earlier && sent.to == n(2));
             assert!(cluster.is_prepared(2, earlier));
             cluster.deliver_kind_to("Prepare", 2);
             assert!(
@@ -151,8 +153,11 @@ fn who_knows_of_the_first_votes_no() {
                 }
                 _ => cluster.call(2, 3, 1, &first),
             }
+
             cluster.hand(3, 2, prepare(&other, &[2]));
             assert!(cluster.noted(2, &refused), "{known}");
+
+            // The refusal survives a restart, and is repeated.
             cluster.reboot(2);
             assert_eq!(
                 cluster.node(2).branches().past(call(&other)),
@@ -294,13 +299,14 @@ proptest! {
         };
         let all = || (1..=3).flat_map(|number| (0..3).map(move |command_index| (number, command_index)));
         let name = |number, command_index| asked(3, number, &ops_of(number, command_index));
+
         let mut cluster = Cluster::<PaxosCommit>::new(3);
         for action in actions {
             match action {
                 Action::Ask { via, number, command_index } => cluster.call(via, 3, number, &ops_of(number, command_index)),
                 Action::Deliver(nth) if nth < cluster.network.len() => {
-                    let it = cluster.network.remove(nth);
-                    cluster.hand(it.from.0, it.to.0, it.message);
+                    let sent = cluster.network.remove(nth);
+                    cluster.hand(sent.from.0, sent.to.0, sent.message);
                 }
                 Action::Lose(nth) if nth < cluster.network.len() => drop(cluster.network.remove(nth)),
                 Action::Fire { id, timer, number, command_index } if cluster.is_armed(id, timer, name(number, command_index)) => {
@@ -313,6 +319,7 @@ proptest! {
             }
         }
         settle(&mut cluster, &all().map(|(number, command_index)| name(number, command_index)).collect::<Vec<_>>());
+
         for (number, command_index) in all() {
             let count = |key, ops: &[MicroOp]| ops.iter().filter(|op| op.key() == Key(key)).count();
             let asked: Vec<usize> = (0..6).map(|key| count(key, &ops_of(number, command_index))).collect();

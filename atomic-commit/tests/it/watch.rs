@@ -1,8 +1,5 @@
 //! Tests which votes the watch counts as chosen, and that after a crash it keeps the facts whose records
 //! survived.
-//!
-//! `Watch` checks the invariants over a simulated run. `Tally` counts the votes that Paxos Commit's acceptors
-//! have accepted, and is also used by the model checker.
 use std::sync::Arc;
 
 use insta::assert_snapshot;
@@ -88,7 +85,7 @@ fn yes_and_then_no(keeps_the_yes: bool) -> (Vec<Violation>, Vec<Violation>) {
     if keeps_the_yes {
         cluster.deliver_kind_to("Phase2a", 2);
     } else {
-        cluster.drop_if(|it| it.to != n(2));
+        cluster.drop_if(|sent| sent.to != n(2));
         cluster.crash_during_delivery(0);
         cluster.restart(2);
     }
@@ -123,7 +120,7 @@ fn a_decision_needs_votes_that_are_chosen() {
             cluster.hand(acceptor, 3, PaxosCommitMessage { txn, body: body.clone() });
         }
         let violations = cluster.take_violations();
-        let found: Vec<&str> = violations.iter().map(|it| &*it.property).collect();
+        let found: Vec<&str> = violations.iter().map(|violation| &*violation.property).collect();
         assert_eq!(found, [property]);
     }
 }

@@ -30,6 +30,7 @@ impl<P: CommitProtocol> Captions<P> for CommitCaptions {
         {
             context.received = Some((*from, message.kind()));
         }
+
         for effect in step.what.effects() {
             match effect {
                 Effect::Event(event) => context.events.push(event),
@@ -38,15 +39,16 @@ impl<P: CommitProtocol> Captions<P> for CommitCaptions {
                 _ => {}
             }
         }
+
         self.complete(Commit::<P>::describe(event), event, &context).text_with_reason()
     }
 
     /// Picks the step at which the timeline of `--lecture` opens: a participant is in doubt, or a later
     /// ballot proposes.
     fn opens_lecture(&self, step: &Step<'_, P>) -> bool {
-        step.what.effects().iter().any(|it| {
+        step.what.effects().iter().any(|effect| {
             matches!(
-                (P::NAME, it),
+                (P::NAME, effect),
                 ("2pc", Effect::Event(CommitEvent::InDoubt { .. }))
                     | ("paxos-commit", Effect::Event(CommitEvent::Proposed { .. }))
             )
@@ -61,11 +63,8 @@ impl<P: CommitProtocol> Captions<P> for CommitCaptions {
         Some(match response {
             Response::Committed { reads } if reads.is_empty() => "committed".to_owned(),
             Response::Committed { reads } => {
-                let list = |list: &List| match list.is_empty() {
-                    true => "an empty list".to_owned(),
-                    false => format!("{list:?}"),
-                };
-                format!("committed, and read {}", reads.iter().map(list).collect::<Vec<_>>().join(" and "))
+                let lists: Vec<String> = reads.iter().map(format_list).collect();
+                format!("committed, and read {}", lists.join(" and "))
             }
             Response::Aborted { why: Why::NotUnanimous } => {
                 "aborted: a vote was no, or came too late".to_owned()
@@ -73,6 +72,10 @@ impl<P: CommitProtocol> Captions<P> for CommitCaptions {
             Response::Aborted { why: Why::UnknownKey } => response.to_string(),
         })
     }
+}
+
+fn format_list(list: &List) -> String {
+    if list.is_empty() { "an empty list".to_owned() } else { format!("{list:?}") }
 }
 
 /// The other effects of the step in which an event happened.
@@ -91,7 +94,9 @@ impl CommitCaptions {
     /// Adds the reason to an event's default `note`, or replaces the note. A silent note gives no caption.
     fn complete(&mut self, note: Note, event: &CommitEvent, context: &StepContext<'_>) -> Note {
         use CommitEvent::*;
-        let decides = context.events.iter().any(|it| matches!(it, Decided { .. }) && it.txn() == event.txn());
+        let decides =
+            context.events.iter().any(|other| matches!(other, Decided { .. }) && other.txn() == event.txn());
+
         match *event {
             Began { txn, .. } if !self.calls.insert((txn.client, txn.number)) => {
                 note.because(format!("{} has no answer yet, and asks again", txn.client))
@@ -108,7 +113,9 @@ impl CommitCaptions {
             // A node that took over decides when its timeout expires. Any other node has received the
             // decision.
             Learned { txn, decision } => {
-                match (self.took_over.remove(&(context.id, txn)) && context.received.is_none(), decision) {
+                let had_taken_over = self.took_over.remove(&(context.id, txn));
+                let decides_alone = had_taken_over && context.received.is_none();
+                match (decides_alone, decision) {
                     (true, Decision::Commit) => note!("COMMITS {txn} without the coordinator")
                         .because("it has passed the pre-commit on, and takes any silent node for crashed"),
                     (true, Decision::Abort) => note!("ABORTS {txn} without the coordinator")
@@ -122,7 +129,7 @@ impl CommitCaptions {
                 self.took_over.insert((context.id, txn));
                 note
             }
-            ToldState { to, .. } => context.sent.map_or(note, |it| note!("sends {to} its state: {it}")),
+            ToldState { to, .. } => context.sent.map_or(note, |state| note!("sends {to} its state: {state}")),
             SawCallAgain { .. } if context.answers => {
                 note.because("it is asked again, and answers with the outcome")
             }
@@ -136,6 +143,7 @@ fn decided(note: Note, txn: TxnId, decision: Decision, context: &StepContext<'_>
     if let Some((from, "State" | "Commit" | "Abort")) = context.received {
         return note!("learns from {from} that {txn} is {}, and adopts that", decision.in_past());
     }
+
     let no = context.events.iter().find_map(|event| match event {
         CommitEvent::GotVote { from, yes: false, .. } => Some(from),
         _ => None,

@@ -24,12 +24,14 @@ pub(super) fn load<P: CommitProtocol>(params: &WorkloadParams) -> Result<Load<P>
         return Err(KnobError::Load { name: name.clone(), known: APPENDS });
     }
     let Some(names) = params.get(APPENDS) else { return Ok(Load::new(request)) };
+
     let keys: Option<BTreeSet<u64>> = names.split_whitespace().map(short::key).collect();
     let keys = keys.filter(|keys| !keys.is_empty()).ok_or_else(|| KnobError::Value {
         name: format!("load.{APPENDS}"),
         value: names.clone(),
         due: "keys with spaces between them, such as \"x z k3\"",
     })?;
+
     Ok(Load::new(move |client, nth, _| {
         // The first client appends 1, 2, 3, and no value is appended to a key twice.
         let value = (i64::from(client.0) - 1) * 1_000_000 + nth as i64;
@@ -47,15 +49,18 @@ const CALLS_WITH_ALL_READS: u64 = 400;
 pub(super) fn request(client: ClientId, nth: u64, draws: &mut Draws) -> Transaction {
     // Each client has its own million values, and each of its calls ten of them.
     let first = i64::from(client.0) * 1_000_000 + nth as i64 * 10;
-    let op = |position: i64, draws: &mut Draws| {
-        // The key is drawn from all twelve keys, the first six, or the first three.
-        let among = draws.pick(&[12, 6, 3]).copied().unwrap_or(12);
-        let key = Key(if draws.below(64) == 0 { 12 } else { draws.below(among) });
-        let is_read =
-            draws.below(2) == 1 && (nth <= CALLS_WITH_ALL_READS || draws.below(nth) < CALLS_WITH_ALL_READS);
-        if is_read { MicroOp::Read { key } } else { MicroOp::Append { key, value: first + position } }
-    };
-    Transaction((0..1 + draws.below(4) as i64).map(|position| op(position, draws)).collect())
+    let length = 1 + draws.below(4) as i64;
+    Transaction((0..length).map(|position| random_operation(nth, first + position, draws)).collect())
+}
+
+/// Draws a read, or an append of `value`, for a client's `nth` call.
+fn random_operation(nth: u64, value: i64, draws: &mut Draws) -> MicroOp {
+    // The key is drawn from all twelve keys, the first six, or the first three.
+    let among = draws.pick(&[12, 6, 3]).copied().unwrap_or(12);
+    let key = Key(if draws.below(64) == 0 { 12 } else { draws.below(among) });
+    let is_read =
+        draws.below(2) == 1 && (nth <= CALLS_WITH_ALL_READS || draws.below(nth) < CALLS_WITH_ALL_READS);
+    if is_read { MicroOp::Read { key } } else { MicroOp::Append { key, value } }
 }
 
 /// Replaces the values that a request writes.
@@ -79,17 +84,19 @@ fn transaction<P: CommitProtocol>(call: &ClientCall<P>) -> lin::Transaction {
         _ => &[],
     };
     let mut reads = reads.iter();
-    let operation = |op: &MicroOp| {
+
+    let mut operations = Vec::with_capacity(call.request.0.len());
+    for op in &call.request.0 {
         let key = i64::try_from(op.key().0).unwrap_or(i64::MAX).into();
-        match op {
+        operations.push(match op {
             MicroOp::Append { value, .. } => lin::Operation::Append { key, value: (*value).into() },
-            MicroOp::Read { .. } => lin::Operation::Read {
-                key,
-                list: reads.next().map(|list| list.iter().map(|value| (*value).into()).collect()),
-            },
-        }
-    };
-    let operations: Vec<_> = call.request.0.iter().map(operation).collect();
+            MicroOp::Read { .. } => {
+                let list = reads.next().map(|list| list.iter().map(|value| (*value).into()).collect());
+                lin::Operation::Read { key, list }
+            }
+        });
+    }
+
     let transaction = lin::Transaction::called(call.client.0.into(), call.called.0, operations);
     match &call.returned {
         Some((at, Response::Committed { .. })) => transaction.committed(at.0),

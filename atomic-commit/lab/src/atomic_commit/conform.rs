@@ -37,11 +37,14 @@ fn actions_of<P: Protocol>(
         let Some(txn) = event.txn() else { continue };
         let mut action =
             json!({ "action": name, "call": call_of(txn), "run": txn.run.life().unwrap_or_default() });
+
+        // The effects up to the next event belong to this action.
         let rest = &step.effects[at + 1..];
         let end = rest.iter().position(|effect| matches!(effect, Effect::Event(_))).unwrap_or(rest.len());
         let rest = &rest[..end];
         add_shared_arguments(event, rest, &mut action);
         add_arguments(event, rest, &mut action);
+
         let mut post = json!({});
         for effect in rest {
             if let Effect::Persist(record) = effect {
@@ -106,35 +109,8 @@ fn rm_state(record: &BranchRecord) -> &'static str {
 /// Each call begins with an action `Call`, which has the node that began it, its participants, and the nodes
 /// that were down. `complete` may add to it, and may change the call's actions.
 fn by_call(actions: Vec<(u64, Json)>, complete: impl Fn(&mut Json, &mut [(u64, Json)])) -> Vec<(u64, Json)> {
-    let mut calls: Vec<Vec<(u64, Json)>> = Vec::new();
-    let mut down_at_start: Vec<BTreeSet<String>> = Vec::new();
-    // All crashes and boots, and how many of them each call has been given.
-    let mut faults = Vec::new();
-    let mut faults_copied = Vec::new();
-    let mut down = BTreeSet::new();
-    let mut call_indexes = BTreeMap::<String, usize>::new();
-    for (number, action) in actions {
-        let Some(call) = action["call"].as_str() else {
-            let node = action["node"].as_str().unwrap_or_default().to_owned();
-            match action["action"] == "Crash" {
-                true => down.insert(node),
-                false => down.remove(&node),
-            };
-            faults.push((number, action));
-            continue;
-        };
-        let index = *call_indexes.entry(call.to_owned()).or_insert(calls.len());
-        if index == calls.len() {
-            calls.push(Vec::new());
-            down_at_start.push(down.clone());
-            faults_copied.push(faults.len());
-        }
-        calls[index].extend_from_slice(&faults[faults_copied[index]..]);
-        faults_copied[index] = faults.len();
-        calls[index].push((number, action));
-    }
     let mut sorted = Vec::new();
-    for (mut call, down) in calls.into_iter().zip(down_at_start) {
+    for CallTrace { actions: mut call, down_at_start, .. } in group_by_call(actions) {
         let Some((number, first)) = call.first() else { continue };
         let participants = match &first["participants"] {
             Json::Null => json!({ "$set": [] }),
@@ -145,12 +121,58 @@ fn by_call(actions: Vec<(u64, Json)>, complete: impl Fn(&mut Json, &mut [(u64, J
             "node": first["node"],
             "call": first["call"],
             "participants": participants,
-            "down": { "$set": down },
+            "down": { "$set": down_at_start },
         });
+
         let number = *number;
         complete(&mut call_action, &mut call);
         sorted.push((number, call_action));
         sorted.append(&mut call);
     }
     sorted
+}
+
+/// The actions of one call, and the crashes and boots between them.
+struct CallTrace {
+    actions: Vec<(u64, Json)>,
+    down_at_start: BTreeSet<String>,
+    /// How many of the run's crashes and boots precede the call's latest action.
+    faults_seen: usize,
+}
+
+/// Splits a run into its calls, in the order in which they began.
+fn group_by_call(actions: Vec<(u64, Json)>) -> Vec<CallTrace> {
+    let mut calls = Vec::new();
+    let mut call_indexes = BTreeMap::<String, usize>::new();
+    let mut faults = Vec::new();
+    let mut down = BTreeSet::new();
+
+    for (number, action) in actions {
+        let Some(call) = action["call"].as_str() else {
+            let node = action["node"].as_str().unwrap_or_default().to_owned();
+            if action["action"] == "Crash" {
+                down.insert(node);
+            } else {
+                down.remove(&node);
+            }
+            faults.push((number, action));
+            continue;
+        };
+
+        let index = *call_indexes.entry(call.to_owned()).or_insert(calls.len());
+        if index == calls.len() {
+            calls.push(CallTrace {
+                actions: Vec::new(),
+                down_at_start: down.clone(),
+                faults_seen: faults.len(),
+            });
+        }
+
+        // Faults are copied only now, so that a call gets none after its last action.
+        let call = &mut calls[index];
+        call.actions.extend_from_slice(&faults[call.faults_seen..]);
+        call.faults_seen = faults.len();
+        call.actions.push((number, action));
+    }
+    calls
 }

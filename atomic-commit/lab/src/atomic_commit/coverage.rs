@@ -1,9 +1,6 @@
-//! The coverage goals of the protocols. A sweep counts the seeds that reach each goal, and reports unreached
-//! goals as untested.
+//! Detects the protocols' coverage goals, and defines the conditions that a scenario can wait for.
 //!
-//! `P::SOMETIMES` lists a protocol's goals. A participant has "promised" when it has voted yes: it then keeps
-//! its part of the transaction, the branch, until it learns the decision. A client's `home` is the node that
-//! coordinates its calls.
+//! In their names, a participant has "promised" when it has voted yes.
 use std::collections::BTreeMap;
 
 use synod_atomic_commit::{CommitEvent, TxnId, View};
@@ -36,9 +33,6 @@ impl<P: CommitProtocol> Sometimes<P> for CommitCoverage {
             }
             StepKind::Crashed { .. } => {
                 let Some(view) = self.views.remove(&id) else { return };
-                // The view counts the node's transactions: those that it has not decided as a coordinator
-                // (`open`), those whose decision lacks an acknowledgement, and those that it has prepared as
-                // a participant.
                 if view.open > 0 {
                     reach::<P>(tally, "coordinator_crashed_before_it_decided");
                 }
@@ -74,9 +68,8 @@ fn on_event<P: CommitProtocol>(id: NodeId, event: &CommitEvent, nodes: Nodes<'_,
         CommitEvent::Presumed { .. } => reach("abort_was_presumed"),
         CommitEvent::SawCallAgain { .. } => reach("call_was_seen_again"),
         CommitEvent::SentAgain { .. } => reach("commit_was_sent_again"),
-        // `holder` is the transaction with a conflicting lock. A participant also refuses if it is asked for
-        // the outcome before it has voted.
         CommitEvent::Refused { holder: Some(_), .. } => reach("transaction_was_refused_for_a_lock"),
+        // Without a lock conflict, a participant refuses if it is asked for the outcome before it has voted.
         CommitEvent::Refused { holder: None, .. } => reach("participant_refused_because_another_asked"),
         CommitEvent::Told { to, .. } if *to != id => reach("participant_was_told_by_another"),
         CommitEvent::PreCommitted { .. } => reach("participant_pre_committed"),
@@ -98,21 +91,22 @@ fn are_blocked<P: CommitProtocol>(txn: TxnId, nodes: Nodes<'_, P>) -> bool {
 
 /// Returns the conditions that a scenario can wait for.
 pub(super) fn predicates<P: CommitProtocol>() -> Predicates<P> {
-    fn first<P: CommitProtocol>(nodes: Nodes<'_, P>, is_it: impl Fn(View) -> bool) -> Option<NodeId> {
-        nodes.iter().find(|(_, node)| is_it(node.view())).map(|(id, _)| id)
+    fn first<P: CommitProtocol>(nodes: Nodes<'_, P>, condition: impl Fn(View) -> bool) -> Option<NodeId> {
+        nodes.iter().find(|(_, node)| condition(node.view())).map(|(id, _)| id)
     }
+
     let predicates = Predicates::default()
         .with("coordinator_waits_for_votes", |nodes| first(nodes, |view| view.open > 0))
         .with("coordinator_waits_for_acks", |nodes| first(nodes, |view| view.unacknowledged > 0))
         .with("participant_has_promised", |nodes| first(nodes, |view| view.prepared > 0))
         .with("all_participants_have_promised", |nodes| awaited_coordinator(nodes, has_promised));
+
     // Only three-phase commit has this kind of message.
-    match P::KINDS.contains(&"PreCommit") {
-        true => predicates.with("all_participants_have_pre_committed", |nodes| {
-            awaited_coordinator(nodes, P::has_pre_committed)
-        }),
-        false => predicates,
+    if !P::KINDS.contains(&"PreCommit") {
+        return predicates;
     }
+    predicates
+        .with("all_participants_have_pre_committed", |nodes| awaited_coordinator(nodes, P::has_pre_committed))
 }
 
 fn has_promised<P: CommitProtocol>(node: &P, txn: TxnId) -> bool {

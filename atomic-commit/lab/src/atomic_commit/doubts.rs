@@ -98,8 +98,9 @@ impl Doubts {
 
     pub(super) fn traces(&self, end_of_run: Time) -> Vec<Summary> {
         let mut transactions = Vec::from_iter(&self.transactions);
-        transactions
-            .retain(|(_, transaction)| transaction.participants.values().any(|it| it.last_timeout.is_some()));
+        transactions.retain(|(_, transaction)| {
+            transaction.participants.values().any(|participant| participant.last_timeout.is_some())
+        });
         transactions.sort_by_key(|(_, transaction)| transaction.began.map(|(_, at)| at));
         transactions
             .into_iter()

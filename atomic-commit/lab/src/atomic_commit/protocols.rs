@@ -66,8 +66,7 @@ pub trait CommitProtocol: Protocol<Message: fmt::Display> {
         None
     }
 
-    /// Adjusts a seed's random configuration to the protocol's limits. `patience` is the coordinator's
-    /// timeout for votes, and `doubt` the participants' timeout for the decision.
+    /// Adjusts a seed's random configuration to the protocol's limits.
     fn random_config(config: Config, draws: &mut Draws) -> Config {
         Self::drawn_config(config, draws)
     }

@@ -44,12 +44,15 @@ impl<N: CommitProtocol> Roles<N> for CommitRoles {
                 // After a crash, the node leads no open transaction. Its votes are on its disk, but it may
                 // have missed the outcome.
                 parts.open.retain(|_, part| *part != TxnRole::Leads);
-                parts.open.values_mut().for_each(|part| *part = TxnRole::InDoubt);
+                for part in parts.open.values_mut() {
+                    *part = TxnRole::InDoubt;
+                }
                 view
             }
             StepKind::Handled { view, .. } => view,
             _ => return None,
         };
+
         let mut taken_over = None;
         for effect in step.what.effects() {
             let Effect::Event(event) = effect else { continue };
@@ -61,10 +64,12 @@ impl<N: CommitProtocol> Roles<N> for CommitRoles {
             }
             parts.on_event(event);
         }
+
         // The vote may have been lost with its record.
         if view.prepared == 0 {
             parts.open.retain(|_, part| *part == TxnRole::Leads);
         }
+
         // A takeover is rare, so its step shows it even if the node waits for another transaction.
         if let Some(txn) = taken_over {
             return Some(Role::new("coordinates", Rank::Leads).of(txn));
@@ -114,6 +119,7 @@ impl NodeRoles {
                 None => Role::new("idle", Rank::Plain),
             };
         };
+
         let role = match part {
             TxnRole::Leads => Role::new("coordinates", Rank::Leads),
             TxnRole::Prepared => Role::new("prepared", Rank::Tries),

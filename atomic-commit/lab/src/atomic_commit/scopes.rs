@@ -1,13 +1,4 @@
 //! The model checker's scopes for the three protocols, and the invariants that it checks at each step.
-//!
-//! * A scope is a small cluster that is explored exhaustively, within a `Budget` of faults, timeouts and
-//!   requests.
-//! * `scripts` lists the requests of each client.
-//! * `fires` selects the timers that may fire.
-//! * `opening` is a fixed sequence of steps before the search. `Call(i, node)` sends the next request of
-//!   script `i`.
-//! * `due` makes the network synchronous, and ranks the timers: the lowest fires first.
-//! * `ALWAYS` names the invariants, and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
 use std::collections::BTreeMap;
 
 use synod_atomic_commit::{
@@ -164,6 +155,7 @@ impl<P: CommitProtocol> Watch<P> for Memory {
         if let Some(before) = moment.before {
             invariants::stability(before, after)?;
         }
+
         for (_, other) in moment.others() {
             invariants::agreement(after, other)?;
             // A commit that a node has at its boot comes from its disk, so it preceded the crash.
@@ -171,51 +163,16 @@ impl<P: CommitProtocol> Watch<P> for Memory {
                 seen.see(CRASH_BETWEEN);
             }
         }
+
         let is_up = |id| id == moment.node || moment.others().any(|(other, _)| other == id);
         // Count the votes that this node has accepted, and check that no participant has two chosen votes.
         self.tally.follow(moment.node, after, is_up)?;
-        // A fact is a vote or a decision that an effect shows. Each decision must fit the state of every live
-        // node.
+
         for fact in moment.effects.iter().filter_map(P::fact) {
-            let participants = participants_of(moment, fact.txn());
-            for (id, node) in moment.others().chain([(moment.node, after)]) {
-                invariants::decided_rightly(&fact, participants.contains(&id), node)?;
-            }
-            if let Fact::Decided { txn, decision } = fact {
-                self.tally.decided(after, txn, decision, &participants)?;
-            }
-            match fact {
-                Fact::Decided { decision: Decision::Commit, txn }
-                | Fact::Closed { decision: Decision::Commit, txn } => {
-                    seen.see(COMMITTED);
-                    if self.is_coordinator_down(moment, txn) {
-                        seen.see(WITHOUT_COORDINATOR);
-                    }
-                }
-                Fact::Decided { decision: Decision::Abort, .. } => seen.see(ABORTED),
-                _ => {}
-            }
+            self.check_fact(moment, &fact, seen)?;
         }
         for event in moment.events() {
-            match event {
-                CommitEvent::Began { txn, .. } => self.began(moment, *txn),
-                CommitEvent::Refused { holder: Some(_), .. } => seen.see(REFUSED),
-                CommitEvent::Presumed { .. } => seen.see(PRESUMED),
-                CommitEvent::Told { to, .. } if *to != moment.node => seen.see(TOLD),
-                CommitEvent::TookOver { .. } => seen.see(TOOK_OVER),
-                CommitEvent::StartedBallot { .. } => seen.see(BALLOT),
-                CommitEvent::InDoubt { txn } => {
-                    seen.see(DOUBT);
-                    let participants = participants_of(moment, *txn);
-                    let mut others = moment.others().filter(|(id, _)| participants.contains(id));
-                    if self.is_coordinator_down(moment, *txn)
-                        && others.all(|(_, it)| it.branches().branch(*txn).is_some())
-                    {
-                        seen.see(BLOCKED);
-                    }
-                }
-                _ => {}
-            }
+            self.on_event(moment, event, seen);
         }
         Ok(())
     }
@@ -236,13 +193,66 @@ fn participants_of<P: Protocol>(moment: &Moment<'_, P>, txn: TxnId) -> Vec<NodeI
 }
 
 impl Memory {
+    /// Checks that a decision fits the state of every live node, and follows from the chosen votes.
+    fn check_fact<P: Protocol>(
+        &self,
+        moment: &Moment<'_, P>,
+        fact: &Fact,
+        seen: &mut Seen,
+    ) -> Result<(), Violation> {
+        let participants = participants_of(moment, fact.txn());
+        for (id, node) in moment.others().chain([(moment.node, moment.after)]) {
+            invariants::decided_rightly(fact, participants.contains(&id), node)?;
+        }
+        if let Fact::Decided { txn, decision } = *fact {
+            self.tally.decided(moment.after, txn, decision, &participants)?;
+        }
+
+        match *fact {
+            Fact::Decided { decision: Decision::Commit, txn }
+            | Fact::Closed { decision: Decision::Commit, txn } => {
+                seen.see(COMMITTED);
+                if self.is_coordinator_down(moment, txn) {
+                    seen.see(WITHOUT_COORDINATOR);
+                }
+            }
+            Fact::Decided { decision: Decision::Abort, .. } => seen.see(ABORTED),
+            _ => {}
+        }
+        Ok(())
+    }
+
+    /// Tracks the coordinators, and marks the coverage goals that an event reaches.
+    fn on_event<P: Protocol>(&mut self, moment: &Moment<'_, P>, event: &CommitEvent, seen: &mut Seen) {
+        match event {
+            CommitEvent::Began { txn, .. } => self.began(moment, *txn),
+            CommitEvent::Refused { holder: Some(_), .. } => seen.see(REFUSED),
+            CommitEvent::Presumed { .. } => seen.see(PRESUMED),
+            CommitEvent::Told { to, .. } if *to != moment.node => seen.see(TOLD),
+            CommitEvent::TookOver { .. } => seen.see(TOOK_OVER),
+            CommitEvent::StartedBallot { .. } => seen.see(BALLOT),
+            CommitEvent::InDoubt { txn } => {
+                seen.see(DOUBT);
+                let participants = participants_of(moment, *txn);
+                let mut others = moment.others().filter(|(id, _)| participants.contains(id));
+                if self.is_coordinator_down(moment, *txn)
+                    && others.all(|(_, other)| other.branches().branch(*txn).is_some())
+                {
+                    seen.see(BLOCKED);
+                }
+            }
+            _ => {}
+        }
+    }
+
     /// Records the stepping node as the coordinator of `txn`. The home node is the default, and needs no
     /// entry.
     fn began<P: Protocol>(&mut self, moment: &Moment<'_, P>, txn: TxnId) {
-        match moment.node == moment.after.config().home(txn.client) {
-            true => self.began.remove(&txn),
-            false => self.began.insert(txn, moment.node),
-        };
+        if moment.node == moment.after.config().home(txn.client) {
+            self.began.remove(&txn);
+        } else {
+            self.began.insert(txn, moment.node);
+        }
     }
 
     /// Returns whether the node that began this transaction is down.

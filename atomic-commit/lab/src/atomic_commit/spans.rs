@@ -1,9 +1,5 @@
 //! Assigns the steps and messages of atomic commit to Jaeger traces. There is a trace for each transaction:
 //! that of the call which asked for it.
-//!
-//! * A `Milestone` records an event on a trace's root span.
-//! * `question` names the span of a request message.
-//! * A `Verdict` is the reply that a request's span shows.
 use synod_atomic_commit::{CommitEvent, Response, Transaction, TxnId, View};
 use synod_protocol::{Effect, NodeId, Step, Time};
 use synod_telemetry::{Milestone, Narrator, Summary, TraceKey, Verdict};

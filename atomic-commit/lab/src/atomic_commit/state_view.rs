@@ -48,11 +48,14 @@ impl Votes {
         if let Began { txn, .. } | StartedBallot { txn, .. } = *event {
             self.tallies.insert(id, Tally { txn, votes: BTreeMap::new(), status: Status::Pending });
         }
+
         let Some(tally) = self.tallies.get_mut(&id).filter(|tally| Some(tally.txn) == event.txn()) else {
             return;
         };
         match *event {
-            GotVote { from, yes, .. } => drop(tally.votes.insert(from, yes)),
+            GotVote { from, yes, .. } => {
+                tally.votes.insert(from, yes);
+            }
             Decided { decision, .. } | Learned { decision, .. } => tally.status = status(decision),
             _ => {}
         }
@@ -65,6 +68,7 @@ impl Votes {
             closed.map(|(txn, close)| vote(close != Close::Refused, status(close.decision())).named(txn));
         let open = branches.prepared().map(|(txn, _)| vote(true, Status::Pending).named(txn));
         let mut rows = vec![Row::new("its votes", closed.chain(open).collect())];
+
         if let Some(Tally { txn, votes, status }) = self.tallies.get(&id) {
             let votes = votes.iter().map(|(from, yes)| vote(*yes, *status).named(from));
             rows.push(Row::new(&format!("votes on {txn}"), votes.collect()));
@@ -77,7 +81,7 @@ fn status(decision: Decision) -> Status {
     if decision == Decision::Commit { Status::Committed } else { Status::Aborted }
 }
 
-/// Formats a transaction in the syntax of [`typed`].
+/// Formats a transaction in the syntax of [`parse_request`].
 pub(super) fn written(transaction: &Transaction) -> String {
     let operation = |op: &MicroOp| match op {
         MicroOp::Append { key, value } => format!("{}={value}", short::name(key.0)),
@@ -88,15 +92,15 @@ pub(super) fn written(transaction: &Transaction) -> String {
 
 /// Reads operations with commas between them. Each key has a list, so `x=1` appends to it.
 pub(super) fn parse_request(text: &str) -> Result<Transaction, String> {
-    let operation = |text: &str| {
-        Some(match text.split_once('=') {
-            Some((key, value)) => MicroOp::Append {
-                key: Key(short::key(key.trim_end_matches('+'))?),
-                value: value.trim().parse().ok()?,
-            },
-            None => MicroOp::Read { key: Key(short::key(text.trim().trim_start_matches("get "))?) },
-        })
-    };
-    let operations: Option<Vec<MicroOp>> = text.split(',').map(operation).collect();
+    let operations: Option<Vec<MicroOp>> = text.split(',').map(parse_operation).collect();
     operations.map(Transaction).ok_or_else(|| "x=1, y=2, get z".to_owned())
+}
+
+fn parse_operation(text: &str) -> Option<MicroOp> {
+    if let Some((key, value)) = text.split_once('=') {
+        let key = Key(short::key(key.trim_end_matches('+'))?);
+        return Some(MicroOp::Append { key, value: value.trim().parse().ok()? });
+    }
+    let key = Key(short::key(text.trim().trim_start_matches("get "))?);
+    Some(MicroOp::Read { key })
 }

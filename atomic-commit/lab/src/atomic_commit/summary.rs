@@ -1,8 +1,5 @@
 //! The run summary of atomic commit: which participants are in doubt, and who ends the transactions of a node
 //! that is down.
-//!
-//! `tell` turns an event into a line of the summary, if it deserves one. A `major` note is always printed,
-//! and a `detail` only with `--verbose`. A transaction's leader is the node that began it.
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Map, Value, json};
@@ -27,7 +24,7 @@ pub(super) struct CommitSummary {
     refused: u64,
     /// The takeovers in three-phase commit, or the later ballots in Paxos Commit.
     taken_over: u64,
-    /// The node that began each transaction.
+    /// The leader of each transaction, which is the node that began it.
     leaders: BTreeMap<TxnId, NodeId>,
     /// The participants that have voted yes and do not know the decision: they hold locks.
     prepared: BTreeSet<(TxnId, NodeId)>,
@@ -114,31 +111,19 @@ impl CommitSummary {
             }
             CommitEvent::Refused { .. } => self.refused += 1,
             CommitEvent::Decided { txn, decision } => {
-                let earlier_decision = self.decided.insert(txn, decision);
-                let line = self.ended_without_leader_line(node, txn, decision, earlier_decision);
-                // A participant also learns the decision, and that event is reported.
-                let is_participant = self.prepared.contains(&(txn, node));
-                let ending =
-                    if line.is_some() || !is_participant { self.ending(node, txn, decision) } else { None };
-                return line.or(ending).or_else(|| Line::of(node, note));
+                return self.on_decided(node, txn, decision).or_else(|| Line::of(node, note));
             }
             CommitEvent::Learned { txn, decision } => {
-                self.decided.insert(txn, decision);
-                self.prepared.remove(&(txn, node));
-                let was_blocked = self.doubts.remove(&(node, txn)) && may_block;
-                let ending = self.ending(node, txn, decision);
-                let line = if was_blocked { Line::of(node, note.clone().major()) } else { ending };
-                return match (self.locks_freed_line(txn), line) {
-                    (Some(free), Some(line)) => Some(Line::new(format!("{}; {}", line.text, free.text))),
-                    (free, line) => free.or(line).or_else(|| Line::of(node, note)),
-                };
+                return self.on_learned(node, txn, decision, note, may_block);
             }
-            CommitEvent::InDoubt { txn } => match self.doubts.insert((node, txn)) && may_block {
-                true => {
-                    drop(self.pending_endings.insert((txn, node), format!("of which {node} was in doubt")))
+            CommitEvent::InDoubt { txn } => {
+                let is_first_doubt = self.doubts.insert((node, txn));
+                if is_first_doubt && may_block {
+                    self.pending_endings.insert((txn, node), format!("of which {node} was in doubt"));
+                } else {
+                    note = note.detail();
                 }
-                false => note = note.detail(),
-            },
+            }
             CommitEvent::Presumed { .. } => self.presumed += 1,
             CommitEvent::TookOver { txn } => {
                 self.taken_over += 1;
@@ -147,7 +132,44 @@ impl CommitSummary {
             CommitEvent::StartedBallot { .. } => self.taken_over += 1,
             _ => {}
         }
+
         Line::of(node, note)
+    }
+
+    /// Records a leader's decision, and returns a line if the decision needs more than the event's note.
+    fn on_decided(&mut self, node: NodeId, txn: TxnId, decision: Decision) -> Option<Line> {
+        let earlier_decision = self.decided.insert(txn, decision);
+        if let Some(line) = self.ended_without_leader_line(node, txn, decision, earlier_decision) {
+            self.pending_endings.remove(&(txn, node));
+            return Some(line);
+        }
+
+        // A participant also learns the decision, and that event is reported.
+        if self.prepared.contains(&(txn, node)) {
+            return None;
+        }
+        self.ending(node, txn, decision)
+    }
+
+    /// Records that a participant has learned the decision, and returns the event's line.
+    fn on_learned(
+        &mut self,
+        node: NodeId,
+        txn: TxnId,
+        decision: Decision,
+        note: Note,
+        may_block: bool,
+    ) -> Option<Line> {
+        self.decided.insert(txn, decision);
+        self.prepared.remove(&(txn, node));
+        let was_blocked = self.doubts.remove(&(node, txn)) && may_block;
+
+        let ending = self.ending(node, txn, decision);
+        let line = if was_blocked { Line::of(node, note.clone().major()) } else { ending };
+        match (self.locks_freed_line(txn), line) {
+            (Some(free), Some(line)) => Some(Line::new(format!("{}; {}", line.text, free.text))),
+            (free, line) => free.or(line).or_else(|| Line::of(node, note)),
+        }
     }
 
     /// Returns the line for a decision, if the node that had begun the transaction is down.
@@ -162,6 +184,7 @@ impl CommitSummary {
         if leader == node || !self.down.contains(&leader) || !self.ended_without.insert(txn) {
             return None;
         }
+
         self.absent_leaders.insert(leader);
         let how = match earlier_decision {
             Some(_) => format!("as {leader} had decided but not told everyone"),

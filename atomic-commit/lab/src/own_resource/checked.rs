@@ -61,8 +61,10 @@ impl<R: Workload> Checked<R> {
         if is_new {
             self.highest.insert(txn.client, txn);
         }
+
         let vote = self.resource.prepare(txn, work);
         self.failed = vote.is_err().then_some(txn);
+
         if let Ok(Vote::Yes(output)) = &vote {
             self.prepared.insert(txn, Some((work.clone(), output.clone())));
         } else if R::IS_SERIALIZABLE
@@ -84,6 +86,7 @@ impl<R: Workload> Checked<R> {
         if self.violation.is_some() {
             return;
         }
+
         let result = match decision {
             Decision::Commit => self.resource.commit(txn),
             Decision::Abort => self.resource.abort(txn),
@@ -94,6 +97,7 @@ impl<R: Workload> Checked<R> {
                 format!("{txn} is prepared, but `{decision}` fails with {error:?}"),
             );
         }
+
         if decision == Decision::Commit && R::IS_SERIALIZABLE {
             let (work, output) = promise.expect("a commit needs a yes");
             self.run_serially(txn, &work, &output);
@@ -140,6 +144,7 @@ impl<R: Workload> Checked<R> {
         {
             self.prepared.insert(txn, None);
         }
+
         let expected = Vec::from_iter(self.prepared.keys().copied());
         if !listed.as_ref().is_ok_and(|listed| BTreeSet::from_iter(listed).into_iter().eq(&expected)) {
             let why =

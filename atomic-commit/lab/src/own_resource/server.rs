@@ -183,11 +183,13 @@ impl<P: ResourceProtocol, R: Workload> Node for Server<P, R> {
         } else {
             out.persist(Record::CreateResource(id));
         }
+
         if id.0 <= R::RESOURCES {
             for crash in [Crash::AndRecover, Crash::BeforeNextCall, Crash::AfterNextCall] {
                 out.set_timer(Timer::Crash(crash), Duration::from_millis(10)..Duration::from_secs(2));
             }
         }
+
         let mut effects = Vec::new();
         let mut server = Server(Manager::boot(id, config, disks.manager, resource, &mut effects));
         server.perform(effects, out);
@@ -245,6 +247,7 @@ impl<P: ResourceProtocol, R: Workload> Server<P, R> {
             }));
             out.persist(Record::Resource(call));
         }
+
         for effect in effects {
             match effect {
                 Effect::Persist(record) => out.persist(Record::Manager(record)),

@@ -1,8 +1,7 @@
 //! Two-phase commit, three-phase commit and Paxos Commit under the simulator and the model checker.
 //!
-//! A sweep simulates many seeds with random faults. Its goals are rare situations that some seed must reach.
-//! A scope is a small cluster that the model checker explores exhaustively. The files in `scopes/` pin the
-//! expected state counts. stateright is an independent model checker, which must agree.
+//! The files in `scopes/` pin the expected state counts. stateright, an independent model checker, must
+//! agree.
 use synod_atomic_commit::{paxos_commit::PaxosCommit, three_phase::ThreePhase, two_phase::TwoPhase};
 use synod_atomic_commit_lab::atomic_commit::Commit;
 use synod_lab_checks as checks;

@@ -83,9 +83,9 @@ impl<P: ResourceProtocol> Cluster<P> {
 
     fn fire_timers(&mut self, node: usize) {
         let host = &mut self.hosts[node];
-        mem::take(&mut host.timers)
-            .into_iter()
-            .for_each(|timer| host.manager.on_timer(timer, &mut host.waiting));
+        for timer in mem::take(&mut host.timers) {
+            host.manager.on_timer(timer, &mut host.waiting);
+        }
     }
 
     fn step(&mut self, draws: &mut Draws) {
@@ -108,7 +108,9 @@ impl<P: ResourceProtocol> Cluster<P> {
     /// Delivers the messages whose kind and receiver `arrives` accepts, and loses the others.
     fn settle(&mut self, arrives: fn(&str, u32) -> bool) {
         for _ in 0..100_000 {
-            (0..3).for_each(|node| self.perform(node, usize::MAX));
+            for node in 0..3 {
+                self.perform(node, usize::MAX);
+            }
             self.network.retain(|(_, to, message)| arrives(message.kind(), to.0));
             if self.network.is_empty() {
                 return;
@@ -123,7 +125,9 @@ impl<P: ResourceProtocol> Cluster<P> {
 fn check<P: ResourceProtocol>(seed: u64) -> [usize; 2] {
     let mut cluster = Cluster::<P>::new(ClientId(seed as u32));
     let mut draws = Draws::new(seed, Site::Workload, 0, 0);
-    (0..400).for_each(|_| cluster.step(&mut draws));
+    for _ in 0..400 {
+        cluster.step(&mut draws);
+    }
     let earlier = cluster.answers.len();
     for node in (0..3).cycle().take(12) {
         cluster.fire_timers(node);

@@ -1,8 +1,6 @@
 //! These tests check the span names that a run shows in Jaeger.
 //!
-//! `assert_has_spans(calls, pairs)` simulates that many client calls under faults. Each pair names a parent
-//! span and a child span that must appear below it at least once. Numbers are removed from the names before
-//! they are compared.
+//! Numbers are removed from the names before they are compared.
 use synod_atomic_commit::{paxos_commit::PaxosCommit, three_phase::ThreePhase, two_phase::TwoPhase};
 use synod_atomic_commit_lab::atomic_commit::Commit;
 use synod_lab_checks::assert_has_spans;

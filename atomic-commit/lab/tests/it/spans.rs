@@ -1,7 +1,4 @@
 //! A transaction is one trace: its prepares, votes and decisions are spans under the client's request.
-//!
-//! `spans(seed, &size(nodes, calls, seconds), faults)` simulates a run, and returns its Jaeger spans and its
-//! outcome.
 use std::collections::{BTreeMap, BTreeSet};
 
 use synod_atomic_commit::{
@@ -22,7 +19,7 @@ type Algo = Commit<TwoPhase>;
 fn every_message_is_a_span() {
     let (spans, outcome) = spans::<Algo>(1, &run_size(5, 60, 10), &Fault::DEFAULT);
     let count =
-        |kind| spans.traces.iter().flat_map(|trace| &trace.spans).filter(|it| it.kind == kind).count();
+        |kind| spans.traces.iter().flat_map(|trace| &trace.spans).filter(|span| span.kind == kind).count();
     assert_eq!(count(Kind::Producer) as u64, outcome.counts.sent + outcome.counts.duplicated);
     assert_eq!(count(Kind::Consumer) as u64, outcome.counts.delivered);
 }
@@ -42,8 +39,10 @@ fn a_transaction_is_one_trace() {
             continue;
         }
         committed += 1;
+
         // Each participant received a prepare, voted, received the decision and acknowledged it.
         assert_eq!((handled("VoteYes"), handled("Commit"), handled("Ack")), (asked, asked, asked));
+
         let roots: Vec<&Span> = trace.spans.iter().filter(|span| span.parent.is_none()).collect();
         let [root] = roots[..] else { panic!("{} roots", roots.len()) };
         assert!(
@@ -52,6 +51,7 @@ fn a_transaction_is_one_trace() {
             root.name,
             spans.services[root.service]
         );
+
         let ids: BTreeMap<_, _> = trace.spans.iter().map(|span| (span.id, span)).collect();
         let services: BTreeSet<usize> = trace.spans.iter().map(|span| span.service).collect();
         assert!(services.len() >= 2, "the client, and who coordinates");

@@ -41,7 +41,10 @@ impl Resource for Account {
     type Error = ();
 
     fn prepare(&mut self, txn: TxnId, &(change, bug): &Self::Work) -> Result<Vote<u64, ()>, ()> {
-        let Some(balance) = self.balance.checked_add_signed(change).filter(|_| !self.is_locked) else {
+        if self.is_locked {
+            return Ok(Vote::No(()));
+        }
+        let Some(balance) = self.balance.checked_add_signed(change) else {
             return Ok(Vote::No(()));
         };
         self.bug = bug;
@@ -51,7 +54,10 @@ impl Resource for Account {
     }
 
     fn commit(&mut self, txn: TxnId) -> Result<(), ()> {
-        let balance = self.prepared.remove(&txn).filter(|_| self.bug != Some(Bug::CommitFails)).ok_or(())?;
+        let balance = self.prepared.remove(&txn).ok_or(())?;
+        if self.bug == Some(Bug::CommitFails) {
+            return Err(());
+        }
         self.balance = balance - u64::from(self.bug == Some(Bug::CommitLosesMoney));
         self.is_locked = false;
         Ok(())

@@ -1,8 +1,6 @@
 //! Checks the records of participants, and the responses to the clients of transactions.
 //!
-//! A branch is one participant's part of a transaction. Trace validation runs this checker beside the TLA+
-//! spec, which does not model these contents. `at` describes the node at the effect being checked, and
-//! `at.asked(client, number)` returns the requests made under that call number.
+//! The TLA+ specs do not model these contents, so trace validation runs this checker beside them.
 use std::collections::BTreeMap;
 
 use synod_atomic_commit::{
@@ -55,8 +53,11 @@ impl<P: Protocol> CommitJudge<P> {
         if !at.asked(txn.client, txn.number).iter().any(is_part_of) {
             return Err(format!("prepares {} for {txn}, which no client requested", short_json(&branch.ops)));
         }
+
         // A branch is prepared again if a crash lost its record. The new reads replace the earlier ones.
-        branch.ops.iter().for_each(|op| drop(self.reads.remove(&(txn, op.key()))));
+        for op in &branch.ops {
+            self.reads.remove(&(txn, op.key()));
+        }
         let reads = branch.ops.iter().filter(|op| op.is_read());
         for (read, list) in reads.zip((self.branches)(at.disk).reads(branch)) {
             self.reads.entry((txn, read.key())).or_default().push(list);
@@ -69,10 +70,11 @@ impl<P: Protocol> CommitJudge<P> {
         let asked = at.asked(caller.client, caller.number);
         let decisions = self.decisions.get(&(caller.client, caller.number)).map_or(&[][..], Vec::as_slice);
         let commit = decisions.iter().find(|decided| decided.decision == Decision::Commit);
+
         match (reported, commit) {
             // A transaction without operations has no participants to ask.
             (Response::Committed { reads }, None)
-                if reads.is_empty() && asked.iter().any(|it| it.0.is_empty()) =>
+                if reads.is_empty() && asked.iter().any(|request| request.0.is_empty()) =>
             {
                 Ok(())
             }
@@ -117,9 +119,11 @@ impl<P: Protocol> Judge<P> for CommitJudge<P> {
             }
             // This record stores the decision, so the decision survives a crash only if the record does.
             (Effect::Persist(_), Some(CommitEvent::Decided { txn, .. })) => {
-                let decided =
-                    self.decisions.get_mut(&(txn.client, txn.number)).and_then(|all| all.last_mut());
-                decided.into_iter().for_each(|decided| decided.records = at.records + 1);
+                if let Some(decisions) = self.decisions.get_mut(&(txn.client, txn.number))
+                    && let Some(decided) = decisions.last_mut()
+                {
+                    decided.records = at.records + 1;
+                }
             }
             (Effect::Persist(record), _) => {
                 if let Some(BranchRecord::Prepared { txn, branch }) = (self.branch_record)(record) {
@@ -134,7 +138,8 @@ impl<P: Protocol> Judge<P> for CommitJudge<P> {
 
     fn crashed(&mut self, node: NodeId, survived: u64) {
         for call in self.decided_since_crash.remove(&node).unwrap_or_default() {
-            self.decisions.entry(call).or_default().retain(|it| it.by != node || it.records <= survived);
+            let decisions = self.decisions.entry(call).or_default();
+            decisions.retain(|decided| decided.by != node || decided.records <= survived);
         }
     }
 }

@@ -1,8 +1,8 @@
 //! Paxos Commit, as actions that `PaxosCommitTrace.tla` reads.
 //!
 //! The spec covers one client call, so `by_call` groups a run's actions by call, behind an action that lists
-//! the call's ballots. The state is compared through the records that each action writes, so `post` takes
-//! nothing from the node's view. `CommitJudge` checks the responses to clients, which the spec does not
+//! the call's ballots. The state is compared through the records that each action writes, so `post_state`
+//! takes nothing from the node's view. `CommitJudge` checks the responses to clients, which the spec does not
 //! model.
 use std::collections::BTreeSet;
 
@@ -53,7 +53,7 @@ impl Conforms for Commit<PaxosCommit> {
 }
 
 /// Adds the spec's arguments to the action of `event`: `bal` is the ballot, and `m` the handled message.
-/// `done` is the whole step, and `rest` the effects between this event and the next.
+/// `rest` holds the effects between this event and the next.
 fn add_arguments(
     step: &NodeStep<'_, PaxosCommit>,
     event: &CommitEvent,
@@ -65,6 +65,7 @@ fn add_arguments(
         _ => None,
     };
     let from = handled.map(|(from, _)| json!(from.to_string()));
+
     match event {
         CommitEvent::Learned { decision, .. } => {
             let kind = if *decision == Decision::Commit { "Commit" } else { "Abort" };
@@ -130,6 +131,10 @@ fn votes_in(message: &PaxosCommitMessage) -> Json {
 }
 
 fn votes_of(votes: &Votes) -> Json {
-    let vote = |vote: &Vote| if *vote == Vote::Aborted { "aborted" } else { "prepared" };
-    votes.iter().map(|(of, it)| (of.to_string(), json!(vote(it)))).collect::<Map<_, _>>().into()
+    let mut json = Map::new();
+    for (participant, vote) in votes {
+        let state = if *vote == Vote::Aborted { "aborted" } else { "prepared" };
+        json.insert(participant.to_string(), json!(state));
+    }
+    json.into()
 }

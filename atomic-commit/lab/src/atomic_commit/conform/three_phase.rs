@@ -1,8 +1,8 @@
 //! Three-phase commit, as actions that `ThreePhaseTrace.tla` reads.
 //!
 //! The spec covers one client call, so `by_call` groups a run's actions by call. It has a `Crash` action
-//! (`TELLS_CRASHES`). The state is compared through the records that each action writes, so `post` takes
-//! nothing from the node's view. `CommitJudge` checks the responses to clients, which the spec does not
+//! (`TELLS_CRASHES`). The state is compared through the records that each action writes, so `post_state`
+//! takes nothing from the node's view. `CommitJudge` checks the responses to clients, which the spec does not
 //! model.
 use std::time::Duration;
 
@@ -55,8 +55,7 @@ impl Conforms for Commit<ThreePhase> {
     }
 }
 
-/// Adds the spec's arguments to the action of `event`. `done` is the whole step, and `rest` the effects
-/// between this event and the next.
+/// Adds the spec's arguments to the action of `event`. `rest` holds the effects up to the next event.
 fn add_arguments(
     step: &NodeStep<'_, ThreePhase>,
     event: &CommitEvent,

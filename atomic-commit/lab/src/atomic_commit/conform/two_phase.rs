@@ -2,8 +2,8 @@
 //!
 //! The spec covers one client call, so `by_call` groups the actions by call. An action's `run` is the
 //! coordinator's incarnation (`life`), and `m` the handled message. The state is compared through the records
-//! that each action writes, so `post` takes nothing from the node's view. `CommitJudge` checks the responses
-//! to clients.
+//! that each action writes, so `post_state` takes nothing from the node's view. `CommitJudge` checks the
+//! responses to clients.
 use serde_json::{Value as Json, json};
 use synod_atomic_commit::{
     BranchRecord, CommitEvent, Config, Decision, View,
@@ -30,14 +30,19 @@ impl Conforms for Commit<TwoPhase> {
             Some(Input::Message(from, message)) => Some(message_of(*from, message)),
             _ => None,
         };
-        let add_arguments_and_message =
-            |event: &CommitEvent, rest: &[Effect<TwoPhase>], action: &mut Json| {
+
+        actions_of(
+            step,
+            |event, rest, action| {
                 add_arguments(event, rest, action);
-                if let Some(message) = message.as_ref().filter(|_| takes_message(event)) {
+                if takes_message(event)
+                    && let Some(message) = &message
+                {
                     action["m"] = message.clone();
                 }
-            };
-        actions_of(step, add_arguments_and_message, add_state)
+            },
+            add_state,
+        )
     }
 
     fn post_state(_: &View) -> Json {
@@ -55,7 +60,9 @@ impl Conforms for Commit<TwoPhase> {
     /// The spec counts the incarnations of the coordinator from the one in which it first ran the call.
     fn postprocess(actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
         by_call(actions, |opening, call| {
-            let before = call[0].1["run"].as_u64().unwrap_or(1).saturating_sub(1);
+            let (_, first) = &call[0];
+            let before = first["run"].as_u64().unwrap_or(1).saturating_sub(1);
+
             let mut runs = 1;
             for (_, action) in call {
                 let Some(run) = action["run"].as_u64() else { continue };
