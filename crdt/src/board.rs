@@ -1,8 +1,7 @@
 //! A shared board, which shows how an application combines the types: a composite state is joined field by
 //! field.
 //!
-//! `prepare` returns the delta of a change, which is itself a small `Board`; `carry_out` also applies it.
-//! `news_in` extracts what another board has and this one lacks.
+//! The delta of a change is itself a small `Board`.
 use alloc::{string::String, vec::Vec};
 
 use serde::{Deserialize, Serialize};
@@ -107,6 +106,7 @@ impl Board {
             board
         };
         let both = joined(one.clone(), other);
+
         // Two joins that agree on this part of the board agree on all of it.
         let part = Board {
             votes: self.votes.clone(),
@@ -132,6 +132,7 @@ impl Document for Board {
     fn prepare(&self, replica: ProcessId, change: &Change) -> Result<Self, CrdtError> {
         let mut delta = Board::default();
         let index_at = |share: u8, len: usize| usize::from(share) * len / 256;
+
         match *change {
             Change::Vote(by) => delta.votes = self.votes.clone().add(replica, by.into())?,
             Change::Tag { topic, tag } => {
@@ -178,10 +179,10 @@ impl Document for Board {
     }
 
     fn read(&self) -> Seen {
-        let tags = |tags: &AddWinsSet<u8>| tags.iter().copied().collect();
+        let topics = self.topics.read().iter().map(|(topic, tags)| (*topic, tags.iter().copied().collect()));
         Seen {
             votes: i64::try_from(self.votes.value()).unwrap_or(i64::MAX),
-            topics: self.topics.read().iter().map(|(topic, it)| (*topic, tags(it))).collect(),
+            topics: topics.collect(),
             titles: self.titles().copied().collect(),
             text: self.text.iter().collect(),
             folders: self.folders.iter().map(|(folder, into, ())| (*folder, *into)).collect(),

@@ -142,22 +142,27 @@ impl<S: DotStore> Causal<S> {
             latest = latest.max(delta.context.latest_by(replica));
             all.join(&delta);
         }
+
         self.join(&all);
         Ok(all)
     }
 
     /// Returns the delta, after checking that each addition has a fresh dot.
     fn checked(&self, delta: Causal<S>, new: Dot) -> Result<Causal<S>, ClockError> {
-        let added = delta.store.dots();
-        // A join discards data whose dot this state has seen and no longer stores.
-        let is_lost = |dot: &&Dot| self.context.contains(**dot) && !self.store.has(**dot);
         // If the delta knows the new dot but stores nothing under it, two additions have shared the dot and
         // cancelled each other.
-        let lost = match delta.context.contains(new) && !added.contains(&new) {
-            true => Some(new),
-            false => added.iter().find(is_lost).copied(),
-        };
-        lost.map_or(Ok(delta), |dot| Err(ClockError::UsedTwice { dot }))
+        let added = delta.store.dots();
+        if delta.context.contains(new) && !added.contains(&new) {
+            return Err(ClockError::UsedTwice { dot: new });
+        }
+
+        // A join discards data whose dot this state has seen and no longer stores.
+        for dot in added {
+            if self.context.contains(dot) && !self.store.has(dot) {
+                return Err(ClockError::UsedTwice { dot });
+            }
+        }
+        Ok(delta)
     }
 
     /// Returns the additions and removals in `other` that this state lacks. It visits each dot of this store.
@@ -168,10 +173,13 @@ impl<S: DotStore> Causal<S> {
         if other.context.up_to().iter().any(is_far_ahead) {
             return other.clone();
         }
+
         // Joining into an empty store under this context keeps only the additions that this state has never
         // seen.
         let mut store = S::default();
         store.join(&self.context, &other.store, &other.context);
+
+        // The context gets the dots that are new here, and those whose data only the other side has removed.
         let unseen = other.context.runs().flat_map(|(process, counters)| {
             let seen = self.context.up_to().get(process).max(counters.start().saturating_sub(1));
             (seen..*counters.end()).map(move |before| Dot { process, counter: before + 1 })
@@ -212,6 +220,9 @@ impl<S: DotStore> Lattice for Causal<S> {
     fn used_twice(&self, other: &Self) -> Option<Dot> {
         // New dots cannot be in this store, so they need no search.
         let has_old = other.store.dots().iter().any(|dot| self.context.contains(*dot));
-        has_old.then(|| self.store.used_twice(&other.store))?
+        if !has_old {
+            return None;
+        }
+        self.store.used_twice(&other.store)
     }
 }

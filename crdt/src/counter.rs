@@ -50,9 +50,10 @@ impl PnCounter {
     /// [`ClockError::Exhausted`]
     pub fn add(&mut self, replica: ProcessId, by: i64) -> Result<PnCounter, CrdtError> {
         let mut delta = PnCounter::default();
-        match by {
-            0.. => delta.up = self.up.increment(replica, by.unsigned_abs())?,
-            _ => delta.down = self.down.increment(replica, by.unsigned_abs())?,
+        if by >= 0 {
+            delta.up = self.up.increment(replica, by.unsigned_abs())?;
+        } else {
+            delta.down = self.down.increment(replica, by.unsigned_abs())?;
         }
         Ok(delta)
     }

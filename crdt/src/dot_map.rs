@@ -1,10 +1,6 @@
 //! A store for each key, with an index from dots to keys.
 //!
 //! A delta lists the removed dots, but not their keys. Without the index, a join would have to scan all keys.
-//!
-//! A store (`DotStore`) tags its data with dots. In a join, `seen` and `seen_by_other` are the sets of dots
-//! that each side has seen; a run is a range of consecutive dots in such a set. A dot survives if both sides
-//! store it, or if the side without it has never seen it.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     vec::Vec,
@@ -69,6 +65,7 @@ impl<K: Ord, S> DotMap<K, S> {
         {
             first.remove();
         }
+
         let hidden = self.positions.len() - self.len();
         if self.removed * 4 > self.stores.len().max(self.index.len()) {
             self.renumber();
@@ -87,10 +84,11 @@ impl<K: Ord, S> DotMap<K, S> {
             let store = old[*position as usize].take();
             let new = self.stores.len() as u32;
             moved[mem::replace(position, new) as usize] = new;
-            let exists = store.is_some();
-            self.stores.extend(store.map(Some));
-            exists
+            let Some(store) = store else { return false };
+            self.stores.push(Some(store));
+            true
         });
+
         self.index = self.index.iter().map(|(dot, position)| (*dot, moved[*position as usize])).collect();
         self.removed = 0;
     }
@@ -123,10 +121,12 @@ impl<K: Ord, S: DotStore> DotMap<K, S> {
 
     /// Uses the index to find the local dots that the other side has seen, with their positions.
     fn known_to(&self, seen: &CausalContext, seen_by_other: &CausalContext) -> Vec<(Dot, u32)> {
-        // A delta's context is small, but that of a whole state may have more runs than the index has dots.
+        // A delta's context is small, but that of a whole state may have more runs of consecutive dots than
+        // the index has dots.
         if seen_by_other.runs().size_hint().0 >= self.index.len() {
             return self.index.iter().filter(|(dot, _)| seen_by_other.contains(*dot)).copied().collect();
         }
+
         let mut known = Vec::new();
         for (process, counters) in seen_by_other.runs() {
             let [first, last] = [counters.start(), counters.end()].map(|at| Dot { process, counter: *at });
@@ -148,39 +148,30 @@ impl<K: Clone + Ord, S: DotStore> DotStore for DotMap<K, S> {
         // Only these stores can change: those of the other side's keys, and those with dots that the other
         // side has seen.
         let known = self.known_to(seen, seen_by_other);
-        let mut joined = Vec::new();
-        for (key, theirs) in other.iter() {
-            if let Some(index) = self.positions.get(key).copied() {
-                self.join_at(index, seen, theirs, seen_by_other);
-                self.add_to_index(index, theirs, seen);
-                joined.push(index);
-                continue;
-            }
-            let mut store = S::default();
-            store.join(seen, theirs, seen_by_other);
-            if !store.is_empty() {
-                let index = self.put(key.clone(), store);
-                self.add_to_index(index, theirs, seen);
-                joined.push(index);
-            }
-        }
+        let mut joined = self.join_keys_of(other, seen, seen_by_other);
         joined.sort_unstable();
-        let mut rest: Vec<u32> = match self.index.is_empty() {
-            true => (0..self.stores.len() as u32).collect(),
-            false => known.iter().map(|(_, index)| *index).collect(),
+
+        // A key that the other side lacks has an empty store there.
+        let mut rest: Vec<u32> = if self.index.is_empty() {
+            (0..self.stores.len() as u32).collect()
+        } else {
+            known.iter().map(|(_, position)| *position).collect()
         };
-        rest.retain(|index| joined.binary_search(index).is_err());
+        rest.retain(|position| joined.binary_search(position).is_err());
         rest.sort_unstable();
         rest.dedup();
-        // A key that the other side lacks has an empty store there.
         let nothing = S::default();
-        rest.into_iter().for_each(|index| self.join_at(index, seen, &nothing, seen_by_other));
-        // Drops the index entries of the dots that the join has removed.
-        for (dot, index) in known {
-            if !self.stores[index as usize].as_ref().is_some_and(|store| store.has(dot)) {
-                self.index.remove(&(dot, index));
+        for position in rest {
+            self.join_at(position, seen, &nothing, seen_by_other);
+        }
+
+        // The index must forget the dots that the join has removed.
+        for (dot, position) in known {
+            if !self.stores[position as usize].as_ref().is_some_and(|store| store.has(dot)) {
+                self.index.remove(&(dot, position));
             }
         }
+
         self.build_index();
         self.compact();
     }
@@ -190,10 +181,10 @@ impl<K: Clone + Ord, S: DotStore> DotStore for DotMap<K, S> {
     }
 
     fn has(&self, dot: Dot) -> bool {
-        match self.index.is_empty() {
-            true => self.stores.iter().flatten().any(|store| store.has(dot)),
-            false => self.index.range((dot, 0)..=(dot, u32::MAX)).next().is_some(),
+        if self.index.is_empty() {
+            return self.stores.iter().flatten().any(|store| store.has(dot));
         }
+        self.index.range((dot, 0)..=(dot, u32::MAX)).next().is_some()
     }
 
     fn reads_as_new(&self) -> bool {
@@ -207,9 +198,36 @@ impl<K: Clone + Ord, S: DotStore> DotStore for DotMap<K, S> {
 }
 
 impl<K: Clone + Ord, S: DotStore> DotMap<K, S> {
-    /// Joins `theirs` into the store at position `index`, and keeps the count of empty stores up to date.
-    fn join_at(&mut self, index: u32, seen: &CausalContext, theirs: &S, seen_by_other: &CausalContext) {
-        let store = &mut self.stores[index as usize];
+    /// Joins each store of `other` into the store of the same key, and returns the positions of these.
+    fn join_keys_of(
+        &mut self,
+        other: &Self,
+        seen: &CausalContext,
+        seen_by_other: &CausalContext,
+    ) -> Vec<u32> {
+        let mut joined = Vec::new();
+        for (key, theirs) in other.iter() {
+            let position = if let Some(&position) = self.positions.get(key) {
+                self.join_at(position, seen, theirs, seen_by_other);
+                position
+            } else {
+                let mut store = S::default();
+                store.join(seen, theirs, seen_by_other);
+                if store.is_empty() {
+                    continue;
+                }
+                self.put(key.clone(), store)
+            };
+
+            self.add_to_index(position, theirs, seen);
+            joined.push(position);
+        }
+        joined
+    }
+
+    /// Joins `theirs` into the store at `position`, and keeps the count of empty stores up to date.
+    fn join_at(&mut self, position: u32, seen: &CausalContext, theirs: &S, seen_by_other: &CausalContext) {
+        let store = &mut self.stores[position as usize];
         let was_there = store.is_some();
         store.get_or_insert_default().join(seen, theirs, seen_by_other);
         store.take_if(|store| store.is_empty());
@@ -217,10 +235,10 @@ impl<K: Clone + Ord, S: DotStore> DotMap<K, S> {
     }
 
     /// Adds the dots that the other side's store brought.
-    fn add_to_index(&mut self, index: u32, theirs: &S, seen: &CausalContext) {
+    fn add_to_index(&mut self, position: u32, theirs: &S, seen: &CausalContext) {
         if !self.index.is_empty() {
             let news = theirs.dots().into_iter().filter(|dot| !seen.contains(*dot));
-            self.index.extend(news.map(|dot| (dot, index)));
+            self.index.extend(news.map(|dot| (dot, position)));
         }
     }
 
@@ -246,7 +264,9 @@ impl<K: Ord, S: Eq> Eq for DotMap<K, S> {}
 impl<K: Ord + Hash, S: Hash> Hash for DotMap<K, S> {
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.len().hash(state);
-        self.entries().for_each(|entry| entry.hash(state));
+        for entry in self.entries() {
+            entry.hash(state);
+        }
     }
 }
 
@@ -289,7 +309,9 @@ impl<K: Ord, S: DotStore> DotMap<K, S> {
         for (key, store) in entries {
             match map.positions.get(&key).and_then(|position| map.stores[*position as usize].as_mut()) {
                 Some(first) => first.join(&nothing, &store, &nothing),
-                None => drop(map.put(key, store)),
+                None => {
+                    map.put(key, store);
+                }
             }
         }
         map

@@ -3,9 +3,6 @@
 //! There is nearly always one entry: only concurrent or reordered writes leave more. A single entry is
 //! therefore stored inline, with no allocation, because a set of a million elements has a million of these
 //! collections.
-//!
-//! In a join, `seen` and `seen_by_other` are the sets of dots that each side has seen. An entry survives if
-//! both sides have it, or if the side without it has never seen its dot.
 use alloc::{collections::BTreeMap, vec::Vec};
 use core::{
     hash::{Hash, Hasher},
@@ -62,6 +59,7 @@ impl<V> Dotted<V> {
         if self.get(dot).is_some() {
             return;
         }
+
         let mut entries = BTreeMap::new();
         match mem::take(self) {
             Dotted::One(entry) => entries.extend([entry]),
@@ -119,7 +117,9 @@ impl<V: Clone> Dotted<V> {
 impl<V> FromIterator<(Dot, V)> for Dotted<V> {
     fn from_iter<T: IntoIterator<Item = (Dot, V)>>(entries: T) -> Self {
         let mut all = Dotted::default();
-        entries.into_iter().for_each(|(dot, value)| all.insert(dot, value));
+        for (dot, value) in entries {
+            all.insert(dot, value);
+        }
         all
     }
 }
@@ -137,8 +137,11 @@ pub(crate) fn is_itself<V: PartialEq>(value: &V) -> bool {
 
 impl<V: PartialEq> PartialEq for Dotted<V> {
     fn eq(&self, other: &Self) -> bool {
-        self.len() == other.len()
-            && self.entries().zip(other.entries()).all(|(a, b)| a.0 == b.0 && is_same(a.1, b.1))
+        if self.len() != other.len() {
+            return false;
+        }
+        let mut pairs = self.entries().zip(other.entries());
+        pairs.all(|((our_dot, ours), (their_dot, theirs))| our_dot == their_dot && is_same(ours, theirs))
     }
 }
 
@@ -147,7 +150,9 @@ impl<V: PartialEq> Eq for Dotted<V> {}
 impl<V: Hash> Hash for Dotted<V> {
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.len().hash(state);
-        self.entries().for_each(|entry| entry.hash(state));
+        for entry in self.entries() {
+            entry.hash(state);
+        }
     }
 }
 

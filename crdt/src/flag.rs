@@ -1,7 +1,6 @@
 //! Flags, which differ in how they resolve a concurrent enable and disable.
 //!
 //! A flag stores the dots (unique update IDs) of the winning operations that are still in force.
-//! `Causal::delta(store, dots)` builds a delta that adds `store` and removes `dots`.
 use serde::{Deserialize, Serialize};
 use synod_vector_clock::Dot;
 

@@ -84,7 +84,7 @@ impl<V: Clone + PartialOrd> LastWriterWins<V> {
             return self.written.is_none() && other.written.is_some();
         };
         // No two writes should have the same stamp. If two do, the greater value wins, so that the replicas
-        // still converge. `is_itself` is false for a value such as NaN, which loses to any ordinary value.
+        // still converge. A value such as NaN loses to any ordinary value.
         let is_greater = ours < theirs || !is_itself(ours) && is_itself(theirs);
         our_stamp < their_stamp || our_stamp == their_stamp && is_greater
     }
@@ -120,7 +120,10 @@ impl<V: Clone + PartialOrd> Lattice for LastWriterWins<V> {
     }
     /// Detects two different values with one stamp, which means that a replica ID was used twice.
     fn used_twice(&self, other: &Self) -> Option<Dot> {
-        let stamp = self.stamp().filter(|stamp| other.stamp() == Some(*stamp) && self != other)?;
+        let stamp = self.stamp()?;
+        if other.stamp() != Some(stamp) || self == other {
+            return None;
+        }
         Some(Dot { process: stamp.process, counter: stamp.time })
     }
 }
@@ -135,7 +138,7 @@ impl<V: Clone + PartialOrd> Lattice for LastWriterWins<V> {
 /// use synod_crdt::{Causal, LastWriterWins, ObservedRemoveMap, ProcessId};
 ///
 /// let mut settings: Causal<ObservedRemoveMap<&str, LastWriterWins<&str>>> = Causal::default();
-/// settings.update(ProcessId(1), |settings, dot| settings.update("theme", |theme| theme.write("dark", dot)))?;
+/// settings.update(ProcessId(1), |map, dot| map.update("theme", |theme| theme.write("dark", dot)))?;
 /// assert_eq!(settings.read().get(&"theme").and_then(|theme| theme.get()), Some(&"dark"));
 /// # Ok::<(), synod_crdt::CrdtError>(())
 /// ```
@@ -188,8 +191,6 @@ impl<V: Clone + PartialEq> MultiValueRegister<V> {
     /// the new value.
     #[must_use = "this only returns a delta: call it inside `Causal::update`, or `join` the delta"]
     pub fn write(&self, value: V, dot: Dot) -> Causal<Self> {
-        // The delta stores the value under `dot`, the unique ID of this update, and removes the values under
-        // all current dots.
         Causal::delta(MultiValueRegister(DotFun::of(dot, value)), self.dots())
     }
 

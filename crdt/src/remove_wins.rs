@@ -1,8 +1,6 @@
 //! The remove-wins set.
 //!
-//! Each addition and removal is stored under its dot, a unique update ID. `Causal::delta(store, dots)` builds
-//! a delta that adds `store` and removes `dots`. `used_twice` finds a dot that two replicas use for different
-//! operations.
+//! Each addition and removal is stored under its dot, and replaces the earlier operations on its element.
 use alloc::{collections::BTreeMap, vec::Vec};
 
 use serde::{Deserialize, Serialize, Serializer};
@@ -96,9 +94,10 @@ enum Said {
 impl<E: Ord + Serialize> Serialize for RemoveWinsSet<E> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let mut elements: BTreeMap<&E, Vec<(Said, &DotSet)>> = BTreeMap::new();
-        for (operation, dots) in [(Said::Added, &self.added), (Said::Removed, &self.removed)] {
-            dots.iter()
-                .for_each(|(element, dots)| elements.entry(element).or_default().push((operation, dots)));
+        for (operation, map) in [(Said::Added, &self.added), (Said::Removed, &self.removed)] {
+            for (element, dots) in map.iter() {
+                elements.entry(element).or_default().push((operation, dots));
+            }
         }
         Vec::from_iter(elements).serialize(serializer)
     }
@@ -106,13 +105,17 @@ impl<E: Ord + Serialize> Serialize for RemoveWinsSet<E> {
 
 impl<E: Clone + Ord> From<Vec<(E, Vec<(Said, DotSet)>)>> for RemoveWinsSet<E> {
     fn from(elements: Vec<(E, Vec<(Said, DotSet)>)>) -> Self {
-        let operation = |which| {
-            let dots = elements
-                .iter()
-                .flat_map(|(element, operation)| operation.iter().map(move |it| (element, it)));
-            let dots = dots.filter(move |(_, (operation, _))| *operation == which);
-            DotMap::merging(dots.map(|(element, (_, dots))| (element.clone(), dots.clone())))
-        };
-        RemoveWinsSet { added: operation(Said::Added), removed: operation(Said::Removed) }
+        RemoveWinsSet {
+            added: dots_by_element(&elements, Said::Added),
+            removed: dots_by_element(&elements, Said::Removed),
+        }
     }
+}
+
+/// Collects the dots of one kind of operation from the serialized form.
+fn dots_by_element<E: Clone + Ord>(elements: &[(E, Vec<(Said, DotSet)>)], kind: Said) -> DotMap<E, DotSet> {
+    DotMap::merging(elements.iter().flat_map(|(element, operations)| {
+        let of_kind = operations.iter().filter(move |(operation, _)| *operation == kind);
+        of_kind.map(move |(_, dots)| (element.clone(), dots.clone()))
+    }))
 }

@@ -102,15 +102,22 @@ impl Config {
     /// # Errors
     /// Describes the invalid setting.
     pub fn validate(&self) -> Result<(), String> {
-        let twice =
-            self.members.iter().enumerate().find(|(index, member)| self.members[..*index].contains(member));
-        match twice {
-            _ if self.members.is_empty() => Err("there must be at least one member".into()),
-            Some((_, member)) => Err(format!("{member} is listed twice")),
-            None if self.exchange_interval.is_zero() => Err("exchange_interval must be above 0".into()),
-            None if self.most_kept == 0 => Err("most_kept must be at least 1".into()),
-            None => Ok(()),
+        if self.members.is_empty() {
+            return Err("there must be at least one member".into());
         }
+        for (index, member) in self.members.iter().enumerate() {
+            if self.members[..index].contains(member) {
+                return Err(format!("{member} is listed twice"));
+            }
+        }
+
+        if self.exchange_interval.is_zero() {
+            return Err("exchange_interval must be above 0".into());
+        }
+        if self.most_kept == 0 {
+            return Err("most_kept must be at least 1".into());
+        }
+        Ok(())
     }
 }
 
@@ -309,6 +316,7 @@ impl<T: Document> Replica<T> {
         let dot = self.disk.known.updates.next(own)?;
         // The document itself changes when the record is written.
         let delta = self.disk.known.document.prepare(own, change)?;
+
         match &mut self.exchange {
             Exchange::Intervals(_) => {
                 out.note(CrdtEvent::Changed { update: dot.counter });

@@ -93,10 +93,11 @@ pub struct FugueRule;
 
 impl Rule for FugueRule {
     fn place(left: Option<ElementId>, right: Option<ElementId>, hangs_right_of_left: bool) -> Place {
-        match hangs_right_of_left {
-            false => Place { parent: left, side: Side::Right },
-            // `right` is the leftmost element in the right subtrees of `left`, so it has no left child.
-            true => Place { parent: right, side: Side::Left },
+        if hangs_right_of_left {
+            // The right neighbour comes first in the right subtrees of `left`, so it has no left child.
+            Place { parent: right, side: Side::Left }
+        } else {
+            Place { parent: left, side: Side::Right }
         }
     }
 }
@@ -114,7 +115,9 @@ impl Rule for FugueRule {
 /// let world = at_anna.insert_all(anna, 5, " world".chars())?;
 /// let jello = [at_ben.delete(0)?, at_ben.insert(ben, 0, 'J')?];
 /// at_ben.join(&world);
-/// jello.iter().for_each(|delta| at_anna.join(delta));
+/// for delta in &jello {
+///     at_anna.join(delta);
+/// }
 /// assert_eq!(at_anna.iter().collect::<String>(), "Jello world");
 /// assert_eq!(at_anna, at_ben);
 /// # Ok::<(), synod_crdt::CrdtError>(())
@@ -230,6 +233,7 @@ impl<V: Clone + PartialEq, R: Rule> Sequence<V, R> {
         let right = self.order.after(left);
         let mut hangs_right_of_left =
             self.hanging(Place { parent: left, side: Side::Right }).next().is_some();
+
         let mut time = self.elements.last_key_value().map_or(0, |(id, _)| id.time);
         let mut inserted = Vec::new();
         for value in values {
@@ -306,6 +310,7 @@ impl<V, R> Sequence<V, R> {
             None => (place == ROOT).then(Depth::default),
         };
         let Some(depth) = depth_of_parent.map(|depth| depth.of_child(place.side)) else { return };
+
         // The element stands next to the tree of the sibling that is nearer to the parent, or next to the
         // parent itself.
         let Place { parent, side } = place;
@@ -314,6 +319,7 @@ impl<V, R> Sequence<V, R> {
             Side::Right => self.hanging.range((place, id)..).nth(1),
         };
         let nearer = nearer.filter(|(other, _)| *other == place).map(|(_, sibling)| *sibling);
+
         let outermost = nearer.and_then(|sibling| self.order.outermost(sibling, side));
         let beside = outermost.or(parent).map(|other| (other, side));
         self.lay_out(beside, self.walk([id], depth).collect());
@@ -340,6 +346,7 @@ impl<V, R> Sequence<V, R> {
             Tree(ElementId, Depth),
             Element(ElementId, Depth),
         }
+
         // The last entry is read next. A stack instead of recursion, because a text that was typed in one go
         // is as deep as it is long.
         let mut stack: Vec<Next> = trees.into_iter().map(|id| Next::Tree(id, depth)).collect();
@@ -406,7 +413,10 @@ impl<V, R: Default> From<Vec<(ElementId, Element<V>)>> for Sequence<V, R> {
         let elements: BTreeMap<_, _> = elements.into_iter().collect();
         let hanging = elements.iter().map(|(id, element)| (element.place, *id)).collect();
         let mut sequence = Sequence { elements, hanging, ..Self::default() };
-        sequence.elements.keys().for_each(|id| record_latest(&mut sequence.latest, *id));
+        for id in sequence.elements.keys() {
+            record_latest(&mut sequence.latest, *id);
+        }
+
         let depth = Depth::default().of_child(ROOT.side);
         sequence.lay_out(None, sequence.walk(sequence.hanging(ROOT), depth).collect());
         sequence

@@ -67,8 +67,7 @@ impl<E: Clone + Ord> AddWinsSet<E> {
     /// Returns the delta that adds the element. It wins over a concurrent removal.
     #[must_use = "this only returns a delta: call it inside `Causal::update`, or `join` the delta"]
     pub fn add(&self, element: E, dot: Dot) -> Causal<Self> {
-        // A dot is the unique ID of an update. The delta stores the element under a new dot, which a
-        // concurrent removal cannot have seen, and removes its old dots.
+        // The element gets a new dot, which a concurrent removal cannot have seen.
         let replaces = self.0.dots_at(&element);
         Causal::delta(AddWinsSet(DotMap::of(element, DotSet::of(dot))), replaces)
     }

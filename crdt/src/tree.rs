@@ -183,6 +183,7 @@ impl<N: Clone + Ord, L: Clone + Eq> MovableTree<N, L> {
     fn decide(&mut self, stamp: LamportStamp) {
         let Move { child, parent, .. } = &self.log[&stamp];
         let is_into_itself = child == parent || self.was_below(parent, child, stamp);
+
         let node = self.nodes.get_mut(child).expect("each logged move has its nodes");
         let last_before = node.applied.last().copied();
         if is_into_itself {
@@ -192,6 +193,8 @@ impl<N: Clone + Ord, L: Clone + Eq> MovableTree<N, L> {
             node.skipped.remove(&stamp);
             node.applied.insert(stamp);
         }
+
+        // Only a node's last applied move determines whose child it is now.
         let last = node.applied.last().copied();
         if last == last_before {
             return;
@@ -218,6 +221,7 @@ impl<N: Clone + Ord, L: Clone + Eq> Lattice for MovableTree<N, L> {
     fn join(&mut self, other: &Self) {
         let news = Vec::from_iter(other.log.iter().filter(|(stamp, _)| !self.log.contains_key(stamp)));
         let Some((first, _)) = news.first() else { return };
+
         // The search for affected moves stops once it has cost as much as deciding all later moves. Their
         // times estimate their number.
         let later = self.log.last_key_value().map_or(0, |(last, _)| last.time.saturating_sub(first.time));
@@ -229,9 +233,13 @@ impl<N: Clone + Ord, L: Clone + Eq> Lattice for MovableTree<N, L> {
                 undecided = Some(*stamp);
             }
         }
+
+        // Over budget, all moves from there on are decided again, as in the paper.
         if let Some(first) = undecided {
             let again = Vec::from_iter(self.log.range(first..).map(|(stamp, _)| *stamp));
-            again.into_iter().for_each(|stamp| self.decide(stamp));
+            for stamp in again {
+                self.decide(stamp);
+            }
         }
     }
 

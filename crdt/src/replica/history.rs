@@ -1,6 +1,4 @@
 //! The invariants that need the history of a run: what each update did, and what its author had seen.
-//!
-//! A `Known` pairs a document or a delta with a version vector, `updates`.
 use alloc::{collections::BTreeMap, format, vec::Vec};
 
 use synod_protocol::{Effect, NodeId, Nodes, Observer, Place, Step, StepKind, Violation};
@@ -39,34 +37,41 @@ impl<T: Document> History<T> {
     /// Joins the replica's new updates into its expected state, and checks both properties.
     fn check(&mut self, id: NodeId, known: &Known<T>) -> Result<(), Violation> {
         let (expected, unchecked) = self.expected.entry(id).or_default();
+
         let mut news = Vec::new();
         for (process, last) in known.updates.iter() {
             for dot in (expected.updates.get(process) + 1..=last).map(|counter| Dot { process, counter }) {
-                let message = match self.made.get(&dot) {
-                    Some(update) if update.updates <= known.updates => {
-                        news.push(update);
-                        continue;
-                    }
-                    Some(update) => format!(
+                let Some(update) = self.made.get(&dot) else {
+                    let message = format!("{id} has {dot}, which no replica made");
+                    return Err(Violation::new(CAUSAL_CONSISTENCY, message));
+                };
+                let has_causes = update.updates <= known.updates;
+                if !has_causes {
+                    let message = format!(
                         "{id} has {}, but the author of {dot} had seen {}",
                         known.updates, update.updates
-                    ),
-                    None => format!("{id} has {dot}, which no replica made"),
-                };
-                return Err(Violation::new(CAUSAL_CONSISTENCY, message));
+                    );
+                    return Err(Violation::new(CAUSAL_CONSISTENCY, message));
+                }
+                news.push(update);
             }
         }
+
         // Any order gives the same document, but a tree has less to undo if causes come first.
         news.sort_by_cached_key(|update| count(&update.updates));
         let mut all = T::default();
-        news.iter().for_each(|update| all.join(&update.document));
+        for update in &news {
+            all.join(&update.document);
+        }
         expected.document.join(&all);
         expected.updates.clone_from(&known.updates);
+
         *unchecked += news.len() as u64;
         if *unchecked < count(&known.updates) / COMPARISON_INTERVAL_DIVISOR {
             return Ok(());
         }
         *unchecked = 0;
+
         if expected.document == known.document {
             return Ok(());
         }
@@ -98,6 +103,7 @@ impl<T: Document> Observer<Replica<T>> for History<T> {
     ) -> Result<(), Violation> {
         let (Place::Node(id), effects) = (step.place, step.what.effects()) else { return Ok(()) };
         let Some(known) = nodes.get(id).map(Replica::known) else { return Ok(()) };
+
         if let StepKind::Booted { .. } = step.what {
             let earlier = self.booted.remove(&id).filter(|earlier| earlier.updates <= known.updates);
             // Counting all updates as unchecked forces a comparison of the recovered document.
@@ -106,6 +112,7 @@ impl<T: Document> Observer<Replica<T>> for History<T> {
             self.booted.insert(id, known.clone());
             return Ok(());
         }
+
         if let [Effect::Event(CrdtEvent::Changed { update }), Effect::Persist(record), ..] = effects {
             self.record_update(id, *update, record);
         }

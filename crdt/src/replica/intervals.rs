@@ -61,16 +61,21 @@ impl<T: Document> Replica<T> {
         let others = self.others();
         let version = self.disk.version;
         let Exchange::Intervals(intervals) = &mut self.exchange else { return };
+
         // Many members have acknowledged the same version, and get the same interval.
         let mut joined: BTreeMap<u64, Known<T>> = BTreeMap::new();
         for member in others {
             let since = intervals.acknowledged(member);
-            let (up_to, part) = if since >= version {
+            if since >= version {
                 continue;
-            } else if intervals.deltas.contains_key(&since) {
+            }
+
+            let (up_to, part) = if intervals.deltas.contains_key(&since) {
                 let interval = joined.entry(since).or_insert_with(|| {
                     let mut interval = Known::default();
-                    intervals.deltas.range(since..).for_each(|(_, delta)| interval.join(delta));
+                    for (_, delta) in intervals.deltas.range(since..) {
+                        interval.join(delta);
+                    }
                     interval
                 });
                 (version, interval.clone())
@@ -106,9 +111,11 @@ impl<T: Document> Replica<T> {
             // No replica acknowledges what it was not sent.
             return;
         }
+
         intervals.silent.remove(&from);
         let known = intervals.acknowledged(from).max(up_to);
         intervals.acknowledged.insert(from, known);
+
         // The deltas that every member has acknowledged are no longer needed.
         while let Some((oldest, _)) = intervals.deltas.first_key_value()
             && others.iter().all(|member| intervals.acknowledged(*member) > *oldest)

@@ -49,6 +49,7 @@ impl<T: Document> Replica<T> {
             // Updates are delivered one by one, so that those that come in order need no room.
             delivered.extend(iter::from_fn(|| operations.buffer.deliver()));
         }
+
         if !delivered.is_empty() {
             out.note(CrdtEvent::Delivered { from });
             self.disk.write(Record::Delivered(delivered), out);
@@ -63,10 +64,12 @@ impl<T: Document> Replica<T> {
         if let Err(why) = operations.members.has(process(self.id), &self.disk.known.updates) {
             return out.note(CrdtEvent::Refused { from: self.id, why: format!("{why}") });
         }
+
         let stable = operations.members.stable();
         if self.disk.log.iter().any(|update| stable.contains(update.dot())) {
             self.disk.write(Record::Forgotten(stable), out);
         }
+
         let Exchange::Operations(operations) = &self.exchange else { return };
         for member in self.others() {
             let Some(known) = operations.members.known_of(process(member)) else { continue };

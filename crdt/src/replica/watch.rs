@@ -26,12 +26,16 @@ impl<T: Document> Observer<Replica<T>> for Watch {
         // Only a record changes a replica.
         let wrote =
             step.what.effects().iter().any(|effect| matches!(effect, synod_protocol::Effect::Persist(_)));
-        let (Place::Node(at), true) = (step.place, wrote || matches!(step.what, StepKind::Booted { .. }))
-        else {
+        if !wrote && !matches!(step.what, StepKind::Booted { .. }) {
             return Ok(());
-        };
-        let Some(changed) = nodes.get(at) else { return Ok(()) };
-        nodes.iter().try_for_each(|(other, replica)| converge((at, changed), (other, replica)))
+        }
+
+        let Place::Node(id) = step.place else { return Ok(()) };
+        let Some(changed) = nodes.get(id) else { return Ok(()) };
+        for other in nodes.iter() {
+            converge((id, changed), other)?;
+        }
+        Ok(())
     }
 }
 

@@ -83,14 +83,15 @@ impl Order {
 
     /// Returns the element at an index that does not count tombstones.
     pub(super) fn get(&self, mut index: usize) -> Option<ElementId> {
-        let holds_index = |entry: &Entry| {
-            let holds = index < entry.values;
-            if !holds {
-                index -= entry.values;
+        // Each entry that the search passes is subtracted, so the index stays relative to the next entry.
+        let contains_index = |entry: &Entry| {
+            if index < entry.values {
+                return true;
             }
-            holds
+            index -= entry.values;
+            false
         };
-        self.search(None, Side::Right, holds_index).map(|(_, id)| id)
+        self.search(None, Side::Right, contains_index).map(|(_, id)| id)
     }
 
     /// Returns the element or tombstone after this one. The first one comes after `None`.
@@ -122,17 +123,21 @@ impl Order {
         if self.pages.is_empty() {
             self.pages.push(Page::default());
         }
+
         let found = beside.and_then(|(other, side)| {
             let (page, at) = self.find(Item::Element(other))?;
             Some((page, at + usize::from(side == Side::Right)))
         });
         // A split leaves the left half in place, so page 0 is always the leftmost.
         let (mut page, at) = found.unwrap_or((0, 0));
+
+        // The summaries of the pages above must include the new element.
         let values = usize::from(exists);
         self.update_upwards(Item::Page(page), |entry| {
             entry.values += values;
             entry.depth = entry.depth.min(depth);
         });
+
         self.put((page, at), Entry { item: Item::Element(id), values, depth });
         while self.pages[page].entries.len() > PAGE {
             page = self.split(page);
@@ -160,6 +165,8 @@ impl Order {
                 Side::Left => (0..past.unwrap_or(entries.len())).rfind(is_wanted),
                 Side::Right => (past.map_or(0, |at| at + 1)..entries.len()).find(is_wanted),
             };
+
+            // The search descends into a wanted page, and goes on in the parent when a page is exhausted.
             (page, past) = match found.map(|at| (at, entries[at].item)) {
                 Some((at, Item::Element(id))) => return Some(((page, at), id)),
                 Some((_, Item::Page(below))) => (below, None),
@@ -188,7 +195,9 @@ impl Order {
     fn put(&mut self, (page, at): Position, entry: Entry) {
         self.pages[page].entries.insert(at, entry);
         match entry.item {
-            Item::Element(id) => drop(self.page_of.insert(id, page)),
+            Item::Element(id) => {
+                self.page_of.insert(id, page);
+            }
             Item::Page(below) => self.pages[below].parent = Some(page),
         }
     }
@@ -200,6 +209,8 @@ impl Order {
             self.put((right, at), entry);
         }
         self.pages[left].entries.shrink_to_fit();
+
+        // The root has no parent, so its split adds a level.
         let (parent, at) = self.find(Item::Page(left)).unwrap_or_else(|| {
             self.root = self.new_page();
             self.put((self.root, 0), self.summary(left));

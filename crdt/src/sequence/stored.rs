@@ -26,6 +26,7 @@ impl<V: Serialize> Serialize for Element<V> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let is_null = |value| null::is_null(value, serializer.is_human_readable());
         let needs_marker = self.value.as_ref().is_some_and(is_null);
+
         let mut fields = serializer.serialize_struct("Element", 2 + usize::from(needs_marker))?;
         fields.serialize_field("place", &self.place)?;
         fields.serialize_field("value", &self.value)?;
@@ -74,10 +75,8 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for OptionalMarker<D> {
     type Error = D::Error;
 
     fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, D::Error> {
-        let fields: &[&str] = match self.0.is_human_readable() {
-            true => &["place", "value", "present"],
-            false => &["place", "value"],
-        };
+        let fields: &[&str] =
+            if self.0.is_human_readable() { &["place", "value", "present"] } else { &["place", "value"] };
         self.0.deserialize_struct("Element", fields, visitor)
     }
 

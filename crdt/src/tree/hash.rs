@@ -22,17 +22,23 @@ impl<N: Ord + Hash, L: Hash> Hash for MovableTree<N, L> {
             let moved = &self.log[stamp];
             (&moved.parent, &moved.label)
         };
+
         self.log.len().hash(state);
         for (stamp, moved) in &self.log {
             let mut applied = self.nodes[&moved.child].applied.range(..=stamp).rev();
-            let before = match applied.next() == Some(stamp) {
-                true => applied.next().map(place).map_or(Before::Nowhere, Before::At),
-                false => Before::Skipped,
+            let was_applied = applied.next() == Some(stamp);
+            let before = if was_applied {
+                applied.next().map(place).map_or(Before::Nowhere, Before::At)
+            } else {
+                Before::Skipped
             };
             (stamp, moved, before).hash(state);
         }
+
         let last_moves = self.nodes.values().filter_map(|node| node.applied.last());
         last_moves.clone().count().hash(state);
-        last_moves.for_each(|stamp| self.log[stamp].hash(state));
+        for stamp in last_moves {
+            self.log[stamp].hash(state);
+        }
     }
 }

@@ -36,6 +36,7 @@ impl<N: Clone + Ord, L: Clone + Eq> MovableTree<N, L> {
                 _ => self.parent_until(&child, Included(stamp)).cloned(),
             };
             self.decide(stamp);
+
             // No path leads through a node that no move names as a parent.
             let is_inner = self.nodes[&child].parent_since.is_some();
             if is_inner && self.parent_until(&child, Included(stamp)) != old_parent.as_ref() {

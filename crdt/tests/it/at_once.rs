@@ -29,7 +29,7 @@ fn with_dots<S: DotStore + Debug>(
     anna: impl FnOnce(&S, Dot) -> Causal<S>,
     ben: impl FnOnce(&S, Dot) -> Causal<S>,
 ) -> Causal<S> {
-    at_once(start, |it| it.update(ANNA, anna), |it| it.update(BEN, ben))
+    at_once(start, |state| state.update(ANNA, anna), |state| state.update(BEN, ben))
 }
 
 /// Returns a state after one update by Anna.
@@ -59,7 +59,8 @@ fn one_adds_what_the_other_removes() {
 
 #[test]
 fn both_write() {
-    let last = at_once(LastWriterWins::default(), |it| it.write(ANNA, "a"), |it| it.write(BEN, "b"));
+    let start = LastWriterWins::default();
+    let last = at_once(start, |register| register.write(ANNA, "a"), |register| register.write(BEN, "b"));
     assert_eq!(last.get(), Some(&"b"), "of equal times, the higher number");
     let start: Causal<MultiValueRegister<_>> = Causal::default();
     let mut all =
@@ -127,7 +128,7 @@ fn each_moves_a_folder_into_the_others() {
     for folder in ["a", "b"] {
         start.put(ANNA, folder, "root", ()).expect("a new folder");
     }
-    let tree = at_once(start, |it| it.put(ANNA, "a", "b", ()), |it| it.put(BEN, "b", "a", ()));
+    let tree = at_once(start, |tree| tree.put(ANNA, "a", "b", ()), |tree| tree.put(BEN, "b", "a", ()));
     assert_eq!((tree.parent(&"a"), tree.parent(&"b")), (Some((&"b", &())), Some((&"root", &()))));
 }
 
@@ -137,8 +138,8 @@ fn one_deletes_where_the_other_types() {
     start.insert_all(ANNA, 0, "one two three".chars()).expect("a text");
     let text = at_once(
         start,
-        |it| (0..4).try_fold(Fugue::default(), |all, _| Ok(joined(&all, &it.delete(4)?))),
-        |it| it.insert_all(BEN, 7, "-and-a-half".chars()),
+        |text| (0..4).try_fold(Fugue::default(), |all, _| Ok(joined(&all, &text.delete(4)?))),
+        |text| text.insert_all(BEN, 7, "-and-a-half".chars()),
     );
     assert_eq!(text.iter().collect::<String>(), "one -and-a-halfthree");
 }

@@ -1,6 +1,5 @@
 //! Golden tests that contrast the text CRDTs RGA and Fugue. A dialogue is a file in `tests/dialogues` with
-//! commands and their expected transcript. `Stage` runs the commands, and `Typing` formats requests (`ask`),
-//! responses (`say`) and messages (`tell`).
+//! commands and their expected transcript.
 //!
 //! `UPDATE_DIALOGUES=1 cargo test -p synod-crdt` regenerates the files: read the difference before you commit
 //! it.

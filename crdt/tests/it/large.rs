@@ -1,7 +1,6 @@
 //! Large sets and maps: what a change costs, and that the index behind it changes nothing else.
 //!
-//! `ANNA` and `BEN` are replica IDs. A map indexes its values by dot (update ID), so that a join need not
-//! scan them. `check` runs random updates and merges, and tests the lattice laws.
+//! A map indexes its values by dot, so that a join need not scan them.
 use std::cell::Cell;
 
 use proptest::prelude::*;

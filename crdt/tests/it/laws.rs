@@ -1,10 +1,8 @@
 //! Property tests of every type. `PROPTEST_CASES=100000 cargo test --release -p synod-crdt --
 //! --include-ignored` sets the number of cases.
 //!
-//! `steps` generates a schedule for three replicas: updates from the given strategy, and exchanges of deltas
-//! and states. `check` runs it, compares reads with a reference model, and tests that the join is idempotent,
-//! commutative and associative. A flag's update is `true` to enable it, and a tree's update is
-//! `(child, new parent)`. `share` is a position in 256ths of a list's length.
+//! A flag's update is `true` to enable it, and a tree's update is `(child, new parent)`. A position in a list
+//! is given in 256ths of its length.
 use std::collections::BTreeSet;
 
 use proptest::prelude::*;

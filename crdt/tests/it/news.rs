@@ -1,8 +1,5 @@
-//! Tests of `board.news_in(part)`, which extracts what is new to `board` from a state or a delta, and of
-//! `board.joins_alike(a, b)`, which says whether joining `a` and joining `b` give the same result.
-//!
-//! The board is the example document: a vote counter, topics with sets of tags, a title, a text and a tree of
-//! folders. `carry_out` applies a change, and returns its delta.
+//! Tests of `Board::news_in` and `Board::joins_alike`: the new part of a state or a delta has the effect of
+//! the whole.
 use synod_crdt::{
     Document, ProcessId,
     board::{Board, Change},

@@ -1,9 +1,4 @@
 //! A reference model of each CRDT, for the property tests.
-//!
-//! `execute` applies an operation to the real type, and returns its delta. `expected` computes what `read`
-//! must return, from all updates of the `Run` and the indices of those that have `arrived` at a replica.
-//! `replaces` says whether an operation cancels an earlier one that it has seen, and `run.effective` lists
-//! the arrived updates that no arrived update cancels.
 use std::collections::{BTreeMap, BTreeSet};
 
 use synod_crdt::{
@@ -82,7 +77,7 @@ use SetOp::{Add, Clear, Remove};
 
 impl SetOp {
     fn concerns(self, element: u8) -> bool {
-        matches!(self, Add(it) | Remove(it) if it == element) || self == Clear
+        matches!(self, Add(named) | Remove(named) if named == element) || self == Clear
     }
 }
 
@@ -187,7 +182,9 @@ impl Modelled for Causal<MultiValueRegister<u8>> {
 
 fn tally<T: Ord>(values: impl Iterator<Item = T>) -> BTreeMap<T, usize> {
     let mut tally = BTreeMap::new();
-    values.for_each(|value| *tally.entry(value).or_default() += 1);
+    for value in values {
+        *tally.entry(value).or_default() += 1;
+    }
     tally
 }
 
@@ -252,7 +249,8 @@ impl Modelled for Causal<Nested> {
         self.update(replica, change).expect(CANNOT_OVERFLOW)
     }
     fn read(&self) -> Self::Reading {
-        let inner = Causal::read(self).iter().flat_map(|(outer, map)| map.iter().map(move |it| (*outer, it)));
+        let inner =
+            Causal::read(self).iter().flat_map(|(outer, map)| map.iter().map(move |entry| (*outer, entry)));
         tally(inner.flat_map(|(outer, (inner, register))| {
             register.values().map(move |value| (outer, *inner, *value))
         }))

@@ -1,8 +1,4 @@
 //! Registers in which the last writer wins: by the time of day, in maps, and with values that have no order.
-//!
-//! `check` runs random updates and merges on three replicas, and compares `read` with the reference model
-//! `expected`. `run.effective(arrived)` lists a replica's updates that are not overwritten or removed, and an
-//! update's `ended` lists those that it overwrote.
 use std::collections::{BTreeMap, BTreeSet};
 
 use proptest::prelude::*;

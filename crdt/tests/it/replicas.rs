@@ -1,8 +1,4 @@
 //! Tests of state-based, delta-based and operation-based replication under loss, reordering and crashes.
-//!
-//! The board is the example document: a vote counter, topics with sets of tags, a title, a text and a tree of
-//! folders. `known()` is a server's board with its version vector, and `owes()` says whether another server
-//! may lack one of its updates.
 use insta::assert_snapshot;
 use proptest::{prelude::*, sample::Index};
 use synod_crdt::{
@@ -112,7 +108,10 @@ proptest! {
     #[test]
     fn they_agree_after_any_storm(steps in prop::collection::vec(step(), 0..60), mode in 0..3usize, most_kept in 1..4usize) {
         let mut servers: Servers = Cluster::with(Config { most_kept, ..config(MODES[mode]) }, 3, |_| Ok(()));
-        (1..=3).for_each(|id| servers.slow_disk(id));
+        for id in 1..=3 {
+            servers.slow_disk(id);
+        }
+
         for (number, step) in (1..).zip(steps) {
             let which = |index: Index| (!servers.network.is_empty()).then(|| index.index(servers.network.len()));
             match step {
@@ -123,7 +122,11 @@ proptest! {
                         servers.hand(message.from.0, message.to.0, message.message);
                     }
                 }
-                Step::Lose(index) => drop(which(index).map(|position| servers.network.remove(position))),
+                Step::Lose(index) => {
+                    if let Some(position) = which(index) {
+                        servers.network.remove(position);
+                    }
+                }
                 Step::Repeat(index) => {
                     if let Some(position) = which(index) {
                         let again = servers.network[position].clone();
@@ -139,6 +142,7 @@ proptest! {
                 Step::Sync(id) => servers.sync(id),
             }
         }
+
         for id in 1..=3 {
             // An acknowledged change is durable, and survives a crash of all replicas.
             servers.crash(id);
@@ -148,6 +152,7 @@ proptest! {
             caller.via == NodeId(id) && *answer == Answer::Done(Response::Changed)
         });
         let answered = [1, 2, 3].map(|id| answered(id).count() as u64);
+
         settle(&mut servers);
         for (id, answered) in (1..).zip(answered) {
             let there = servers.node(1).known().updates.get(ProcessId(id));
@@ -182,6 +187,7 @@ fn any_input() -> impl Strategy<Value = Whatever<CrdtMessage<Board>, Request<Cha
         clock,
         body,
     });
+
     let message = prop_oneof![
         (number(), updates(), document).prop_map(|(up_to, updates, document)| CrdtMessage::Interval {
             up_to,
@@ -191,6 +197,7 @@ fn any_input() -> impl Strategy<Value = Whatever<CrdtMessage<Board>, Request<Cha
         prop::collection::vec(update, 0..4).prop_map(CrdtMessage::Updates),
         updates().prop_map(CrdtMessage::Has),
     ];
+
     let caller = Caller { client: ClientId(1), number: 1, via: NodeId(1) };
     prop_oneof![
         6 => (1..5u32, message).prop_map(|(from, message)| Whatever::Message(NodeId(from), message)),

@@ -88,10 +88,12 @@ proptest! {
         // The words that each replica, and the author of each word, had seen.
         let mut seen: Vec<BTreeSet<usize>> = vec![BTreeSet::new(); 4];
         let mut seen_by_author = Vec::new();
+
         for (word, (at, hears_of, offset, backwards, letters)) in words.iter().enumerate() {
             let (other, theirs) = (texts[*hears_of].clone(), seen[*hears_of].clone());
             texts[*at].join(&other);
             seen[*at].extend(theirs);
+
             let offset = offset.index(texts[*at].len() + 1);
             for letter in 0..usize::from(*letters) {
                 let offset = if *backwards { offset } else { offset + letter };
@@ -100,15 +102,17 @@ proptest! {
             seen_by_author.push(seen[*at].clone());
             seen[*at].insert(word);
         }
+
         let all = texts.iter().fold(Fugue::default(), |all, text| joined(&all, text));
         let all: Vec<usize> = all.iter().copied().collect();
         for word in 0..words.len() {
-            let first = all.iter().position(|it| *it == word).expect("no letter is deleted");
-            let last = all.iter().rposition(|it| *it == word).expect("no letter is deleted");
+            let first = all.iter().position(|letter| *letter == word).expect("no letter is deleted");
+            let last = all.iter().rposition(|letter| *letter == word).expect("no letter is deleted");
             let inside = &all[first..=last];
             // If a word may be inside this one, so may the words inside that word.
             let has_seen = |other: &usize| *other == word || seen_by_author[*other].contains(&word);
-            let is_torn = !inside.iter().all(has_seen) && inside.iter().all(|it| *it == word || !has_seen(it));
+            let is_own_or_concurrent = |other: &usize| *other == word || !has_seen(other);
+            let is_torn = !inside.iter().all(has_seen) && inside.iter().all(is_own_or_concurrent);
             prop_assert!(!is_torn, "word {} in {:?}", word, all);
         }
     }
@@ -132,6 +136,7 @@ fn has_one_order<R: Rule>(steps: &[(u8, usize, Index)]) -> Result<(), TestCaseEr
     let mut known = [const { (BTreeSet::new(), BTreeSet::new()) }; 3];
     // Each value with one that was read right after it.
     let mut next: BTreeSet<(u32, u32)> = BTreeSet::new();
+
     for (value, (what, at, which)) in (0..).zip(steps) {
         let replica = &mut replicas[*at];
         let (inserted, deleted) = &mut known[*at];
@@ -152,16 +157,19 @@ fn has_one_order<R: Rule>(steps: &[(u8, usize, Index)]) -> Result<(), TestCaseEr
                 let other = replicas[from].clone();
                 let (theirs, gone) = known[from].clone();
                 replicas[*at].join(&other);
-                known[*at].0.extend(theirs);
-                known[*at].1.extend(gone);
+                let (inserted, deleted) = &mut known[*at];
+                inserted.extend(theirs);
+                deleted.extend(gone);
             }
         }
+
         let read: Vec<u32> = replicas[*at].iter().copied().collect();
         let (inserted, deleted) = &known[*at];
         prop_assert_eq!(&read.iter().copied().collect::<BTreeSet<_>>(), &(inserted - deleted));
         prop_assert_eq!(read.len(), inserted.len() - deleted.len(), "each once");
         next.extend(read.windows(2).map(|pair| (pair[0], pair[1])));
     }
+
     // Such an order exists if repeatedly removing the values without a predecessor leaves none.
     while !next.is_empty() {
         let after: BTreeSet<u32> = next.iter().map(|(_, after)| *after).collect();
@@ -194,7 +202,9 @@ fn a_long_text_keeps_its_order() {
         assert!(text.iter().eq(&expected) && text.len() == expected.len(), "turn {turn}");
         if turn % 50 == 49 {
             for text in &mut copies {
-                deltas.iter().rev().for_each(|delta| text.join(delta));
+                for delta in deltas.iter().rev() {
+                    text.join(delta);
+                }
                 assert!(text.iter().eq(Fugue::from(Vec::from(text.clone())).iter()), "turn {turn}");
             }
             deltas.clear();

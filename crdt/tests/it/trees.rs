@@ -66,7 +66,9 @@ fn assert_about_linear(choose: fn(usize) -> (usize, usize)) {
             (tree, deltas)
         };
         let ((mut tree, _), (_, deltas)) = (edit(ANNA, 0), edit(BEN, 1));
-        deltas.iter().for_each(|delta| tree.receive(ANNA, delta).expect("the ids differ"));
+        for delta in &deltas {
+            tree.receive(ANNA, delta).expect("the ids differ");
+        }
         let children: usize = (0..size).map(|node| tree.children(&Counted(node)).count()).sum();
         assert_eq!(children, tree.iter().count());
         COMPARISONS.get()

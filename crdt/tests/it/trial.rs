@@ -108,6 +108,7 @@ pub(crate) fn check<T: Modelled>(steps: Vec<Step<T::Op>>) -> Result<(), TestCase
     let mut arrived = vec![BTreeSet::new(); REPLICAS];
     let mut deltas: Vec<T> = Vec::new();
     let mut run: Run<T::Op> = Run(Vec::new());
+
     for step in steps {
         let (Step::Update { replica: at, .. } | Step::Delta { to: at, .. } | Step::State { to: at, .. }) =
             step;
@@ -118,6 +119,8 @@ pub(crate) fn check<T: Modelled>(steps: Vec<Step<T::Op>>) -> Result<(), TestCase
                 let delta = states[replica].execute(id, &op);
                 prop_assert_eq!(&joined(&before, &delta), &states[replica], "an update joins its delta");
                 deltas.push(delta);
+
+                // The model records which earlier updates this one replaces.
                 let seen = &arrived[replica];
                 let ended = run.effective(seen).filter(|(_, earlier)| T::replaces(&op, &earlier.op));
                 let ended = ended.map(|(update, _)| update).collect();
@@ -138,15 +141,18 @@ pub(crate) fn check<T: Modelled>(steps: Vec<Step<T::Op>>) -> Result<(), TestCase
                 arrived[to].extend(known);
             }
         }
+
         prop_assert_eq!(states[at].read(), T::expected(&run, &arrived[at]));
         prop_assert_eq!(&joined(&states[at], &before), &states[at], "a state only grows");
     }
     check_laws(&states)?;
+
     // Replicas that have all updates are equal, however the updates arrived.
     let all = states.iter().fold(T::default(), |all, state| joined(&all, state));
     let by_deltas = deltas.iter().rev().fold(T::default(), |all, delta| joined(&all, delta));
     prop_assert_eq!(&by_deltas, &all, "all deltas come to the state");
     prop_assert_eq!(all.read(), T::expected(&run, &(0..run.0.len()).collect()));
+
     let json = serde_json::to_string(&all).expect("plain data");
     prop_assert_eq!(serde_json::from_str::<T>(&json).expect("it was written"), all);
     Ok(())

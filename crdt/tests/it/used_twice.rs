@@ -1,7 +1,6 @@
 //! Two replicas share an ID, or one is restored from an older file. That gives an error, and nothing is lost.
 //!
-//! A dot identifies an update by its replica and a counter. Such replicas give one dot to two different
-//! updates, and `receive` must fail with `UsedTwice`.
+//! Such replicas give one dot to two different updates, and `receive` must fail with `UsedTwice`.
 use std::fmt::Debug;
 
 use insta::assert_snapshot;
@@ -61,14 +60,14 @@ fn a_copy_that_goes_on_from_an_older_file() {
     assert_reuse_is_detected_in(MultiValueRegister::<String>::write);
     type Lists = ObservedRemoveMap<String, AddWinsSet<String>>;
     assert_reuse_is_detected_in(|lists: &Lists, item, dot| {
-        lists.update(item.clone(), |it| it.add(item, dot))
+        lists.update(item.clone(), |list| list.add(item, dot))
     });
     assert_reuse_is_detected_in(|lists: &Lists, item, dot| {
-        lists.update("food".into(), |it| it.add(item, dot))
+        lists.update("food".into(), |list| list.add(item, dot))
     });
     type Settings = ObservedRemoveMap<u8, LastWriterWins<String>>;
     assert_reuse_is_detected_in(|settings: &Settings, value, dot| {
-        settings.update(1, |it| it.write(value, dot))
+        settings.update(1, |setting| setting.write(value, dot))
     });
 
     assert_reuse_is_detected(|title: &mut LastWriterWins<String>, value| {

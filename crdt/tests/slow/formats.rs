@@ -97,23 +97,28 @@ impl Stores {
     fn change(&self, which: u8, value: Value, removes: bool, dot: Dot) -> Causal<Self> {
         let number = dot.process.0;
         match which {
-            0 if removes => self.add_wins.remove(&value).in_field(|it: &mut Self| &mut it.add_wins),
-            0 => self.add_wins.add(value, dot).in_field(|it: &mut Self| &mut it.add_wins),
-            1 if removes => self.remove_wins.remove(value, dot).in_field(|it: &mut Self| &mut it.remove_wins),
-            1 => self.remove_wins.add(value, dot).in_field(|it: &mut Self| &mut it.remove_wins),
+            0 if removes => self.add_wins.remove(&value).in_field(|all: &mut Self| &mut all.add_wins),
+            0 => self.add_wins.add(value, dot).in_field(|all: &mut Self| &mut all.add_wins),
+            1 if removes => {
+                self.remove_wins.remove(value, dot).in_field(|all: &mut Self| &mut all.remove_wins)
+            }
+            1 => self.remove_wins.add(value, dot).in_field(|all: &mut Self| &mut all.remove_wins),
             2 => self
                 .by_value
-                .update(value.clone(), |it| it.write(value, dot))
-                .in_field(|it: &mut Self| &mut it.by_value),
+                .update(value.clone(), |register| register.write(value, dot))
+                .in_field(|all: &mut Self| &mut all.by_value),
             3 => self
                 .by_integer
-                .update(number, |it| it.write(value, dot))
-                .in_field(|it: &mut Self| &mut it.by_integer),
+                .update(number, |register| register.write(value, dot))
+                .in_field(|all: &mut Self| &mut all.by_integer),
             4 => self
                 .by_tuple
-                .update((number, ()), |it| it.enable(dot))
-                .in_field(|it: &mut Self| &mut it.by_tuple),
-            5 => self.by_struct.update(dot, |it| it.disable(dot)).in_field(|it: &mut Self| &mut it.by_struct),
+                .update((number, ()), |flag| flag.enable(dot))
+                .in_field(|all: &mut Self| &mut all.by_tuple),
+            5 => self
+                .by_struct
+                .update(dot, |flag| flag.disable(dot))
+                .in_field(|all: &mut Self| &mut all.by_struct),
             _ => {
                 Causal::delta(Stores { by_unit: DotMap::of((), DotFun::of(dot, ())), ..Self::default() }, [])
             }
@@ -179,12 +184,16 @@ proptest! {
 
     #[test]
     fn states_and_deltas_survive_each_format(steps in steps(values())) {
-        states_and_deltas(&steps).iter().for_each(survives);
+        for state in &states_and_deltas(&steps) {
+            survives(state);
+        }
     }
 
     #[test]
     fn binary_formats_keep_nested_options_apart(steps in steps(vec![None, Some(None), Some(Some(Shape::Plain))])) {
-        states_and_deltas(&steps).iter().for_each(survives_binary);
+        for state in &states_and_deltas(&steps) {
+            survives_binary(state);
+        }
     }
 
     /// A matrix clock contains a `StabilityTracker`, a Lamport clock a `LamportStamp`, and a hybrid clock a

@@ -1,7 +1,4 @@
 //! The workload: any operations on the board, or only those on one data type (`--set load.type=tags`).
-//!
-//! The board is the example document: a vote counter, topics with sets of tags, a title, a text and a tree of
-//! folders.
 use synod_crdt::{board::Change, replica::Request};
 use synod_simulator::{Draws, KnobError};
 
@@ -37,9 +34,9 @@ pub(super) fn request(operations: &[u8], draws: &mut Draws) -> Request<Change> {
     })
 }
 
-pub(super) fn load(words: &WorkloadParams) -> Result<Load<CrdtNode>, KnobError> {
+pub(super) fn load(params: &WorkloadParams) -> Result<Load<CrdtNode>, KnobError> {
     let mut operations = ALL;
-    for (name, value) in words {
+    for (name, value) in params {
         if name != "type" {
             return Err(KnobError::Load { name: name.clone(), known: "type" });
         }

@@ -3,9 +3,6 @@
 //! The replicated document is a `Board`. The spec models only its pairs of topic and tag, as an add-wins set.
 //! Actions carry whole deltas, with the dot (replica and counter) of each addition, so the spec can match
 //! them in only one way.
-//!
-//! A `Known` is a state or a delta with its version vector. `Interval` sends one, `Joined` acknowledges it,
-//! and an empty interval is a probe.
 use serde_json::{Map, Value as Json, json};
 use synod_crdt::{
     Document, Dot, VersionVector,
@@ -27,7 +24,6 @@ use crate::conform::{
 impl Conforms for Crdt {
     const SPEC: &'static str = "crdt/DeltaSet";
 
-    /// Returns why runs with these settings cannot be validated, or `None` if they can.
     fn unsupported_reason(config: &Config, nodes: u32) -> Option<&'static str> {
         match config.replication {
             Replication::Op => Some("its replicas send operations (node.replication=op)"),
@@ -41,7 +37,6 @@ impl Conforms for Crdt {
         vec![("Replica", json!(names(nodes)))]
     }
 
-    /// Returns a step's spec actions, each with the index of the effect that reports it.
     fn actions(step: &NodeStep<'_, CrdtNode>) -> Vec<(usize, Json)> {
         let mut actions = Vec::new();
         if let Some(Input::Message(from, message)) = step.input
@@ -59,6 +54,7 @@ impl Conforms for Crdt {
             }
             actions.push((0, action));
         }
+
         for (at, effect) in step.effects.iter().enumerate() {
             let action = match effect {
                 // The record of an update comes right after its event.
@@ -89,7 +85,6 @@ impl Conforms for Crdt {
         actions
     }
 
-    /// Returns the state that is compared with the spec's after each step.
     fn post_state(view: &View) -> Json {
         json!({ "updates": counters(&view.updates) })
     }

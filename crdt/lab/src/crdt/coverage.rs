@@ -1,5 +1,4 @@
-//! The coverage goals of replicated data types. A sweep counts the seeds that reach each goal, and reports
-//! unreached goals as untested.
+//! The coverage goals of replicated data types, and the condition that a scenario can wait for.
 use std::collections::BTreeMap;
 
 use synod_crdt::{VersionVector, replica::CrdtMessage};
@@ -40,6 +39,7 @@ impl Sometimes<CrdtNode> for CrdtCoverage {
             }
             StepKind::Handled { input, .. } => {
                 let Some(node) = nodes.get(id) else { return };
+
                 let is_concurrent = |updates: &VersionVector| updates.is_concurrent_with(&before.updates);
                 let has_concurrent_updates = match &**input {
                     Input::Message(_, CrdtMessage::Interval { part, .. }) => is_concurrent(&part.updates),
@@ -51,6 +51,7 @@ impl Sometimes<CrdtNode> for CrdtCoverage {
                 if has_concurrent_updates {
                     tally.reach("changes_at_the_same_time_met");
                 }
+
                 // The title is a multi-value register, which keeps all concurrent writes.
                 if node.known().document.titles().count() > 1 {
                     tally.reach("several_titles_at_once");
@@ -58,6 +59,7 @@ impl Sometimes<CrdtNode> for CrdtCoverage {
                 if node.waiting() > 0 {
                     tally.reach("update_waited_for_an_earlier_one");
                 }
+
                 *before = Before { updates: node.known().updates.clone(), owes: node.owes() };
             }
             _ => {}

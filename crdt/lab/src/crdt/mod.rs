@@ -69,8 +69,6 @@ impl Algorithm for Crdt {
 
 #[synod_lab_core::with_deprecated_names]
 impl Simulated for Crdt {
-    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a
-    // node's rows in the timeline, `narrator` Jaeger traces, and `typed` the parser of requests.
     crate::forward! {
         load: clients::load,
         parse_request: state_view::parse_request,
@@ -152,26 +150,22 @@ impl Simulated for Crdt {
         let captions = Described::<CrdtNode> {
             request: |request| Some(state_view::written(request)),
             opens_lecture: |step| {
-                step.what
-                    .effects()
-                    .iter()
-                    .any(|it| matches!(it, Effect::Event(CrdtEvent::Learned { from: NodeId(1) })))
+                let mut effects = step.what.effects().iter();
+                effects.any(|effect| matches!(effect, Effect::Event(CrdtEvent::Learned { from: NodeId(1) })))
             },
             ..Described::by(Self::describe)
         };
         Some(in_sentences(captions, phrases::phrase))
     }
 
-    /// The demonstration scenario of `--lecture`. `opens_lecture` picks the step at which its timeline opens.
     const LECTURE: &'static str = include_str!("lecture.toml");
 
-    /// The default size of `synod run`. The board grows with each change, and whole states are sent: a minute
-    /// of them fills a disk.
+    /// Runs are short by default. The board grows with each change, and whole states are sent: a minute of
+    /// them fills a disk.
     fn run_defaults() -> RunDefaults {
         RunDefaults { operations: 400, sim_time: Duration::from_secs(10), ..RunDefaults::default() }
     }
 
-    /// For real nodes: `fixed` settings must never change, and `free` ones may change at a restart.
     fn deployment() -> Deployment<Self::Node> {
         Deployment::<Self::Node>::new()
             .fixed("members replication")

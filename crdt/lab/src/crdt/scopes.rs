@@ -1,10 +1,6 @@
 //! The model checker's scopes for replicated data types, and the invariant that it checks at each step.
 //!
-//! A scope is a small cluster whose executions are all explored, within a `Budget` of faults, timers and
-//! requests. Its `opening` is a fixed sequence of steps before the search. `scripts` lists each client's
-//! requests, and `Opening::Call(i, node)` sends the next one of script `i`. `ALWAYS` names the invariants,
-//! and `SOMETIMES` the coverage goals, which `seen.see` marks as reached. The tags of a topic are an add-wins
-//! set.
+//! The scopes change the tags of one topic, which are an add-wins set.
 use synod_crdt::{
     board::Change,
     replica::{Config, CrdtEvent, Replication, Request, Timer, converge},
@@ -45,11 +41,19 @@ fn three_replicas() -> Scope<CrdtNode> {
 /// A topic has a tag, and two replicas know it. One removes the tag while the other adds it again, and a
 /// second one.
 fn concurrent_add_and_remove(name: &'static str, replication: Replication) -> Scope<CrdtNode> {
-    let tag = |tag| Request::Change(Change::Tag { topic: 0, tag });
-    let untag = Request::Change(Change::Untag { topic: 0, tag: 0 });
+    let about = match replication {
+        Replication::Delta => "a tag is removed and added at the same time; servers send deltas",
+        Replication::State => "a tag is removed and added at the same time; servers send their full state",
+        Replication::Op => "a tag is removed and added at the same time; servers send each operation",
+    };
     let nodes = if replication == Replication::Op { 3 } else { 2 };
     // Operations are sent at once, and need no exchange to arrive.
     let timers = if replication == Replication::Op { 0 } else { 2 };
+    let config = Config { replication, ..Crdt::config(nodes) };
+    let budget = Budget { crashes: 1, timers, ..Budget::default() };
+
+    let tag = |tag| Request::Change(Change::Tag { topic: 0, tag });
+    let untag = Request::Change(Change::Untag { topic: 0, tag: 0 });
     let adder = NodeId(1);
     Scope {
         opening: vec![
@@ -60,19 +64,7 @@ fn concurrent_add_and_remove(name: &'static str, replication: Replication) -> Sc
             Opening::Call(1, REMOVER),
         ],
         scripts: vec![vec![tag(0), tag(0), tag(1)], vec![untag]],
-        ..Scope::new(
-            name,
-            match replication {
-                Replication::Delta => "a tag is removed and added at the same time; servers send deltas",
-                Replication::State => {
-                    "a tag is removed and added at the same time; servers send their full state"
-                }
-                Replication::Op => "a tag is removed and added at the same time; servers send each operation",
-            },
-            nodes,
-            Config { replication, ..Crdt::config(nodes) },
-            Budget { crashes: 1, timers, ..Budget::default() },
-        )
+        ..Scope::new(name, about, nodes, config, budget)
     }
 }
 
@@ -91,18 +83,22 @@ impl Watch<CrdtNode> for Converge {
 
     fn watch(&mut self, moment: &Moment<'_, CrdtNode>, seen: &mut Seen) -> Result<(), Violation> {
         let node = moment.after;
-        moment.others().try_for_each(|other| converge((moment.node, node), other))?;
-        if moment
-            .events()
-            .any(|event| matches!(event, CrdtEvent::Learned { .. } | CrdtEvent::Delivered { .. }))
-        {
+        for other in moment.others() {
+            converge((moment.node, node), other)?;
+        }
+
+        let is_news =
+            |event: &CrdtEvent| matches!(event, CrdtEvent::Learned { .. } | CrdtEvent::Delivered { .. });
+        if moment.events().any(is_news) {
             seen.see(LEARNED);
         }
+
         let learns_removal = has_removal(node) && moment.before.is_some_and(|before| !has_removal(before));
         let is_relayed = |event: &CrdtEvent| matches!(event, CrdtEvent::Learned { from } if *from != REMOVER);
         if learns_removal && moment.events().any(is_relayed) {
             seen.see(RELAYED);
         }
+
         if has_removal(node) && node.known().document.has_tag(0, 0) {
             seen.see(ADD_WINS);
         }

@@ -62,6 +62,7 @@ impl Updates {
                 missing.insert(self.updates.len());
             }
         }
+
         let dot = view.updates.latest(ProcessId(author.0.into()));
         self.updates.push(Update {
             call,

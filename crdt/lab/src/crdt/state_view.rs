@@ -1,7 +1,4 @@
 //! The rows that show the board in the timeline and the debugger, and the short syntax for changes.
-//!
-//! The board is the example document: a vote counter, topics with sets of tags, a title, a text and a tree of
-//! folders.
 use synod_crdt::{Document, board::Change, replica::Request};
 
 use super::CrdtNode;
@@ -20,6 +17,7 @@ pub(super) fn elements(node: &CrdtNode) -> Vec<Row> {
         ("text", Vec::from_iter((!seen.text.is_empty()).then(|| seen.text.clone()))),
         ("folders", folders.collect()),
     ];
+
     // The tags are always there, so that an empty board is drawn as an empty row.
     let shown = rows.into_iter().filter(|(name, items)| !items.is_empty() || *name == "tags");
     shown.map(|(name, items)| Row::list(name, items)).collect()
@@ -31,7 +29,7 @@ pub(super) fn parse_request(text: &str) -> Result<Request<Change>, String> {
     request(text).ok_or_else(|| "tag 1#2, untag 1#2, vote 1, title 7, type a, read".to_owned())
 }
 
-/// Formats a request in the syntax of [`typed`]. Some changes cannot be typed, and are only named.
+/// Formats a request in the syntax of [`parse_request`]. Some changes cannot be typed, and are only named.
 pub(super) fn written(request: &Request<Change>) -> String {
     let Request::Change(change) = request else { return "read".to_owned() };
     match change {
