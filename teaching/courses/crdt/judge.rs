@@ -1,9 +1,7 @@
 //! The parts of the lab `crdt`. The judge keeps a list of all updates, and works out from it what each
 //! replica should read.
 //!
-//! Each public function checks one graded part of the student's code. `holds` turns an error or a panic into
-//! feedback, and `trial.cases(n, ..)` does so for n random cases, which grow with `nth`.
-//! `run.join(replica, step)` merges into a replica the state that an earlier step produced.
+//! Each public function checks one graded part of the student's code.
 use std::{collections::BTreeSet, fmt::Debug};
 
 use crdt::{Counter, Register, Replica, Set};
@@ -61,7 +59,6 @@ pub fn registers_converge(trial: &Trial) -> Verdict {
 }
 
 pub fn a_removal_removes_what_it_saw(_: &Trial) -> Verdict {
-    // The last argument of `join` is the step that made the state.
     holds(|| {
         let mut run = Run::<Set>::default();
         run.update(1, Change::Add('a'))?;

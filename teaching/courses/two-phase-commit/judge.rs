@@ -4,13 +4,6 @@
 //! that of c2.
 //!
 //! Each public function checks one graded part of the student's code.
-//!
-//! `script(nodes, config, ..)` drives a cluster by single actions, such as `call(client, node, request)` and
-//! `deliver(from, to, kind)`. To *settle* is to deliver messages until none is in flight. `crash(node, 9)`
-//! loses up to 9 of the last records, except those that a delivered message waited for. `sweep(n)` simulates
-//! n seeds with faults. A `Scope` is a small cluster for the model checker. `RECORDED` compares results in
-//! generated states with the reference solution's: safety or progress depends on its *rules*, but not on its
-//! *details*.
 use std::{fmt::Display, marker::PhantomData, time::Duration};
 
 use synod_atomic_commit::{

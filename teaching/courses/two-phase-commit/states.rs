@@ -1,9 +1,7 @@
 //! Generated states for the lab `two-phase-commit`. The node under test is n1.
 //!
-//! Each function in `RECORDED` builds a random state, describes it with `case.given`, runs the student's
-//! code, and notes named facts. A fact is not an assertion: it must equal what the reference solution gave,
-//! as stored in `recorded.json`. Safety or progress depends on a `case.rule`, whereas a different
-//! `case.detail` harms no client. `durable_at` returns what is on the disk when a chosen output leaves. The
+//! Each function in `RECORDED` builds a random state, runs the student's code, and notes named facts. A fact
+//! is not an assertion: it must equal what the reference solution gave, as stored in `recorded.json`. The
 //! feedback puts backticks around the names in `RECORDED`.
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -265,10 +263,9 @@ fn coordinating(draws: &mut Draws, case: &mut Case) {
     for client in [txn.client, other.client] {
         tested.step(Input::Request(Caller { client, number: 1, via: N1 }, reads.clone()));
     }
-    // `refuses` is the node that votes no. It is drawn from 16 ids, so it is usually no participant.
+    // The node that votes no is drawn from 16 ids, so it is usually no participant.
     let (all, refuses): (Vec<_>, _) =
         (participants.iter().copied().collect(), NodeId(2 + draws.below(16) as u32));
-    // `missing` has the participants whose `Ack` of a commit is outstanding.
     let (mut outcome, mut answers, mut missing, mut has_restarted) =
         (None, BTreeSet::new(), BTreeSet::new(), false);
     let (mut yes, steps) = (BTreeSet::new(), 1 + draws.below(12));
