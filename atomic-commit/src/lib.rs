@@ -117,3 +117,8 @@ pub use watch::Watch;
 
 // What a program needs to drive a node, so that it can depend on this crate alone.
 pub use synod_protocol::{Answer, Caller, ClientId, Durable, Effect, Effects, Input, Node, NodeId, Time};
+
+/// The first example of the README is compiled and run.
+#[cfg(doctest)]
+#[doc = include_str!("../README.md")]
+struct Readme;
