@@ -1,7 +1,4 @@
 //! A server, which names, delivers, buffers and relays messages.
-//!
-//! A message's name is a `Dot`: its sender and a sequence number. A `CausalContext` is a set of such names.
-//! Guarantees compare by strength: `BestEffort < Reliable < Fifo < Causal`.
 use alloc::{format, vec::Vec};
 
 use serde::{Deserialize, Serialize};

@@ -3,8 +3,6 @@
 //!
 //! Agreement is not checked here, because it is a liveness property: servers that stay up eventually have the
 //! same messages.
-//!
-//! A message's name is a `Dot`: its sender and a sequence number. A `CausalContext` is a set of such names.
 use alloc::{
     collections::{BTreeMap, btree_map::Entry},
     format,

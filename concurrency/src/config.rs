@@ -1,6 +1,4 @@
 //! The tree, with OTP's child specifications and supervisor flags.
-//!
-//! A *place* is a node of the tree, which runs at most one process at a time.
 use alloc::{collections::BTreeMap, format, string::String};
 use core::time::Duration;
 

@@ -1,7 +1,4 @@
 //! The events of a process. Each one is an action of the spec.
-//!
-//! A *life* is the incarnation number of such a process, and `link` is the life of its supervisor. The
-//! intensity is OTP's limit on restarts within a period.
 use serde::{Deserialize, Serialize};
 use synod_protocol::{NodeId, macros::Event};
 

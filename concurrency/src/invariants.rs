@@ -1,8 +1,8 @@
 //! The guarantees of a tree. The checks compare a supervisor's events with the processes that really run, and
 //! not with its own list.
 //!
-//! A *life* is the incarnation number of such a process, and `link` is the life of the supervisor that
-//! started it. Siblings start in the order of their places, and a child's place is higher than its parent's.
+//! They rely on the numbering of the tree: siblings start in the order of their places, and a child's place
+//! is higher than its parent's.
 use alloc::{format, string::String, vec::Vec};
 
 use synod_protocol::{Effect, NodeId, Nodes, Observer, Place, Step, Violation};

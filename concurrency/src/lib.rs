@@ -27,11 +27,6 @@
 //! Read `config.rs`, `signal.rs`, `process.rs` and `supervisor.rs` in this order. `invariants.rs` states the
 //! guarantees as checks. The rules are those of the chapter "Supervisor Behaviour" of OTP's design
 //! principles. `supervisor.md` lists what is left out.
-//!
-//! # Terms
-//!
-//! * A *place* is a node of the supervision tree, which runs at most one process at a time.
-//! * A *life* is the incarnation number of such a process.
 #![no_std]
 #![warn(missing_docs)]
 extern crate alloc;

@@ -1,7 +1,4 @@
 //! The supervisor: which children it restarts, how it starts and stops them, and when it gives up.
-//!
-//! The supervisor's `plan` is its queue of stops and starts, and `waits` is set while the first of them is
-//! under way.
 use core::{ops::Range, time::Duration};
 
 use synod_protocol::{Effects, NodeId};

@@ -1,7 +1,4 @@
 //! The durable state: the keys, and who holds them. A crash loses the pointers of the ring.
-//!
-//! Keys hash to points on Chord's identifier circle, and a span is a range of points. The base is the set of
-//! nodes that form the initial ring.
 use alloc::{collections::BTreeMap, vec::Vec};
 
 use serde::{Deserialize, Serialize};

@@ -1,7 +1,4 @@
 //! The events that a node reports to observers.
-//!
-//! `#[event(action = ..)]` names the matching action of Chord's TLA+ spec. `Gave`, `Took` and `Delivered` are
-//! the three steps of that handover.
 use serde::{Deserialize, Serialize};
 use synod_protocol::{NodeId, macros::Event};
 

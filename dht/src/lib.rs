@@ -2,7 +2,8 @@
 //!
 //! Nodes and keys are points on a circle, and a key belongs to the first member at or after its point. The
 //! ring finds that member. The store does not trust the ring: a node serves a key only while its disk says
-//! that it holds the key's part of the circle.
+//! that it holds the key's part of the circle. Such a part, a *span*, moves to another node with its data in
+//! a *parcel*. The first ring is formed by a *base* of nodes that never leave.
 //!
 //! | file | contents |
 //! |---|---|
@@ -15,12 +16,6 @@
 //! | `watch.rs` | the invariants |
 //!
 //! The README states the guarantees and the faults under which they hold.
-//!
-//! # Terms
-//!
-//! * A parcel is a message that hands a range of the identifier circle (a span), with its data, to another
-//!   node.
-//! * The base is the set of nodes that form the initial ring and never leave.
 #![no_std]
 #![warn(missing_docs)]
 extern crate alloc;

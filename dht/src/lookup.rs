@@ -1,9 +1,5 @@
 //! Lookups and fingers. Each hop goes to the known member that is closest before the point, so a lookup never
 //! passes its point. Only first successors decide the answer: fingers change the speed.
-//!
-//! A point is a position on Chord's 64-bit identifier circle, and `ring.head()` is the first successor.
-//! `Find` forwards a lookup, and `Yours` delivers it to the point's owner. Finger `bit` is the first member
-//! that is at least `2^bit` ahead.
 use synod_protocol::NodeId;
 
 use crate::{Chord, ChordEvent, ChordMessage, Lookup, Point, Purpose, Request, circle::between, node::Out};

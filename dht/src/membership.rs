@@ -1,8 +1,5 @@
 //! Joining and leaving. To the ring, a node that leaves is one that fails; the difference is that it hands
 //! over its keys.
-//!
-//! `disk.held` has the spans that this node serves, and `disk.outbox` its unconfirmed parcel. The heir of a
-//! node that leaves is its successor.
 use synod_protocol::{Caller, NodeId};
 
 use crate::{Chord, ChordEvent, ChordMessage, Lookup, Pointers, Purpose, Record, Response, Spans, node::Out};

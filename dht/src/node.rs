@@ -184,7 +184,6 @@ impl Node for Chord {
 
     fn on_request(&mut self, caller: Caller, request: &Request, out: &mut Out) {
         match *request {
-            // The flag says whether the node leaves.
             Request::Leave { node } => self.change_membership(caller, node, true, out),
             Request::Join { node } => self.change_membership(caller, node, false, out),
             _ if self.ring.is_none() => out.redirect(caller, Some(self.contact)),

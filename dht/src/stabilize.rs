@@ -1,10 +1,8 @@
 //! Stabilize and rectify, which repair the ring after joins and failures.
 //!
-//! The base is the set of nodes that form the initial ring and are assumed never to fail. A successor list
-//! has r entries, of which the first is the head.
-//!
-//! The invariant of Zave (2017) needs r + 1 *principal* members, which no successor list skips. Here these
-//! are the members of the base, and every change of a list keeps them principal:
+//! With successor lists of length r, the invariant of Zave (2017) needs r + 1 *principal* members, which no
+//! successor list skips. Here these are the members of the base, which are assumed never to fail, and every
+//! change of a list keeps them principal:
 //!
 //! 1. A copied list is the head and the head's list, and neither skips one.
 //! 2. An adopted head lies before the old one, and brings its own list.

@@ -1,8 +1,7 @@
 //! The invariants of the ring and of the store, and the ideal ring to which stabilization leads.
 //!
-//! The ring's invariants are those of Zave (2017), where r is the length of a successor list. The base is the
-//! set of nodes that form the initial ring and never leave. Its members are the principals, which no
-//! successor list may skip. A node holds a point if it serves the keys there.
+//! The ring's invariants are those of Zave (2017). The members of the base are her principals, which no
+//! successor list may skip.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     format,
@@ -177,7 +176,7 @@ pub fn one_ring(up: &[&Chord]) -> Result<(), Violation> {
 /// but fingers are right, and each member holds exactly the points between its predecessor and itself.
 pub fn not_ideal(up: &[&Chord]) -> Option<String> {
     if let Err(violation) = one_ring(up) {
-        return Some(violation.story);
+        return Some(violation.message().into());
     }
     let mut members: Vec<_> = up.iter().filter(|node| !node.disk.has_left).collect();
     members.sort_by_key(|node| node.config.id(node.me));

@@ -11,17 +11,15 @@
 //!
 //! 1. **The higher version wins** (`database.rs`). A deletion is an item too, a *death certificate*. Without
 //!    it, an old copy would bring the item back (§2).
-//! 2. **Rumour mongering is cheap and may fail** (`mongering.rs`, §1.4). In each cycle a site tells its hot
-//!    rumours to a random partner, or asks for the partner's. It loses interest in a rumour that others
-//!    already know, so some sites never hear it.
+//! 2. **Rumour mongering is cheap and may fail** (`mongering.rs`, §1.4). In each cycle a site tells the
+//!    updates that it still spreads, its *hot rumours*, to a random partner, or asks for the partner's. It
+//!    loses interest in a rumour that others already know, so some sites never hear it.
 //! 3. **Anti-entropy is expensive and reliable** (`anti_entropy.rs`, §1.3 and §1.5). Now and then a site
 //!    compares its whole database with that of a random partner.
 //!
 //! Spatial distributions, connection limits and dormant death certificates are left out.
 //!
 //! Section numbers in the source refer to Demers et al. (1987).
-//!
-//! A site is a replica, and a rumour is an update, which is hot while the site still spreads it.
 mod config;
 pub use config::{Config, Exchange};
 

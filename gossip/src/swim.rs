@@ -24,8 +24,6 @@
 //! Lifeguard's local health multiplier and its nacks are left out.
 //!
 //! Section numbers in the source refer to the SWIM paper (Das et al. 2002).
-//!
-//! The founders are the initial members, which know each other from the start.
 mod config;
 pub use config::Config;
 

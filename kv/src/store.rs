@@ -2,9 +2,6 @@
 //!
 //! A name is a label on the entry of its key. A command by name and a command by number thus see the same
 //! value, and a key from a log that had no names gets its name with the next write by name.
-//!
-//! A key is a number. Below `FIRST_HASH` its name is its own decimal digits, and from there on it is the hash
-//! of a text name. `Paged` is a sorted copy-on-write map.
 use alloc::{string::ToString, sync::Arc};
 
 use synod_protocol::StateMachine;

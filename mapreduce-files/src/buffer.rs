@@ -1,9 +1,7 @@
 //! The output buffer of a map task. It combines and sorts pairs, and spills them to disk when the memory is
 //! used up.
 //!
-//! A run is a file of pairs, sorted by partition (the reduce task) and key. `plan.bounds` has the keys
-//! between partitions if they are ranges; otherwise a key's hash decides. A slot of the hash table is
-//! `(low bits of the hash, offset + 1)`.
+//! Each spill writes a run, sorted by partition and key.
 use std::{fs, hash::Hasher, hint::black_box, mem, path::PathBuf};
 
 use synod_protocol::Digest;

@@ -1,8 +1,7 @@
 //! The coordinator of `synod-mapreduce` with real processes, pipes and clocks.
 //!
-//! `Coordinator` is a state machine without I/O. The engine feeds it the workers' messages and the timers
-//! that are due, and executes the effects that it returns. A worker's incarnation grows each time its process
-//! is replaced.
+//! `Coordinator` does no I/O. The engine feeds it the workers' messages and the timers that are due, and
+//! executes the effects that it returns.
 use std::{
     collections::BTreeMap,
     env,
@@ -135,11 +134,10 @@ impl<'a> Engine<'a> {
                 }
             }
         });
-        // An `Err` means that no message came. It has the timer that is due, if there is one.
         let (node, incarnation, received) = match received {
             Ok(received) => received,
-            Err(due) => {
-                return Ok(due.map(|timer| {
+            Err(due_timer) => {
+                return Ok(due_timer.map(|timer| {
                     self.timers.remove(&timer);
                     Input::Timer(timer)
                 }));
@@ -148,12 +146,10 @@ impl<'a> Engine<'a> {
         match received {
             WorkerOutput::WorkerLine(WorkerLine::Message(message)) => {
                 self.messages_received += 1;
-                // This is fault injection: `kill_at` has the message counts at which a worker is to be
-                // killed.
-                let due = self.options.kill_at.range(..=self.messages_received).count();
+                let kills_due = self.options.kill_at.range(..=self.messages_received).count();
                 // The sender of this message may have been killed already. Then the next living process to
                 // send one is killed.
-                if self.killed < due
+                if self.killed < kills_due
                     && let Some(process) = self
                         .processes
                         .get_mut(&node)

@@ -4,8 +4,6 @@
 //! succession, `_SUCCESS` is written, and `.tasks` is deleted. So `.tasks` without `_SUCCESS` marks an
 //! incomplete output, even if the job was killed. `_SUCCESS` stays if the job asks for it, or if `.tasks`
 //! cannot be deleted.
-//!
-//! A part is the output file of one reduce task.
 use std::{
     ffi::OsString,
     fs::{self, File, TryLockError},

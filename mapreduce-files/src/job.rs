@@ -154,10 +154,10 @@ fn run_work(work: Work<'_>, options: &Options, progress: &mut dyn FnMut(Progress
         return Err(Error::Usage(format!("{}: the names of files must be UTF-8", path.display())));
     }
     let mut folder = OutputFolder::create(&options.out)?;
-    let done = run_in(&mut folder, &work, listing.files, options, progress);
-    folder.clean_up(done.is_ok());
+    let result = run_in(&mut folder, &work, listing.files, options, progress);
+    folder.clean_up(result.is_ok());
 
-    let mut report = done?;
+    let mut report = result?;
     let left_out = [("hidden_files", listing.hidden), ("dangling_links", listing.dangling)];
     let left_out = left_out.into_iter().filter(|(_, count)| *count > 0);
     report.finished.counters.extend(left_out.map(|(name, count)| (name.to_owned(), count)));
@@ -180,7 +180,6 @@ fn run_in(
             (code, program.partition(), splits::by_size(&files, options.workers))
         }
         Work::Programs(streaming) => {
-            // `ship` prepares the job's files, such as its scripts, in the scratch folder.
             let streaming = ship(streaming, &scratch)?;
             // Nothing is merged without reduce tasks, so there may be as many map tasks as there may be
             // parts.

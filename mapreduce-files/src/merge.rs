@@ -1,6 +1,4 @@
 //! Merges sorted runs into one sequence of pairs.
-//!
-//! `prefix` packs the first eight bytes of a key into a number, which decides most comparisons.
 use std::path::{Path, PathBuf};
 
 use crate::{

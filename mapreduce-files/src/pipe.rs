@@ -3,8 +3,6 @@
 //! One thread writes the program's stdin, one reads its stdout, and one reads its stderr. The caller's thread
 //! waits for all of them and for the program's exit, so it always notices if the program hangs or the task is
 //! cancelled.
-//!
-//! `is_wanted` returns false once the task is cancelled.
 use std::{
     io::{self, BufWriter, ErrorKind, PipeWriter, Read, Write},
     path::{Path, PathBuf},

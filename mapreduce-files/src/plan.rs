@@ -1,8 +1,7 @@
 //! The plan of a job. Each worker reads it once from the scratch folder, so that task assignments are short
 //! however large the job is.
 //!
-//! A `Cut` is a byte range of an input file, and a `Piece` adds that file's description. Files are named
-//! after the attempt, so that repeated attempts at a task do not collide.
+//! Files are named after the attempt, so that repeated attempts at a task do not collide.
 use std::{
     fs::{self, File},
     io::{BufRead, BufReader, BufWriter, Read, Seek, SeekFrom, Write},
@@ -190,20 +189,19 @@ pub(crate) fn bounds(files: &[InputFile], partitions: u32, order: Partition) -> 
         return Ok(Vec::new());
     }
     let mut sample = Vec::new();
-    // The files are treated as one text, which is sampled at `LINES` evenly spaced offsets. `begins` is the
-    // offset of the current file in it, and `next` the number of the next sample.
-    let mut begins = 0;
-    let mut next = 0;
+    // The files are treated as one text, which is sampled at `LINES` evenly spaced offsets.
+    let mut file_start = 0;
+    let mut next_sample = 0;
     for input @ InputFile { path, length, .. } in files {
-        let end = begins + length;
-        if next >= LINES || next * total / LINES >= end {
-            begins = end;
+        let end = file_start + length;
+        if next_sample >= LINES || next_sample * total / LINES >= end {
+            file_start = end;
             continue;
         }
         let mut file = BufReader::new(input.open()?);
-        while next < LINES && next * total / LINES < end {
-            let offset = next * total / LINES - begins;
-            next += 1;
+        while next_sample < LINES && next_sample * total / LINES < end {
+            let offset = next_sample * total / LINES - file_start;
+            next_sample += 1;
             let mut line = Vec::new();
             file.seek(SeekFrom::Start(offset)).map_err(Error::file(path))?;
             // This offset may be in the middle of a line. The rest of that line is skipped.
@@ -216,7 +214,7 @@ pub(crate) fn bounds(files: &[InputFile], partitions: u32, order: Partition) -> 
                 sample.push(line);
             }
         }
-        begins = end;
+        file_start = end;
     }
     sample.sort_unstable();
     let at = |part: u32| sample.get(part as usize * sample.len() / partitions as usize).cloned();

@@ -1,7 +1,6 @@
 //! A worker process, as the coordinator's process sees it.
 //!
-//! Both sides exchange lines of JSON over the worker's stdin and stdout. The incarnation counts the processes
-//! that have served as this worker.
+//! Both sides exchange lines of JSON over the worker's stdin and stdout.
 use std::{
     io::{BufRead, BufReader, Write},
     path::Path,
@@ -32,6 +31,7 @@ pub(crate) type WorkerEvent = (NodeId, u64, WorkerOutput);
 pub(crate) struct Process {
     child: Child,
     stdin: Option<ChildStdin>,
+    /// Counts the processes that have served as this worker.
     pub(crate) incarnation: u64,
     /// Whether the coordinator killed the process, for a test.
     pub(crate) was_killed: bool,

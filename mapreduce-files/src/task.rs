@@ -1,7 +1,4 @@
 //! One attempt to carry out a task.
-//!
-//! An `Order` is the coordinator's assignment. Its `skipped` lists the records (lines or keys) that made
-//! earlier attempts panic, and its `sources` the map attempts whose output a reduce task reads.
 use std::{
     cell::Cell,
     fs::File,
@@ -39,7 +36,7 @@ impl From<Error> for Ended {
 }
 
 /// The output of a reduce task, which a map task lacks, and the counters.
-pub(crate) type Done = (Option<Part>, Counters);
+pub(crate) type TaskOutput = (Option<Part>, Counters);
 
 /// Runs an assigned task, and polls `is_wanted` for cancellation.
 pub(crate) fn run_task(
@@ -48,14 +45,14 @@ pub(crate) fn run_task(
     program: &dyn Program,
     argument: &[u8],
     is_wanted: &dyn Fn() -> bool,
-) -> Result<Done, Ended> {
+) -> Result<TaskOutput, Ended> {
     // The record that the user's function is busy with.
     let record = Cell::new(0);
-    let done = catch_unwind(AssertUnwindSafe(|| match order.task.phase {
+    let result = catch_unwind(AssertUnwindSafe(|| match order.task.phase {
         Phase::Map => map(order, plan, program, argument, is_wanted, &record),
         Phase::Reduce => reduce(order, plan, program, is_wanted, &record),
     }));
-    done.unwrap_or_else(|_| Err(Ended::Panicked(BadRecord(record.get()))))
+    result.unwrap_or_else(|_| Err(Ended::Panicked(BadRecord(record.get()))))
 }
 
 fn map(
@@ -65,7 +62,7 @@ fn map(
     argument: &[u8],
     is_wanted: &dyn Fn() -> bool,
     number: &Cell<u64>,
-) -> Result<Done, Ended> {
+) -> Result<TaskOutput, Ended> {
     let mut buffer = Buffer::new(plan, plan.partitions, program.combiner(), plan.run(attempt.0));
     for Piece { file, input, from, to } in plan.pieces(task.number)? {
         let should_continue = each_line(&input, (from, to), plan.memory / 2, Ends::Unix, |line, offset| {
@@ -97,7 +94,7 @@ fn reduce(
     program: &dyn Program,
     is_wanted: &dyn Fn() -> bool,
     number: &Cell<u64>,
-) -> Result<Done, Ended> {
+) -> Result<TaskOutput, Ended> {
     let runs = sources.iter().map(|source| plan.run(source.attempt.0));
     let mut merge = Merge::open(runs, task.number)?;
     let mut out = PartFile::create(plan.output(attempt.0))?;

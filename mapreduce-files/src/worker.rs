@@ -3,9 +3,6 @@
 //!
 //! Three threads share its state. One reads orders, one works, and one sends heartbeats, however long a task
 //! takes.
-//!
-//! An order assigns one attempt at a task. `life` is the worker's incarnation, which grows each time the
-//! coordinator replaces its process.
 use std::{
     env,
     fs::File,
@@ -227,7 +224,7 @@ fn run_and_report(
         Ok(plan) => plan,
         Err(error) => return write_line(&WorkerLine::Failed(error.to_string())),
     };
-    let done = match &plan.code {
+    let result = match &plan.code {
         Code::Programs(programs) => streaming::run_task(order, plan, programs, &is_wanted),
         Code::Functions { program: name, argument } => {
             let Some(program) = programs.iter().find(|program| program.name() == name) else {
@@ -236,7 +233,7 @@ fn run_and_report(
             run_task(order, plan, *program, argument, &is_wanted)
         }
     };
-    let report = match done {
+    let report = match result {
         Ok((output, counters)) => Message::Completed { life: incarnation, attempt, output, counters },
         Err(Ended::Panicked(record)) => Message::Failed { life: incarnation, attempt, record },
         Err(Ended::Cancelled) => return,

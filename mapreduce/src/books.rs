@@ -1,7 +1,5 @@
 //! Checks the coordinator's records against the rules of the paper, with state that is independent of its
 //! ledger.
-//!
-//! The ledger is the coordinator's durable state, and a record is one change of it.
 use alloc::{collections::BTreeMap, format};
 
 use synod_protocol::Violation;
@@ -26,8 +24,12 @@ pub struct Books {
 impl Books {
     /// Returns the checker's state for a coordinator that recovered this ledger.
     pub fn recovered<J: Job>(ledger: &Ledger<J>) -> Books {
-        // `progress` returns the committed and the total number of tasks.
-        let size = |phase| move |job: &crate::OpenJob<J>| job.progress(phase).1 as u32;
+        let size = |phase| {
+            move |job: &crate::OpenJob<J>| {
+                let (_committed, total) = job.progress(phase);
+                total as u32
+            }
+        };
         let sizes = |job| (size(Phase::Map)(job), size(Phase::Reduce)(job));
         Books {
             last_job: ledger.last_job(),
@@ -61,8 +63,7 @@ impl Books {
             Record::Killed { attempt, .. } | Record::Revoked { attempt } => drop(self.live.remove(attempt)),
             Record::Lost { worker, regions } => {
                 self.live.retain(|_, (_, by)| by != worker);
-                // `regions` means that the worker's map output is lost, so those tasks may be committed
-                // again.
+                // Map tasks whose output is lost with the worker may be committed again.
                 if *regions {
                     self.committed.retain(|task, by| task.phase == Phase::Reduce || by != worker);
                 }

@@ -1,8 +1,5 @@
 //! The coordinator, which the paper calls the master: it accepts jobs, tracks workers, and commits their
 //! results.
-//!
-//! A worker's `life` is its incarnation number. The *ledger* is the durable state, and an *order* is the
-//! message that assigns an attempt.
 use alloc::{collections::BTreeMap, vec::Vec};
 
 use serde::{Deserialize, Serialize};

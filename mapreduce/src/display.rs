@@ -1,7 +1,4 @@
 //! Short descriptions of messages and events, for diagrams.
-//!
-//! A worker's `life` is its incarnation number. `major` and `detail` set the importance of an event's note,
-//! and `because` adds its reason.
 use alloc::{format, string::String};
 use core::fmt;
 

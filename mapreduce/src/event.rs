@@ -1,6 +1,4 @@
 //! The events that traces show, and the part of a node's state that observers see.
-//!
-//! `action` names the TLA+ action that an event stands for.
 use serde::{Deserialize, Serialize};
 use synod_protocol::{Caller, NodeId, macros::Event};
 

@@ -1,7 +1,6 @@
 //! The invariants that hold over all nodes in every state.
 //!
-//! The *ledger* is the coordinator's durable state. The first four properties need the history of its
-//! records, so `Books` checks them.
+//! The first four properties need the history of the coordinator's records, so `Books` checks them.
 use alloc::{collections::BTreeSet, format};
 
 use synod_protocol::{NodeId, Nodes, Violation};

@@ -1,7 +1,4 @@
 //! Checks the coordinator's records against the rules of the paper, over a whole run.
-//!
-//! The rules (Dean & Ghemawat, 2004) are in `Books`, whose `add` fails on a record that breaks one. `now`
-//! covers all records that were written, and `durable` those that survive a crash.
 use alloc::collections::VecDeque;
 
 use synod_protocol::{Effect, NodeId, Nodes, Observer, Place, Step, StepKind};
@@ -23,7 +20,9 @@ pub struct Watch<W: Work> {
     /// How many records the coordinator wrote, and those that are not durable, by number.
     written: u64,
     unsynced: VecDeque<(u64, Record<W>)>,
+    /// Covers the records that survive a crash.
     durable: Books,
+    /// Covers all records that were written.
     now: Books,
 }
 

@@ -1,7 +1,5 @@
 //! A worker (§3.1, steps 3 to 6): it runs one task at a time, and keeps the output of its map tasks for the
 //! reduce tasks.
-//!
-//! An `Order` assigns an attempt.
 use alloc::{collections::BTreeMap, vec::Vec};
 
 use synod_protocol::{Caller, Effects, Node, NodeId, Stable};

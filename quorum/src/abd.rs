@@ -20,8 +20,6 @@
 //! Deviation: in the papers the client runs the phases. Here a server does, and a client may try a call
 //! again. A write that ran twice would get two tags, and readers could see a, b, a. So each client has one
 //! server for its writes ([`Config::server_of`]), which persists the tag before it uses it.
-//!
-//! A tag is the logical timestamp of a write: a number, with the client as a tie-breaker.
 mod config;
 pub use config::Config;
 

@@ -14,14 +14,6 @@
 //! duplicated.
 //!
 //! Section numbers in the source refer to DeCandia et al. (2007).
-//!
-//! # Terms
-//!
-//! * The homes of a key are its N replicas on the hash ring.
-//! * A stand-in is another server that substitutes for an unresponsive home, and keeps its writes as a hint
-//!   to hand off later.
-//! * Before tombstones are collected, a census asks all servers whether they still have a value of those
-//!   keys. Each census starts a numbered era, and versions sent in earlier eras are rejected.
 mod config;
 pub use config::Config;
 

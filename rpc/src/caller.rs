@@ -2,8 +2,7 @@
 //!
 //! Every open call has an attempt under way or waits for its [`Timer::Retry`], and so every call ends.
 //!
-//! Callers form a chain of layers, and the last one calls the servers. A caller identifies each of its open
-//! calls by a local `serial` number.
+//! Callers form a chain of layers, and the last one calls the servers.
 use alloc::vec::Vec;
 use core::time::Duration;
 
@@ -167,7 +166,7 @@ impl Rpc {
             return self.end(serial, Err(why), out);
         }
         let range = self.policies.backoff.wait(made - 1, waited);
-        // `draw` takes a random 64-bit number. Its top 16 bits are enough for the jitter.
+        // The top 16 bits of the random number are enough for the jitter.
         let random = if range.is_empty() { 0 } else { u64::from(out.choose(1 << 16)) << 48 };
         let wait = draw(&range, random);
         if deadline.is_some_and(|deadline| deadline <= out.now().after(wait)) {

@@ -1,8 +1,4 @@
 //! The events that callers and servers report to observers.
-//!
-//! `serial` is a caller's own number for a call, and `job` a server's number for an attempt that it works on.
-//! `was` and `is` are a circuit breaker's states before and after the event. `#[event(action = ..)]` names
-//! the matching action of the TLA+ specs.
 use serde::{Deserialize, Serialize};
 use synod_protocol::{NodeId, macros::Event};
 use synod_rpc_policies::Circuit;

@@ -1,8 +1,7 @@
 //! The node, which is a caller or a server by its number. This file only dispatches.
 //!
 //! The first `config.layers` nodes are callers. Each calls the next, and the last one calls the remaining
-//! nodes, which are servers. n1 splits a client's call into parts, and collects their outcomes in a
-//! `Gathering`.
+//! nodes, which are servers. n1 splits a client's call into parts, and collects their outcomes.
 use alloc::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};

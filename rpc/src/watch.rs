@@ -1,6 +1,4 @@
 //! The invariants. They count executions themselves, and do not trust the servers' sessions.
-//!
-//! A receipt identifies an execution by its server and its position there, counted from 1.
 use alloc::{collections::BTreeMap, format, vec::Vec};
 
 use synod_protocol::{Effect, Node, NodeId, Nodes, Observer, Place, Step, StepKind, Violation};

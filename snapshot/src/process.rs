@@ -1,12 +1,9 @@
 //! A process that runs an application and takes part in snapshots of it.
 //!
-//! # Terms
-//!
-//! * The colour of a process is the number of its latest snapshot.
-//! * A message is white for a snapshot if its sender sent it before recording that snapshot, and red
-//!   otherwise.
-//! * A part is the state and the incoming channels that one process records.
-//! * The collector, which is the first member, assembles the parts into a cut (a global snapshot).
+//! Each process records its state and its incoming channels as one *part*. The first member, the *collector*,
+//! assembles the parts into a cut. Where channels reorder, a message carries the number of its sender's
+//! latest snapshot as its *colour*: it is white for the snapshots that its sender had not yet recorded, and
+//! red for the others.
 mod config;
 pub use config::{Channels, Config, Marks};
 

@@ -13,7 +13,7 @@
 //!
 //! 1. **A barrier flows with the entries.** The source notes its offset, and sends a barrier after the
 //!    entries up to it. Each operator writes a copy of its state and passes the barrier on. When all copies
-//!    are written, the checkpoint is complete.
+//!    are written, the checkpoint is complete. Checkpoints are numbered by *epochs*.
 //! 2. **Aligned**: the barrier waits its turn. The join blocks an input whose barrier has come until the
 //!    others have come, too. So a copy has exactly the entries before the barrier, and nothing in flight is
 //!    stored.
@@ -24,13 +24,6 @@
 //!    log again from that offset. This is a new [`Attempt`], with new channels. Messages of earlier attempts
 //!    are dropped. With aligned barriers, the source sends a backlog in pieces, with a checkpoint after each.
 //! 5. **Clients see only what a checkpoint has**, so no count that they have read is ever undone.
-//!
-//! # Terms
-//!
-//! * An epoch is the number of a checkpoint, and a copy is the state that one operator saves for it.
-//! * An attempt is one run of the pipeline, from a checkpoint (its `base`) to the next crash.
-//! * Log entries flow as items from the source through mappers to a join, which pairs left and right entries
-//!   by key, and on to a sink, which counts the pairs.
 mod config;
 pub use config::{Barriers, Config, Role};
 

@@ -1,8 +1,6 @@
 //! Chooses the tables to merge, and merges them. A flush is a merge whose only input is a memtable.
 //!
-//! In this LSM tree, a *run* is a sequence of tables with disjoint, ascending key ranges. A snapshot sees the
-//! versions whose sequence numbers are below its *end*. Monkey is the allocation of Bloom filter bits by
-//! Dayan, Athanassoulis and Idreos (2017).
+//! Bloom filter bits may be allocated as in Monkey (Dayan, Athanassoulis and Idreos 2017).
 use std::{f64::consts::LN_2, ops::Range};
 
 use crate::{

@@ -1,6 +1,6 @@
 //! The tree's interface: writes, reads, snapshots, and the work that moves data down.
 //!
-//! This is an LSM tree. A snapshot sees the versions whose sequence numbers are below its *end*.
+//! A snapshot of this LSM tree sees the versions whose sequence numbers are below its end.
 use std::{
     cell::Cell,
     fmt, mem,

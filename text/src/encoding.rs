@@ -5,9 +5,6 @@
 //! ```
 //!
 //! Numbers have seven bits in each byte, the lowest first, and the eighth says that more follow.
-//!
-//! An operation inserts or deletes a run of characters, whose ids are a Lamport time and a replica. Its
-//! `after` counts its replica's earlier changes, and `seen` lists the changes of others that it depends on.
 use flate2::Crc;
 use synod_vector_clock::{Dot, ProcessId};
 
@@ -100,8 +97,8 @@ const OF_OTHER: u8 = 16;
 /// Writes an operation without its replica, `after` and text. Times are written as differences, beginning
 /// with `time`.
 pub(crate) fn write_operation(out: &mut Vec<u8>, operation: &Operation, time: u64) {
-    // `new` is the time of an insertion. `reference` is its parent, or the first character of a deletion.
-    let (flags, new, reference) = match &operation.change {
+    // An insertion refers to its parent, and a deletion to its first character.
+    let (flags, insert_time, reference) = match &operation.change {
         Change::Insert { time, place, .. } => {
             let root = if place.parent.is_none() { ON_ROOT } else { 0 };
             let back = if place.side == Side::Left { BACK } else { 0 };
@@ -121,14 +118,14 @@ pub(crate) fn write_operation(out: &mut Vec<u8>, operation: &Operation, time: u6
             write_number(out, dot.counter);
         }
     }
-    if let Some(new) = new {
-        write_signed(out, new.wrapping_sub(time).cast_signed());
+    if let Some(insert_time) = insert_time {
+        write_signed(out, insert_time.wrapping_sub(time).cast_signed());
     }
     if let Some(other) = other {
         write_number(out, other.process.0);
     }
     if let Some(reference) = reference {
-        write_signed(out, reference.time.wrapping_sub(new.unwrap_or(time)).cast_signed());
+        write_signed(out, reference.time.wrapping_sub(insert_time.unwrap_or(time)).cast_signed());
     }
     if let Change::Delete { count, .. } = &operation.change {
         write_number(out, *count);

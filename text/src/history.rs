@@ -1,6 +1,6 @@
 //! All changes to a text, in the order in which this replica applied them.
 //!
-//! A *run* is consecutive characters that one replica inserted or deleted.
+//! Consecutive characters that one replica inserted or deleted are stored as one run.
 use crate::{Side, span::Id};
 
 /// Successive changes by one replica, in one run.

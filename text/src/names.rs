@@ -1,7 +1,4 @@
 //! Stable character ids, for cursors and for undo among concurrent edits.
-//!
-//! `order.spans` holds all characters in text order, including deleted ones, as runs. `Id` is a name with
-//! this copy's local number for the replica.
 use std::ops::Range;
 
 use crate::{ElementId, Text, TextError, span::Id};

@@ -5,10 +5,8 @@
 //! hangs there yet, and otherwise to the left of its right neighbour. Of several that hang at one place, the
 //! later one is further left.
 //!
-//! An *element* is a character, and its *name* is its id: a Lamport time and an *agent*, this copy's number
-//! for a replica. A *span* is a run of elements with consecutive names, and a *gap* is a position between two
-//! elements. Most elements hang on their replica's previous one (`OnPrevious`); only the others are *listed*
-//! in `Order::hanging`.
+//! Most elements hang on their replica's previous one (`OnPrevious`), so only the others are listed in
+//! `Order::hanging`.
 use std::collections::{BTreeMap, BTreeSet};
 
 use synod_vector_clock::ProcessId;

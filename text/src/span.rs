@@ -1,6 +1,6 @@
-//! Elements with rising names that were typed one after the other, as one item.
+//! Characters (*elements*) with rising names that were typed one after the other, as one item.
 //!
-//! An *element* is a character of the text, and stays as a tombstone when it is deleted.
+//! A deleted element stays as a tombstone.
 use std::cmp::Ordering;
 
 use crate::Side;

@@ -1,18 +1,16 @@
 //! The elements of a text in their order, as spans in a B-tree: found by index and by name.
+//! This tree is separate from Fugue's, which decides the order.
 //!
 //! ```text
-//!            node  9 visible              An inner node knows how many visible elements are below each child,
-//!           ╱            ╲                so that an index leads to a leaf, and a leaf to its index.
+//!            node  9 visible              An inner node knows how many visible elements are below each
+//!           ╱            ╲                child, so that an index leads to a leaf, and a leaf to its index.
 //!    leaf 6 visible   leaf 3 visible
-//!    a1–a4 b7 a5      b8–b10 ~a6–a9~      A span is elements with rising names that were typed one after the other,
-//!                                         all visible or all deleted (~).
+//!    a1–a4 b7 a5      b8–b10 ~a6–a9~      A span is elements with rising names that were typed one after
+//!                                         the other, all visible or all deleted (~).
 //! ```
 //!
 //! Nothing is ever taken out of the tree, since a deleted element keeps its place. So there is no rebalancing
 //! but splits.
-//!
-//! An *element* is a character. Its *name* is its id: a Lamport time and an *agent*, this copy's number for a
-//! replica. `Hangs` gives its parent in Fugue's ordering tree, which is separate from this B-tree.
 use std::collections::BTreeMap;
 
 use crate::{

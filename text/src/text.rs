@@ -1,8 +1,4 @@
 //! The text, with local edits by index and remote operations.
-//!
-//! `order` holds all characters, including deleted ones, in the tree of the Fugue algorithm, whose *rule*
-//! gives each new character a parent and a side. `history` logs the changes as runs, and `content` is the
-//! visible text.
 use std::{fmt, ops::Range};
 
 use synod_vector_clock::{Dot, ProcessId, VersionVector};
@@ -24,8 +20,11 @@ pub struct Text {
     replica: ProcessId,
     /// This replica's number in `order` and `history`.
     pub(crate) agent: u32,
+    /// All characters, including deleted ones, in the tree of the Fugue algorithm.
     pub(crate) order: Order,
+    /// The changes, as runs.
     pub(crate) history: History,
+    /// The visible text.
     content: Content,
     /// The author, the end index and the end position of the last change, if that was an insertion by index.
     typing: Option<(u32, usize, Position)>,

@@ -1,6 +1,4 @@
 //! Selective undo: it reverts one user's changes, and leaves concurrent changes by others in place.
-//!
-//! A character's *name* is its `ElementId`, which stays the same when other edits move it.
 use std::{collections::BTreeMap, ops::Range};
 
 use crate::{Edit, ElementId, Text, TextError};

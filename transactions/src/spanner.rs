@@ -3,7 +3,8 @@
 //!
 //! A read-write transaction takes locks, and commits in two phases with a timestamp. It stays invisible until
 //! that timestamp has passed on every clock. A read-only transaction therefore needs no locks: it reads the
-//! versions at the latest time that it can be now.
+//! versions at the latest time that it can be now. The server that a client asks is the *driver* of its call,
+//! and runs it in one or more attempts.
 //!
 //! ```text
 //!  driver            coordinator                       participant
@@ -23,11 +24,6 @@
 //! the paper.
 //!
 //! Section numbers in the source refer to the Spanner paper (Corbett et al. 2012).
-//!
-//! # Terms
-//!
-//! * The driver is the server that runs a call for its client, in one or more attempts (`TxnId`).
-//! * The floor of a group is the greatest timestamp that it has assigned, applied or served a read at.
 
 mod types;
 pub use types::{CallId, GroupId, Key, List, Part, Refusal, Request, Response, Timestamp, TxnId, Value};

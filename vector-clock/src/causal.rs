@@ -1,8 +1,6 @@
 //! Causal delivery: a message waits for those that its sender had seen.
 //!
 //! Birman, Schiper, Stephenson, *Lightweight Causal and Atomic Group Multicast*, 1991.
-//!
-//! A message's *name* is its `Dot`: its sender, and its number among that sender's messages.
 use alloc::{collections::BTreeMap, vec::Vec};
 use core::{iter, ops::Bound};
 

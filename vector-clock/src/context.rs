@@ -1,7 +1,4 @@
 //! The causal context: a set of updates, in any order, that is small where few are missing.
-//!
-//! A `Dot` identifies one update: a replica (or process), and the update's number at that replica, counted
-//! from 1.
 use alloc::collections::BTreeSet;
 use core::ops::RangeInclusive;
 

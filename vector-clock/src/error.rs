@@ -1,7 +1,4 @@
 //! Errors of clocks. An error leaves the clock unchanged.
-//!
-//! *Stamps* and *ids* belong to interval tree clocks, in which each process owns a part of the unit interval.
-//! *Timestamps* and the persisted *bound* belong to the hybrid logical clock.
 use core::fmt;
 
 use crate::{Dot, ProcessId, Timestamp};

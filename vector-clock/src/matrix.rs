@@ -1,9 +1,6 @@
 //! The matrix clock, which tracks what each member is known to have seen.
 //!
 //! Wuu & Bernstein, *Efficient Solutions to the Replicated Log and Dictionary Problems*, 1984.
-//!
-//! A `StabilityTracker` stores the rows: `has(member, vector)` merges a vector into a member's row, and
-//! `stable()` is the minimum of all rows.
 use serde::{Deserialize, Serialize};
 
 use crate::{ClockError, ProcessId, StabilityTracker, VersionVector};

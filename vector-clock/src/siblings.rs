@@ -11,8 +11,6 @@
 //!
 //! A plain version vector with an entry per server would take B's write for a later one than A's, and lose x.
 //! One with an entry per client keeps x, and grows with the number of clients.
-//!
-//! A *dot* names one write: its server, and its number at that server.
 use alloc::{collections::BTreeMap, vec::Vec};
 
 use serde::{Deserialize, Serialize};

@@ -1,8 +1,6 @@
 //! The version vector: which updates a replica has.
 //!
 //! Parker et al., *Detection of Mutual Inconsistency in Distributed Systems*, 1983.
-//!
-//! An update's *name* is its `Dot`: its process, and its number at that process, counted from 1.
 use serde::{Deserialize, Serialize};
 
 use crate::{

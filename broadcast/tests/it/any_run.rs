@@ -1,8 +1,5 @@
 //! Property tests of broadcast under each of the four guarantees (`ALL`): random schedules, and arbitrary
 //! inputs to one server.
-//!
-//! `group` is a cluster of three servers that checks the guarantee after each step. With `slow_disk`, a
-//! server's records and the messages after them wait for `sync`.
 use proptest::{prelude::*, sample::Index};
 use synod_broadcast::{
     Broadcast, BroadcastMessage, CausalMessage, Dot, Guarantee, ProcessId, Timer, VersionVector,

@@ -1,7 +1,6 @@
 //! What each guarantee adds to the one before it, in the smallest run that shows it.
 //!
-//! Messages stay in flight until a test delivers or drops them. `Cluster::with` takes the settings, the
-//! number of nodes, and a check to run after each step.
+//! Messages stay in flight until a test delivers or drops them.
 use insta::assert_snapshot;
 use synod_broadcast::{
     Broadcast, BroadcastEvent, BroadcastMessage, CausalMessage, Config, Dot, Guarantee, ProcessId, Timer,
@@ -121,7 +120,6 @@ fn a_crash_takes_back_only_what_nobody_has_seen() {
         broadcast(&mut group, 1, 1, "Lunch?");
         assert!(group.network.is_empty() && group.answers.is_empty(), "they wait for the disk");
         // A record holds back only the outputs that follow it, so it must precede all outputs of the step.
-        // `told` lists the steps so far.
         let effects = &group.told.last().expect("a step").effects;
         let record = effects.iter().position(|effect| matches!(effect, Effect::Persist(_)));
         assert!(record < effects.iter().position(Effect::is_output), "{guarantee:?}: {effects:?}");

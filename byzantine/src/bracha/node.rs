@@ -95,7 +95,7 @@ impl<V: Data> Node for Bracha<V> {
             BrachaMessage::Has(done) => return self.on_has(from, done, out),
         };
         // The window limits each sender's undelivered broadcasts, so that a liar cannot fill this node's
-        // memory. `hear_of` notes the number in `claimed`, so that the node can catch up later.
+        // memory. The node still notes the number, so that it can catch up later.
         if !self.config.has(name.sender) || !self.is_in_window(name) {
             self.hear_of(name);
             return out.note(BrachaEvent::Ignored { from, flaw: Flaw::OutsideWindow });

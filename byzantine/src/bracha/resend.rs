@@ -1,8 +1,7 @@
 //! Repeats lost messages. Deviation: the paper assumes links that lose nothing.
 //!
 //! Each node periodically sends `Has`, with the number up to which it has delivered all broadcasts of each
-//! sender (`done`). Its window for a sender is the next `config.window` numbers, and it ignores broadcasts
-//! beyond that. A `Name` is a sender with such a number.
+//! sender. It accepts the next `config.window` numbers of that sender, and ignores broadcasts beyond them.
 use alloc::collections::BTreeMap;
 
 use synod_protocol::{Data, Effects, NodeId};

@@ -1,9 +1,4 @@
 //! Normal-case operation (§4.2): pre-prepare, prepare, commit, and execution in the order of the numbers.
-//!
-//! A number is a batch's sequence number, and a call is a client with its request number. The gateway is the
-//! trusted node that signs requests for clients. `state.seen` looks a call up in the session table.
-//! `Invalid::X.unless(condition)` rejects the message if the condition is false, and `out.threshold` returns
-//! a limit that simulations may override.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     vec,
@@ -180,8 +175,7 @@ impl<S: StateMachine> Replica<S> {
             .unless(committed.map_or_else(|| self.is_fresh(batch), |digest| digest == claimed))?;
         out.note(Event::Accepted { view, seq, digest: claimed });
         self.disk.write(Record::Accepted(signed.clone(), batch.clone()), out);
-        // The pre-prepare counts as the primary's prepare. `cast` signs, counts and broadcasts this replica's
-        // own.
+        // The pre-prepare counts as the primary's prepare.
         self.count(signed.clone());
         self.cast(signed.body, out);
         self.advance(seq, out);

@@ -1,8 +1,8 @@
 //! Garbage collection (§4.3): checkpoints, and the water marks that follow them.
 //!
-//! A checkpoint is the state as JSON, split into pieces under a Merkle tree, so that state transfer can
-//! verify each piece. The low water mark is the sequence number of the latest stable checkpoint. A replica
-//! lacks the state if it has not executed up to that mark.
+//! A replica writes its state as JSON, and splits it into pieces under a Merkle tree, so that state transfer
+//! can verify each piece. The latest stable checkpoint sets the low water mark, and a replica that has not
+//! executed up to that mark must fetch the state.
 use alloc::{string::String, vec::Vec};
 
 use synod_protocol::{NodeId, Replicated, Shared, StateMachine};

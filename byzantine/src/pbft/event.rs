@@ -1,7 +1,4 @@
 //! The events that nodes report, and the reasons for ignoring a message.
-//!
-//! `seq` is a batch's sequence number, and `digest` the hash of that batch or of a checkpoint.
-//! `#[event(action = ..)]` names the matching action of PBFT's TLA+ spec.
 use serde::{Deserialize, Serialize};
 use synod_protocol::{ClientId, NodeId, macros::Event};
 
@@ -146,6 +143,7 @@ pub enum Invalid {
 }
 
 impl Invalid {
+    /// Rejects the message for this reason, unless it is valid.
     pub(super) fn unless(self, is_valid: bool) -> Result<(), Invalid> {
         if is_valid { Ok(()) } else { Err(self) }
     }

@@ -1,6 +1,4 @@
 //! A node is a replica or the gateway. This file only dispatches.
-//!
-//! The gateway acts as the PBFT client: it signs the clients' requests, and waits for f + 1 equal replies.
 use alloc::boxed::Box;
 
 use serde::{Deserialize, Serialize};

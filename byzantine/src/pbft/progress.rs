@@ -1,10 +1,9 @@
 //! PBFT's liveness guarantees, as invariants of the correct replicas. A run whose calls are answered in the
 //! end can still break each of them.
 //!
-//! Liveness needs synchrony, so the monitor measures it. A message or a disk sync is timely if it takes at
-//! most `hop`. A late or lost one, or a crash, is a fault. The cluster is calm while there is no fault, view
-//! change, state transfer or overload. A tick is a firing of a replica's status timer. A backup times a
-//! client by running its view-change timer for that client's request.
+//! Liveness needs synchrony, so the monitor measures it. It counts a crash as a fault, and also a message or
+//! a disk sync that is lost or takes longer than `hop`. It takes the cluster for calm while there is no
+//! fault, view change, state transfer or overload.
 use alloc::collections::{BTreeMap, BTreeSet};
 use core::time::Duration;
 

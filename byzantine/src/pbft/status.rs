@@ -2,9 +2,6 @@
 //! that with status messages.
 //!
 //! A replica that makes no progress sends its status, and the others send what it lacks.
-//!
-//! A `Status` has a replica's view, its stable checkpoint and its last executed sequence number. A tick is a
-//! firing of the status timer. A replica lacks the state while it is fetching a checkpoint.
 use synod_protocol::{NodeId, StateMachine};
 
 use super::{

@@ -1,7 +1,6 @@
 //! The invariants of the correct replicas.
 //!
-//! A number is a sequence number. This file checks safety; the last three of `PROPERTIES` concern
-//! liveness, and are delegated to `Progress`.
+//! This file checks safety. The last three of `PROPERTIES` concern liveness, and are delegated to `Progress`.
 use alloc::{
     collections::{BTreeMap, BTreeSet, VecDeque},
     format,

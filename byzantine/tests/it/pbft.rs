@@ -1,8 +1,7 @@
 //! The claims of the PBFT paper, and what a replica does with the messages of liars. Four replicas; n5 is the
 //! gateway.
 //!
-//! The gateway is the PBFT client. n1 is the primary of views 0 and 4. A command is one digit, usually
-//! sent by the client with that number, so `batch(7)` is client 7's request to append 7.
+//! n1 is the primary of views 0 and 4. Commands append one digit to the state.
 use proptest::{prelude::*, test_runner::RngSeed};
 use serde::{Deserialize, Serialize};
 use synod_byzantine::{merkle::Hash, pbft::*};
@@ -43,10 +42,12 @@ impl StateMachine for Digits {
 /// The tests play the liars themselves, so no observer watches.
 type Cluster = by_hand::Cluster<Pbft<Digits>, ()>;
 
+/// Returns a cluster that takes a checkpoint after every two batches.
 fn cluster() -> Cluster {
     Cluster::with(Config { checkpoint_every: 2, window: 4, piece_bytes: 16, ..Config::new(4) }, 5, |_| Ok(()))
 }
 
+/// Runs one command to its end.
 fn call(cluster: &mut Cluster, digit: u64) -> Caller {
     let caller = cluster.call(5, digit as u32, 1, digit);
     cluster.deliver();
@@ -63,6 +64,7 @@ fn signed<T: Statement>(signer: u32, body: T) -> Signed<T> {
     Signed::new(NodeId(signer), body, &mut out)
 }
 
+/// Returns the request of client `digit` to append that digit.
 fn batch(digit: u64) -> Batch<Digits> {
     Shared::new(vec![signed(5, Request { client: ClientId(digit as u32), number: 1, command: digit })])
 }

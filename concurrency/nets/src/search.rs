@@ -1,8 +1,7 @@
 //! The breadth-first search of the reachable markings.
 //!
-//! A *pump* is a firing sequence that can repeat for ever and adds tokens each time, which proves the net
-//! unbounded. `Rules` holds the net's inhibitor arcs, capacities and priorities. `should_continue` gets the
-//! numbers of markings and of bytes, and stops the search by returning `false`.
+//! The search ends early if it finds a pump: a firing sequence that can repeat for ever and adds tokens each
+//! time, which proves the net unbounded.
 use crate::{
     Analysis, Bound, Condition, End, GoesOn, Net, Pump, Reachability, Witness, extended::Rules,
     markings::Markings,
@@ -65,7 +64,7 @@ fn search_with(
     graph.markings.insert(&next);
 
     let mut max = marking.clone();
-    let mut most_tokens = 0;
+    let mut max_tokens = 0;
     let mut has_fired = vec![false; net.transitions.len()];
     let mut deadlocks = 0;
     let mut deadlock = None;
@@ -87,7 +86,7 @@ fn search_with(
         }
         graph.markings.unpack(current, &mut marking);
         max.iter_mut().zip(&marking).for_each(|(max, tokens)| *max = (*max).max(*tokens));
-        most_tokens = most_tokens.max(marking.iter().sum());
+        max_tokens = max_tokens.max(marking.iter().sum());
         for (condition, found) in conditions.iter().zip(&mut found) {
             if found.is_none() && condition.holds(&marking) {
                 *found = Some(current);
@@ -147,7 +146,7 @@ fn search_with(
         end,
         markings: graph.parents.len() as u64,
         firings: graph.successors.len() as u64,
-        most_tokens,
+        most_tokens: max_tokens,
         deadlocks,
         deadlock: answer(deadlock),
         conditions: found.into_iter().map(answer).collect(),

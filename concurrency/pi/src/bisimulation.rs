@@ -13,10 +13,6 @@
 //!
 //! Pairs are visited breadth first, so a difference can show even if the processes have infinitely many
 //! states.
-//!
-//! States, labels and lists of names are interned as `u32` numbers. A label is its kind, its channel and its
-//! names. Names below `FRESH` are constants, those in `FRESH..PRIVATE` were exchanged with the environment,
-//! and the rest are restricted. An `Instance` is a state with the names that its fresh names stand for.
 use std::collections::HashSet;
 
 use crate::{
@@ -200,7 +196,7 @@ impl Game<'_> {
         let mut seen = HashSet::new();
         let mut answers = 0;
         let mut best = None;
-        let mut most_rounds = 0;
+        let mut max_rounds = 0;
         let mut at = 0usize;
         while let Some(&(state, is_matched)) = queue.get(at) {
             at += 1;
@@ -217,9 +213,9 @@ impl Game<'_> {
                     return Ok(Answer::Open(pair));
                 }
                 answers += 1;
-                if rounds > most_rounds {
+                if rounds > max_rounds {
                     best = Some((pair, sides));
-                    most_rounds = rounds;
+                    max_rounds = rounds;
                 }
             } else {
                 next.extend(self.after(state, label, fresh)?.into_iter().map(|state| (state, true)));

@@ -4,7 +4,8 @@
 //! file     = { "agent" Agent [ "(" names ")" ] "=" sum }
 //! sum      = parallel { "+" parallel }
 //! parallel = unit { "|" unit }
-//! unit     = "0" | Agent [ "<" names ">" ] | "(" sum ")" | "(^" names ")" unit | "[" name ( "=" | "!=" ) name "]" unit
+//! unit     = "0" | Agent [ "<" names ">" ] | "(" sum ")" | "(^" names ")" unit
+//!          | "[" name ( "=" | "!=" ) name "]" unit
 //!          | ( "t" | name [ "(" names ")" ] | "'" name [ "<" names ">" ] ) [ "." unit ]
 //! ```
 use std::collections::HashMap;

@@ -1,8 +1,4 @@
 //! Prints labels and states in the syntax of the files.
-//!
-//! Names are numbers: constants lie below `FRESH`, names exchanged with the environment in `FRESH..PRIVATE`,
-//! and restricted names above. A label is its kind, its channel and its names. A state is a list of parallel
-//! components, each a syntax node followed by the values of its free variables.
 use crate::{
     Program,
     program::{Binders, NodeId, Operand, Term},

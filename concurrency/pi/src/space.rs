@@ -54,6 +54,8 @@ pub(crate) struct Edge {
     pub to: Instance,
 }
 
+/// Interns states, labels and lists of names as numbers, and caches the moves of each state. A label is
+/// stored as its kind, its channel and its names.
 pub(crate) struct Space<'a> {
     pub program: &'a Program,
     /// The free names that an input can receive.

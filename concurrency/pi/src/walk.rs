@@ -1,8 +1,4 @@
 //! Follows the moves of one process: those that the user chooses, or the shortest path to a deadlock.
-//!
-//! `Space` caches the states and their moves, and state 0 is the start. A label is a list of its kind, its
-//! channel and its names. Names from `FRESH` on were exchanged with the environment, and those from `PRIVATE`
-//! on are restricted.
 use std::collections::{BTreeSet, HashMap};
 
 use crate::{

@@ -1,8 +1,4 @@
 //! Settings that are not a tree, and signals that no process would send.
-//!
-//! `with_parents` lists the parents of n2, n3 and so on, and a *place* is a node of that tree.
-//! `call(node, client, number, request)` makes a request, and `hand(from, to, packet)` delivers a forged
-//! packet.
 use insta::assert_snapshot;
 use proptest::{
     collection::vec,

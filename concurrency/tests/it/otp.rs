@@ -1,11 +1,5 @@
 //! One test for each rule of OTP's supervisor. `scripts/compare-erlang` compares the same rules with Erlang
 //! itself.
-//!
-//! `flat(strategy, intensity)` is the supervisor n1 with the workers n2 to n5, and `with_parents` lists the
-//! parents of n2, n3 and so on. `send_command(tree, command, node)` makes a request. `log` delivers all
-//! signals, and lists the starts and the exits, each exit by its reason. `settle` also asserts that the tree
-//! is then at rest. `check` sends a command, settles and compares the log. `taken n4` means that a start
-//! failed because the old n4 still runs.
 use std::time::Duration;
 
 use synod_concurrency::{

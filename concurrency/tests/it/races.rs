@@ -1,9 +1,4 @@
 //! Signals that cross, overtake each other, or come twice.
-//!
-//! `flat(strategy, intensity)` is the supervisor n1 with the workers n2 to n5, and `with_parents` lists the
-//! parents of n2, n3 and so on. `send_command(tree, command, node)` makes a request. `log` delivers all
-//! signals, and lists the starts and the exits, each exit by its reason. `settle` also asserts that the tree
-//! is then at rest. An orphan is a process that has outlived its supervisor.
 use std::time::Duration;
 
 use synod_concurrency::{Command::Crash, Config, Strategy::OneForAll, Timer};

@@ -1,7 +1,6 @@
 //! A tree for tests, and the log of its processes.
 //!
-//! `Cluster` runs the nodes of a supervision tree under the test's control, and `Watch` checks the invariants
-//! after each step. A *place* is a node's number.
+//! The invariants are checked after each step.
 use synod_concurrency::{Command, Config, Process, ProcessEvent, Request, Strategy, Watch, at_rest};
 use synod_protocol::by_hand::Cluster;
 
@@ -33,6 +32,7 @@ pub(crate) fn log(tree: &mut Tree) -> String {
     tree.deliver();
     let words = tree.events().into_iter().filter_map(|(place, event)| match event {
         ProcessEvent::Spawned { .. } => Some(format!("start n{place}")),
+        // The start failed because the old process still runs.
         ProcessEvent::Refused { .. } => Some(format!("taken n{place}")),
         ProcessEvent::Exited { reason } => Some(format!("{reason} n{place}")),
         ProcessEvent::Killed => Some(format!("kill n{place}")),

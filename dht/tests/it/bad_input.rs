@@ -1,8 +1,4 @@
 //! Settings that cannot work are refused, and no input makes a node panic.
-//!
-//! `Config::new` takes the number of nodes and the length of a successor list. `base` is the size of the
-//! initial ring. `feed` runs one node on the inputs with a given seed, and panics if it sends to a node that
-//! the closure rejects.
 use std::time::Duration;
 
 use insta::assert_snapshot;

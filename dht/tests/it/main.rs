@@ -1,6 +1,4 @@
 //! Shared helpers for Chord's tests, in which each test fires the timers and delivers the messages itself.
-//!
-//! The ring is ideal when all successor lists and predecessors are correct, and each key is at its owner.
 use synod_dht::{Chord, Config, Request, Response, Timer, Watch, point_of, watch};
 use synod_protocol::{Answer, by_hand};
 
@@ -37,6 +35,7 @@ fn up(cluster: &Cluster) -> Vec<&Chord> {
     cluster.ids().filter(|id| cluster.is_up(*id)).map(|id| cluster.node(id)).collect()
 }
 
+/// Runs this many rounds of all nodes.
 fn rounds(cluster: &mut Cluster, count: u32) {
     for _ in 0..count {
         let ids: Vec<_> = up(cluster).iter().map(|node| node.id().0).collect();
@@ -55,6 +54,7 @@ fn settle(cluster: &mut Cluster) {
     assert_eq!(watch::not_ideal(&up(cluster)), None);
 }
 
+/// Returns [`five`] after n4 and n5 have joined.
 fn settled_five() -> Cluster {
     let mut cluster = five();
     settle(&mut cluster);

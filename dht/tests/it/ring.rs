@@ -1,9 +1,6 @@
 //! The claims of Zave (2017) about the ring, and of Stoica et al. (2001) about lookups.
 //!
-//! `five()` has the ring order n1, n4, n5, n2, n3. n1 to n3 are the base, which forms the initial ring; in
-//! `settled_five()`, n4 and n5 have joined too. `round(cluster, id)` runs one node's stabilization,
-//! `rounds(cluster, n)` runs n rounds of all nodes, and `settle` runs them until all pointers are correct
-//! (the ideal ring). An appendage is a member that points into the ring, but is not on its cycle.
+//! The ring order is n1, n4, n5, n2, n3. n1 to n3 form the base, and n4 and n5 join it.
 use synod_dht::{ChordEvent, ChordMessage, Config, Request, Response, Timer, point_of, watch};
 use synod_protocol::NodeId;
 

@@ -1,11 +1,6 @@
 //! The store keeps each key in one place while nodes join, leave and crash.
 //!
-//! In `five()`, n1 to n3 form the initial ring (the base), and n2 owns the key `X`. Once n4 and n5 have
-//! joined, as after `settle`, n5 owns it. `round(cluster, id)` runs one node's stabilization, and
-//! `rounds(cluster, n)` runs n rounds of all nodes.
-//!
-//! `ask(cluster, node, (client, call number), request)` returns `None` if the call gets no result. The same
-//! pair again is a retry.
+//! n1 to n3 form the base, in which n2 owns the key `X`. Once n4 and n5 have joined, n5 owns it.
 use synod_dht::{ChordEvent, ChordMessage, Request, Response};
 use synod_protocol::NodeId;
 

@@ -1,6 +1,4 @@
 //! The settings of a site, which select among the variants of §1.4.
-//!
-//! A cycle is one round of gossip, and a site loses interest when it stops spreading a rumour.
 use alloc::{format, string::String};
 use core::time::Duration;
 

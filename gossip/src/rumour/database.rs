@@ -1,6 +1,4 @@
 //! The replicated database (§1.1) and its death certificates (§2).
-//!
-//! A site is a replica, and a death certificate is a tombstone.
 use alloc::collections::BTreeMap;
 use core::hash::Hash;
 

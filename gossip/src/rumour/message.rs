@@ -1,6 +1,4 @@
 //! The vocabulary of a site: requests, messages, timers, events and its view.
-//!
-//! A death certificate is a tombstone. `#[event(action = ..)]` names the matching action of the TLA+ spec.
 use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};

@@ -1,8 +1,4 @@
 //! Rumour mongering (§1.4): how a site spreads an update, and when it stops.
-//!
-//! A cycle is one round of gossip. It is useless for a rumour if no receiver (listener) needed it; without
-//! `config.feedback`, every cycle in which it is sent counts as useless. The site stops after `k` such cycles
-//! in a row, or with `config.coin` with probability 1/`k` after each.
 use alloc::vec::Vec;
 
 use synod_protocol::{Effects, NodeId};

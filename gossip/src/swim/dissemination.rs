@@ -1,8 +1,5 @@
 //! Infection-style dissemination (§4.1): updates travel on the packets that the failure detector sends
 //! anyway.
-//!
-//! `news` holds the queued updates, each with the number of times that it was sent. An update is retired
-//! after `lambda` × ⌈log₂ n⌉ sends.
 use alloc::{vec, vec::Vec};
 
 use synod_protocol::{Effects, NodeId};

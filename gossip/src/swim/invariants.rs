@@ -1,8 +1,5 @@
 //! The properties of SWIM, as checks of a run. Accuracy is not one of them: a slow member may rightly be
 //! declared failed.
-//!
-//! A `Status` is what one member believes (holds) about another. Statuses are ordered by incarnation number,
-//! and then by state: unknown, alive, suspect, failed, left. A member is listed while it is alive or suspect.
 use alloc::{collections::BTreeMap, format, string::String, vec::Vec};
 
 use synod_protocol::{Effect, Input, NodeId, Nodes, Observer, Place, Step, StepKind, Violation};

@@ -1,6 +1,6 @@
 //! Joining and leaving (§3.2), and reconnecting after a partition, which the paper leaves open.
 //!
-//! A member's list has those that it believes alive or suspect. To call an address is to send it a `Join`.
+//! A member contacts an address by sending it a `Join`.
 use synod_protocol::{Effects, NodeId};
 
 use super::{Body, Own, Swim, SwimEvent, SwimMessage};

@@ -1,6 +1,6 @@
 //! The failure detector (§3.1), with targets in random round-robin order (§4.3).
 //!
-//! A round is one pass over the list, which has the members that are alive or suspect.
+//! In each round, a member probes all that it believes alive or suspect, one in each period.
 use alloc::vec::Vec;
 
 use synod_protocol::{Effects, NodeId};

@@ -1,7 +1,4 @@
 //! The phi accrual detector (Hayashibara et al. 2004).
-//!
-//! `phi` takes the expected interval between heartbeats, the observed intervals, and the time since the last
-//! heartbeat. It returns the level of suspicion.
 use std::time::Duration;
 
 use synod_gossip::phi;

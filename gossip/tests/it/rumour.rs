@@ -1,10 +1,7 @@
 //! The claims of Demers et al. (1987), one test each. The lab's tests have the statistical ones.
 //!
-//! A cycle of gossip is useless if the receiver already knew the rumour. A site stops after `k` of them (2 by
-//! default), or with `coin` at random. A blind site gets no feedback.
-//!
-//! `choose_next` fixes a site's next random choices: the index of its partner, or a coin toss in which 0
-//! means stop.
+//! The tests fix a site's random choices: the index of its partner, or a coin toss in which 0 makes it stop.
+//! By default a site stops after two useless cycles.
 use insta::assert_snapshot;
 use synod_gossip::rumour::{
     Config, Exchange, Request, Rumour, RumourMessage,

@@ -1,7 +1,5 @@
 //! The claims of SWIM (Das et al. 2002) and Lifeguard (Dadgar et al. 2018), and bugs that other
 //! implementations had.
-//!
-//! `choose_next` fixes a member's next random choices, such as the index of its probe target.
 use std::time::Duration;
 
 use insta::assert_snapshot;

@@ -1,8 +1,6 @@
 //! Listing: the stored names, merged with the digits of the keys that stand for themselves.
 //!
-//! A key below `FIRST_HASH` (2⁶³, so up to 19 digits) has no stored name: its decimal digits are its name.
-//! The other keys are hashes of text names. `hashes` counts those keys, and `names` has the names that are
-//! known. `skipping(p)` iterates over a sorted map from the first key for which `p` is false.
+//! A key below 2⁶³ has no stored name: it is listed as its decimal digits, of which it has up to 19.
 use alloc::{
     string::{String, ToString},
     vec::Vec,

@@ -1,7 +1,4 @@
 //! The store against a plain map, its workload, and its history.
-//!
-//! `Workload::new(keys, skew, reads_percent, values)` generates commands.
-//! `operation(client, command, called, returned)` converts a call for the linearizability checker.
 use std::collections::BTreeMap;
 
 use proptest::prelude::*;

@@ -1,8 +1,4 @@
 //! Runs the tasks of streaming jobs.
-//!
-//! Mappers and reducers are external programs, which `pipe` runs. An `Order` is the coordinator's assignment,
-//! and `is_wanted` turns false when it is cancelled. A command's `place` describes its input for error
-//! messages.
 use synod_mapreduce::{Attempt, Counters, Order, Phase};
 
 use super::{
@@ -18,7 +14,7 @@ use crate::{
     pipe::{Command, Stdin, pipe},
     plan::{Plan, Tasks},
     splits::Piece,
-    task::{Done, Ended, PartFile, counters},
+    task::{Ended, PartFile, TaskOutput, counters},
 };
 
 /// Runs a task, and retries it as often as the job allows if its program fails.
@@ -27,7 +23,7 @@ pub(crate) fn run_task(
     plan: &Plan,
     streaming: &Streaming,
     is_wanted: &dyn Fn() -> bool,
-) -> Result<Done, Ended> {
+) -> Result<TaskOutput, Ended> {
     let tries = streaming.tries;
     let mut number = 1;
     loop {
@@ -39,7 +35,7 @@ pub(crate) fn run_task(
                 number += 1;
                 eprintln!("warning: {error}; this is try {number} of {tries}");
             }
-            done => return done,
+            result => return result,
         }
     }
 }
@@ -68,7 +64,7 @@ struct Pairs<'a> {
 }
 
 impl Task<'_> {
-    fn execute(&self) -> Result<Done, Ended> {
+    fn execute(&self) -> Result<TaskOutput, Ended> {
         match self.order.task.phase {
             Phase::Map => self.map(),
             // Only reduce tasks write output, so the tasks of a map-only job are assigned as reduce tasks.
@@ -137,7 +133,7 @@ impl Task<'_> {
         Ok(lines)
     }
 
-    fn map(&self) -> Result<Done, Ended> {
+    fn map(&self) -> Result<TaskOutput, Ended> {
         let mut counts = Counters::new();
         let combines = self.streaming.combiner.is_some();
         let name = self.plan.run(self.order.attempt.0);
@@ -171,7 +167,7 @@ impl Task<'_> {
     }
 
     /// Runs the mappers, and writes what they print as a part of the output.
-    fn map_only(&self) -> Result<Done, Ended> {
+    fn map_only(&self) -> Result<TaskOutput, Ended> {
         let mut counts = Counters::new();
         let keys = &self.streaming.keys;
         let mut out = self.output((&keys.separator, keys.fields))?;
@@ -220,7 +216,7 @@ impl Task<'_> {
     }
 
     /// Writes the sorted pairs as the output of a job without a reducer.
-    fn write_sorted(&self, mut merge: Merge) -> Result<Done, Ended> {
+    fn write_sorted(&self, mut merge: Merge) -> Result<TaskOutput, Ended> {
         let mut out = self.output((&self.streaming.keys.reducer_separator, 1))?;
         let separator = self.separator();
         let mut pairs = 0u64;
@@ -240,7 +236,7 @@ impl Task<'_> {
         Ok((Some(out.finish()?), Counters::new()))
     }
 
-    fn reduce(&self) -> Result<Done, Ended> {
+    fn reduce(&self) -> Result<TaskOutput, Ended> {
         let number = self.order.task.number;
         let runs: Vec<_> = self.order.sources.iter().map(|source| self.plan.run(source.attempt.0)).collect();
         let merge = Merge::open(runs.into_iter(), number)?;

@@ -1,6 +1,4 @@
 //! An impossible job ends with a clear error, and leaves nothing behind.
-//!
-//! A run is a map task's sorted intermediate file.
 use std::{
     env, fs, process,
     sync::{Arc, atomic::AtomicBool},

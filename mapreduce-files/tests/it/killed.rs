@@ -1,6 +1,4 @@
 //! Worker processes are killed at many points, and the output is the same, byte for byte.
-//!
-//! For each n in `kill_at`, the worker that sends the job's n-th message is killed.
 use synod_mapreduce_files::{Options, jobs::WordCount};
 
 use crate::support::{Folder, options, parts, run_job, text};

@@ -1,6 +1,4 @@
 //! Two programs of any language as `map` and `reduce`.
-//!
-//! `kill_at` kills the senders of the job's n-th messages.
 use std::{
     fs,
     path::{Path, PathBuf},

@@ -1,7 +1,4 @@
 //! What the paper says of failures (§3.3), and of stragglers (§3.6).
-//!
-//! `expire` ends a worker's lease, and `hand(from, to, message)` injects a message. `in_progress` lists
-//! (worker, phase, task number), `assigned` counts attempts, and `times` counts events.
 use synod_mapreduce::{Attempt, Config, Phase, Timer, text::CRASHES_MAP};
 use synod_protocol::NodeId;
 

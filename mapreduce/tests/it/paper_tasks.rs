@@ -1,7 +1,4 @@
 //! What the paper says of a job in which nothing fails, and of records and counters.
-//!
-//! `run(number, job)` also runs it to its end. `in_progress` lists (worker, phase, task number), `assigned`
-//! counts attempts, and `times` counts events.
 use synod_mapreduce::{
     BadRecord, Config, MAX_TASKS, MapReduceEvent, Phase, Response,
     text::{CRASHES_MAP, CRASHES_REDUCE, Program, TextJob, partition},

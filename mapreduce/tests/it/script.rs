@@ -1,7 +1,6 @@
 //! MapReduce in dialogues: its commands, and the descriptions of its steps.
 //!
-//! A dialogue is a golden file of commands, each followed by its expected transcript. `Stage` runs the
-//! commands: `work` completes a worker's task, `beat` delivers its heartbeat, and `expire` ends its lease.
+//! In a script, `work` completes a worker's task, `beat` delivers its heartbeat, and `expire` ends its lease.
 use synod_mapreduce::{Config, MapReduceEvent, Message, Phase, Record, Response, Timer, text::TextJob};
 use synod_protocol::{
     Input,

@@ -1,13 +1,18 @@
 //! Clients ask for more than the workers can do, and give up. Clients that still wait come first.
-//!
-//! `MAX_LATER_JOBS` is how many later jobs make the coordinator abandon one that has not started.
-use synod_mapreduce::MAX_LATER_JOBS;
+use synod_mapreduce::{MAX_LATER_JOBS, text::TextJob};
 use synod_protocol::{Answer, Caller};
 
 use crate::cluster::{Cluster, count};
 
 /// A round is the time of one task. Clients ask again in each round, and give up after this many.
 const TIMEOUT_ROUNDS: u32 = 20;
+
+/// Sends the job to the coordinator as this client's first call, so a second time is a retry.
+fn submit(cluster: &mut Cluster, client: u32, job: &TextJob) -> Caller {
+    const COORDINATOR: u32 = 1;
+    const FIRST_CALL: u64 = 1;
+    cluster.call(COORDINATOR, client, FIRST_CALL, job.clone())
+}
 
 /// One worker ends a job in two rounds, and in each round a new client asks for one: half of them can be
 /// answered, and are.
@@ -18,9 +23,9 @@ fn as_many_are_answered_as_the_workers_can_serve() {
     let mut waiting: Vec<(u32, Caller)> = Vec::new();
     let mut answered = 0;
     for round in 0..100 {
-        waiting.push((round, cluster.call(1, round, 1, job.clone())));
+        waiting.push((round, submit(&mut cluster, round, &job)));
         for (_, caller) in &waiting {
-            cluster.call(1, caller.client.0, 1, job.clone());
+            submit(&mut cluster, caller.client.0, &job);
         }
         cluster.beat(&[2]);
         cluster.work(2);
@@ -39,8 +44,8 @@ fn as_many_are_answered_as_the_workers_can_serve() {
 fn a_client_who_asks_again_is_served_before_those_who_do_not() {
     let mut cluster = Cluster::new(1);
     let job = count(1, "a");
-    let calls: Vec<_> = (1..=20).map(|client| cluster.call(1, client, 1, job.clone())).collect();
-    cluster.call(1, 2, 1, job.clone());
+    let calls: Vec<_> = (1..=20).map(|client| submit(&mut cluster, client, &job)).collect();
+    submit(&mut cluster, 2, &job);
     cluster.deliver();
     // The job that was begun first is finished first.
     for answered in [1, 2] {
@@ -59,7 +64,7 @@ fn after_a_restart_the_latest_job_comes_first() {
     let mut cluster = Cluster::new(1);
     let job = count(1, "a");
     cluster.isolate(2);
-    let [first, second, third] = [1, 2, 3].map(|client| cluster.call(1, client, 1, job.clone()));
+    let [first, second, third] = [1, 2, 3].map(|client| submit(&mut cluster, client, &job));
     cluster.crash(1);
     cluster.restart(1);
     cluster.heal();
@@ -78,16 +83,16 @@ fn a_job_that_waits_while_many_others_come_is_given_up() {
     let mut cluster = Cluster::new(1);
     let job = count(1, "a");
     let max = MAX_LATER_JOBS as u32;
-    let begun = cluster.call(1, 1, 1, job.clone());
-    let waits = cluster.call(1, 2, 1, job.clone());
+    let begun = submit(&mut cluster, 1, &job);
+    let waits = submit(&mut cluster, 2, &job);
     for client in 3..max + 2 {
-        cluster.call(1, client, 1, job.clone());
+        submit(&mut cluster, client, &job);
     }
     assert_eq!((cluster.jobs(), cluster.answers_to(waits).len()), (MAX_LATER_JOBS as usize + 1, 0));
-    cluster.call(1, max + 2, 1, job.clone());
+    submit(&mut cluster, max + 2, &job);
     assert_eq!(cluster.answers_to(waits), [&Answer::Elsewhere(None)]);
     // A client that still waits retries, and its job then comes before all that have not started.
-    let again = cluster.call(1, 2, 1, job.clone());
+    let again = submit(&mut cluster, 2, &job);
     cluster.deliver();
     (0..4).for_each(|_| cluster.work(2));
     cluster.finished(begun, &job);

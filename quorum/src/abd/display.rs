@@ -1,7 +1,4 @@
 //! Short descriptions of messages and events, for diagrams and timelines.
-//!
-//! `tag` is the one that an event is about, and `had` the server's previous one. A `Note` is an event's text:
-//! `major` and `detail` set its importance, and `answers` and `agrees` label the reply in a trace.
 use alloc::{format, string::String};
 use core::fmt;
 

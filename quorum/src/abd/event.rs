@@ -1,6 +1,4 @@
 //! The events that traces show. They also mark where each action of the spec begins.
-//!
-//! An ABD call queries a read quorum for its copies of a register, and then stores a value at a write quorum.
 use serde::{Deserialize, Serialize};
 use synod_protocol::{NodeId, macros::Event};
 

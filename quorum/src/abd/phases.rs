@@ -1,7 +1,6 @@
 //! The coordinator's side of a call: it queries a read quorum, stores at a write quorum, and answers.
 //!
-//! A copy is a register's value with its tag. All writes of a client go to one server, which persists the tag
-//! of the latest in `disk.chosen`, so that a retry reuses it.
+//! All writes of a client go to one server, which persists the tag of the latest, so that a retry reuses it.
 use alloc::collections::BTreeSet;
 
 use synod_protocol::{Caller, ClientId, Data, Effects, NodeId};

@@ -1,7 +1,4 @@
 //! The durable state of a server.
-//!
-//! A copy is a register's value with its tag. The coordinator of a write persists the chosen tag, so that a
-//! retry reuses it.
 use alloc::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};

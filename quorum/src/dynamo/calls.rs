@@ -4,8 +4,6 @@
 //! fills two slots, so W filled slots are W copies, both before and after the hinted handoff.
 //!
 //! Deviation: a server does not remember which servers were silent. Each call tries the homes first.
-//!
-//! `Timer::Patience` is a call's timeout.
 use alloc::{collections::BTreeMap, vec::Vec};
 
 use synod_protocol::{Caller, Data, Effects, NodeId};

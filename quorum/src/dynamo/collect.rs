@@ -17,8 +17,6 @@
 //!
 //! While one server is silent, tombstones stay. A server on a replaced disk never answers, and begins no
 //! census: it has forgotten which values it has had and which eras it has used.
-//!
-//! A key's context is the version vector of its writes.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     vec::Vec,
@@ -108,8 +106,8 @@ impl<V: Data> Dynamo<V> {
         if !self.has_first_disk() {
             return;
         }
-        // `emptied` has the keys that lost their last value here during this era. This server may have sent
-        // such a value before that.
+        // A key that lost its last value during this era is not dead yet: this server may have sent that
+        // value before.
         let is_dead = |key: &Key| !self.disk.has_value(*key) && !self.disk.emptied.contains(key);
         let dead: BTreeSet<Key> = keys.iter().copied().filter(is_dead).collect();
         out.note(DynamoEvent::Counted { alive: keys.len() - dead.len() });

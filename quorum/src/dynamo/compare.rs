@@ -6,8 +6,7 @@
 //! While `tree_levels` is changed node by node, two trees may have only their roots in common. A server that
 //! notices this lists all keys.
 //!
-//! A branch is a numbered node of a tree. Two servers compare only the keys of which both are homes, that is,
-//! replicas.
+//! Two servers compare only the keys of which both are homes.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     vec,

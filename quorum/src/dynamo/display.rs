@@ -1,7 +1,4 @@
 //! Short descriptions of messages and events, for diagrams and timelines.
-//!
-//! A `Note` is an event's text. `major` and `detail` set its importance; `answers`, `agrees` and `refuses`
-//! label the reply in a trace.
 use alloc::{
     format,
     string::{String, ToString},

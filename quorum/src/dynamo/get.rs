@@ -1,9 +1,5 @@
 //! Gets (§4.5), and read repair (§5): the coordinator joins R answers, and sends the result to each home that
 //! had less.
-//!
-//! The homes of a key are its N replicas. `call.filled` has the homes that have answered, in person or
-//! through a substitute (sloppy quorum). `Work::Find` is a put at another server, which sends gets only to
-//! find a live home.
 use alloc::{collections::BTreeMap, vec::Vec};
 
 use synod_protocol::{Caller, Data, Effects, NodeId};

@@ -1,6 +1,4 @@
 //! Hinted handoff (§4.6): a stand-in keeps offering its hint to the home, and drops it when the home has it.
-//!
-//! `seen` is the version vector of what the home has received.
 use synod_protocol::{Data, Effects, NodeId};
 use synod_vector_clock::VersionVector;
 

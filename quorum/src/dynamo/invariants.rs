@@ -1,8 +1,4 @@
 //! Dynamo's safety invariants, and its convergence after faults end.
-//!
-//! The homes of a key are its N replicas, and a hint is data that another server keeps for a home. A dot
-//! identifies one version by its writer's name and a counter, and a context (`seen`) is a version vector. A
-//! census is the poll of all servers that permits collecting a tombstone.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     format,

@@ -1,6 +1,4 @@
 //! The requests and responses of clients, and the messages between servers.
-//!
-//! A context (`seen`) is a version vector, whose entries are the names under which servers write.
 use alloc::{collections::BTreeSet, vec::Vec};
 
 use serde::{Deserialize, Serialize};

@@ -1,6 +1,4 @@
 //! One server: its state, and dispatch.
-//!
-//! A comparison is a round of anti-entropy with hash trees.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,

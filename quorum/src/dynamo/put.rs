@@ -2,9 +2,8 @@
 //!
 //! A call has a slot for each home, which one acknowledgement fills.
 //!
-//! A context is the version vector that the client has read. Its entries are names (`Writer`): a server, its
-//! disk and an epoch. A server takes a new epoch whenever it writes a key from scratch, so that it never
-//! reuses a counter.
+//! A server takes a new epoch whenever it writes a key from scratch, so that it never reuses a counter (see
+//! `Writer`).
 use alloc::vec::Vec;
 use core::cmp::Ordering;
 
@@ -34,8 +33,7 @@ impl<V: Data> Dynamo<V> {
         if self.is_under_way(call, out) {
             return;
         }
-        // `written` has each client's latest call for which this server has made a version. An older request
-        // is a late copy, and is ignored.
+        // A request that is older than the client's latest put here is a late copy, and is ignored.
         match self.disk.written.get(&call.client).map(|latest| call.number.cmp(latest)) {
             Some(Ordering::Less) => {}
             // A second version of the same call would be a sibling that no client has put.

@@ -1,7 +1,4 @@
 //! The durable state of a server.
-//!
-//! An epoch is part of a server's ID in a key's version vector. The server takes a new one whenever it writes
-//! a key from scratch.
 use alloc::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};

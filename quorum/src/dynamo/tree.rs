@@ -6,8 +6,6 @@
 //! Deviation: the paper has a tree for each range of the ring. Here a server has one for each other server,
 //! over all keys of which both are homes. So two servers that agree exchange one hash, however many virtual
 //! nodes they have.
-//!
-//! The homes of a key are its N replicas.
 use alloc::collections::BTreeMap;
 use core::ops::Range;
 

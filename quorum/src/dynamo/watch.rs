@@ -1,7 +1,7 @@
 //! Checks the invariants over a whole run.
 //!
-//! The `Ledger` tracks acknowledged writes, and has the checks: no write is lost, each has W copies, deleted
-//! values stay deleted, and reads are fresh. This monitor feeds it events and the contents of all disks.
+//! This monitor feeds events and the contents of all disks to the `Ledger`, which checks that no write is
+//! lost, each has W copies, deleted values stay deleted, and reads are fresh.
 use alloc::{collections::BTreeMap, string::String, vec::Vec};
 
 use synod_protocol::{

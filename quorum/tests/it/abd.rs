@@ -1,7 +1,6 @@
 //! Tests of the ABD atomic register (Attiya, Bar-Noy and Dolev 1995).
 //!
-//! A call has two phases: `Query`, answered by `Value`, and `Store`, answered by `Stored`. Each client writes
-//! through one server: with three servers, clients 1 and 4 use n1.
+//! Each client writes through one server: with three servers, clients 1 and 4 use n1.
 use insta::assert_snapshot;
 use synod_protocol::{
     Answer, Caller, ClientId, Message as _, NodeId,

@@ -1,9 +1,7 @@
 //! Dynamo. The sections are those of DeCandia et al. 2007.
 //!
 //! By default N = 3 and R = W = 2. Tests address servers by their index in key 0's preference list, so 0 to 2
-//! are its homes. A string such as `"ab"` lists concurrent values (siblings). `Timer::Patience` is a call's
-//! timeout, `Compare` starts anti-entropy, and `Collect` collects tombstones. A name is a server's ID in
-//! version vectors.
+//! are its homes. They write siblings as a string, such as `"ab"`.
 use insta::assert_snapshot;
 use synod_protocol::{
     Answer, Caller, ClientId, Effect, Message as _, NodeId, Nodes, Observer, StepKind, by_hand,

@@ -1,6 +1,4 @@
 //! Bad settings are refused, and no message makes a node panic.
-//!
-//! `pair()` has the settings for one caller and one server.
 use std::time::Duration;
 
 use insta::assert_snapshot;

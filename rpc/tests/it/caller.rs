@@ -1,13 +1,6 @@
 //! Retries, budgets, hedges, breakers, bulkheads and deadlines.
 //!
-//! `pair()` configures the caller n1 and the server n2, with two attempts for a call and a timeout of 1 s.
-//! Each attempt in flight holds one permit of the bulkhead, the concurrency limit for its callee. The helpers
-//! are:
-//!
-//! * `called(config)` starts a cluster in which client 1 has made its first call.
-//! * `timeout(serial, nth)` is the timer of attempt `nth` of a node's call number `serial`.
-//! * `serve(cluster, server, job)` finishes the server's job with that number, and delivers the answer.
-//! * `attempts(cluster, node)` lists the callees of the node's attempts so far.
+//! Most tests have the caller n1 and the server n2, with two attempts for a call and a timeout of 1 s.
 use std::time::Duration;
 
 use synod_protocol::{Caller, ClientId, Effect, Effects, Input, Node, NodeId, Time};

@@ -1,8 +1,6 @@
 //! The three semantics, and what a server refuses.
 //!
-//! `pair()` configures the caller n1 and the server n2, and `called` starts a cluster in which client 1 has
-//! called. `timeout(1, 1)` is the timer of the first call's first attempt. `Timer::Served(1)` ends the
-//! server's first job; `serve(cluster, 2, 1)` fires it at n2, and delivers the answer.
+//! n1 is the caller, and n2 the server.
 use std::time::Duration;
 
 use synod_protocol::{ClientId, Effect, Effects, Input, Node, NodeId, Time};

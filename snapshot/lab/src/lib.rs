@@ -1,8 +1,5 @@
 //! Global snapshots and stream checkpoints in the lab. This crate lets the harnesses simulate, model-check,
 //! validate and draw them.
-//!
-//! `with_trace_validation` enables trace validation against its TLA+ spec, and `explored` enables model
-//! checking.
 // This lets the modules below refer to the lab's core as `crate::…`.
 use synod_lab_core::*;
 

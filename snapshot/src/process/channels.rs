@@ -1,7 +1,5 @@
 //! The application's steps, and the order in which a process takes messages from its link (§2 of Chandy and
 //! Lamport).
-//!
-//! The link provides reliable, numbered channels.
 use alloc::{format, string::String, vec::Vec};
 
 use synod_protocol::{Caller, Effects, NodeId};
@@ -20,8 +18,7 @@ impl<A: Application> Snapshot<A> {
         };
         out.note(SnapshotEvent::Sent { messages: sends.clone() });
         let (to, bodies) = self.wrap(sends);
-        // One record persists the new state together with the queued messages. `inner` collects the link's
-        // effects.
+        // One record persists the new state together with the queued messages.
         self.write(Some(Change::Sent { state, to }), out, |link, inner| {
             bodies.into_iter().for_each(|(to, body)| link.send(to, body, inner));
         });

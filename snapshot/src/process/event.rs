@@ -1,6 +1,4 @@
 //! The events that traces show. They also mark where each action of the spec begins.
-//!
-//! A red message is one that its sender sent after recording the snapshot.
 use alloc::{string::String, vec::Vec};
 
 use serde::{Deserialize, Serialize};

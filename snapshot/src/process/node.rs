@@ -1,7 +1,6 @@
 //! A process as a node. It dispatches each input to its link, the application or the recorder.
 //!
-//! The link is a nested node that provides reliable channels. The recorder holds the application's state and
-//! the snapshots in progress.
+//! The link is a nested node that provides reliable channels.
 use alloc::{format, vec::Vec};
 
 use serde::{Deserialize, Serialize};

@@ -1,8 +1,5 @@
 //! The snapshot itself: a process records its state and its channels (§3.2 of Chandy and Lamport), and the
 //! parts are collected (§3.3).
-//!
-//! With `Marks::Colours`, channels may reorder, so a marker's `white` says how many messages were sent before
-//! it. `number` is a message's sequence number in the reliable link.
 use synod_protocol::{Caller, Effects, NodeId};
 
 use crate::{Application, Body, Change, Channel, Cut, Marks, Part, Response, Snapshot, SnapshotEvent};

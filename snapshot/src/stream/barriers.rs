@@ -1,7 +1,6 @@
 //! An operator: its queues, and what it does with a barrier, aligned (§4.2 of Carbone et al.) or unaligned.
 //!
-//! An epoch is the number of a checkpoint, and a copy (`Copied`) is the state that this operator saves for
-//! it. To show backpressure, the first mapper is slow: it takes `config.skew` for each item.
+//! To show backpressure, the first mapper is slow: it takes `config.skew` for each item.
 use alloc::{
     collections::{BTreeMap, BTreeSet, VecDeque},
     format,

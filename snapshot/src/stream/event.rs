@@ -1,6 +1,4 @@
 //! The events that traces show. They also mark where each action of the spec begins.
-//!
-//! An aligned barrier waits in its input's queue; an unaligned one overtakes it.
 use alloc::string::String;
 
 use serde::{Deserialize, Serialize};

@@ -1,6 +1,4 @@
 //! The source: it keeps the log, sends its entries to the mappers, and begins and completes checkpoints.
-//!
-//! A checkpoint's `stored` counts the items that it saved in flight, and `pairs` is the sink's result.
 use alloc::{collections::BTreeSet, format};
 
 use synod_protocol::{Caller, Effects, NodeId};

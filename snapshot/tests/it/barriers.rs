@@ -4,9 +4,8 @@
 //! n1 is the source, n2 and n3 are the mappers, n4 is the join and n5 the sink.
 //!
 //! The join pairs left and right entries of a key (`value % 3`), so `LEFT` and `RIGHT` match. The sink counts
-//! the pairs. A copy is an operator's saved state, and `skew_ms` is the time that n2 takes for an entry.
-//! After a crash, an aligned source replays its log in pieces with a checkpoint after each; the first has 32
-//! entries.
+//! the pairs. After a crash, an aligned source replays its log in pieces with a checkpoint after each; the
+//! first has 32 entries.
 use std::time::Duration;
 
 use synod_protocol::{Answer, Effect, Effects, Message, Node, NodeId, by_hand::Cluster};

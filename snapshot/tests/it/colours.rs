@@ -1,9 +1,7 @@
 //! Channels without order: markers fail there, and the colours of Lai and Yang with the counts of Mattern do
 //! not.
 //!
-//! Two accounts start with 100 each. `pay(bank, from, amount)` pays the other one, and `begin(bank, node)`
-//! starts a snapshot. `recorded_money` returns the last complete snapshot's balances, and its payments in
-//! flight.
+//! Two accounts start with 100 each.
 use synod_protocol::link::Packet;
 use synod_snapshot::{Bank, Config, Marks};
 

@@ -52,7 +52,7 @@ fn there_are_as_many_markers_as_channels() {
         let mut bank = group::<Bank>(Config { channels, ..config(4) });
         begin(&mut bank, 3);
         bank.deliver();
-        let sent = bank.told.iter().flat_map(|done| &done.effects).filter(|effect| {
+        let sent = bank.told.iter().flat_map(|step| &step.effects).filter(|effect| {
             matches!(effect, Effect::Send(_, Packet::Data { body: Body::Marker { .. }, .. }))
         });
         assert_eq!((sent.count(), recorded_money(&bank)), (markers, (vec![100; 4], vec![])));

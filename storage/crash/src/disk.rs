@@ -83,20 +83,20 @@ impl Disk {
         let mut lost = Vec::new();
         // One bias for this power failure sets how likely each change of a name is to survive.
         let bias = rng.bias();
-        // `taken` has the old names of lost renames, which their files still hold. A later change that reuses
-        // such a name is lost too, or the first file would end up with no name.
-        let mut taken: Vec<Arc<str>> = Vec::new();
+        // After a lost rename, the file still holds its old name. A later change that reuses such a name is
+        // lost too, or the first file would end up with no name.
+        let mut still_held: Vec<Arc<str>> = Vec::new();
         for (index, change) in self.unsynced_names.drain(..).enumerate() {
             let is_kept = match kept {
                 Kept::Random => bias.pick(rng, 1) == 1,
                 Kept::AllButName(it) | Kept::OnlyName(it) if it == index => !keeps_rest,
                 _ => keeps_rest,
             };
-            let is_kept = is_kept && change.to.as_ref().is_none_or(|to| !taken.contains(to));
+            let is_kept = is_kept && change.to.as_ref().is_none_or(|to| !still_held.contains(to));
             match (is_kept, &change.from, &change.to) {
                 (true, ..) => change.apply(&mut self.durable_names),
                 (_, Some(from), Some(to)) => {
-                    taken.push(from.clone());
+                    still_held.push(from.clone());
                     lost.push(format!("the rename of {from} to {to}"));
                 }
                 (_, Some(from), _) => lost.push(format!("the removal of {from}")),
@@ -106,7 +106,7 @@ impl Disk {
         self.names.clone_from(&self.durable_names);
         for (name, &file) in &self.names {
             // A file can lose nothing unless it has unsynced changes, or sectors that a failed sync left only
-            // in the cache (`unwritten`).
+            // in the cache.
             if self.files[file].changes.is_empty() && self.files[file].unwritten.is_empty() {
                 continue;
             }
@@ -118,7 +118,6 @@ impl Disk {
                 Kept::OnlyWrite(it, index) if it == file => content.only(index),
                 _ => content.versions(rest, |it| if kept == Kept::AllButSector(file, it) { 0 } else { rest }),
             };
-            // `tear` rolls the file back to these versions, and returns the bytes that it had before.
             let cached = content.tear(versions, has_garbage.then_some(rng));
             let ranges = content.differences(&cached);
             let garbage = if has_garbage { "; garbage where appended" } else { "" };

@@ -1,7 +1,6 @@
 //! Runs a workload from one crash to the next, and checks what each recovery finds.
 //!
-//! The `Subject` is the storage code under test, and its `Model` is the expected contents. A *process* is one
-//! lifetime of the store, from opening it to the next crash.
+//! Each lifetime of the store, from its opening to the next crash, runs as one simulated process.
 use std::{
     panic::{self, AssertUnwindSafe},
     rc::Rc,
@@ -93,8 +92,7 @@ impl<'a, S: Subject> Run<'a, S> {
         });
         let state = std::mem::take(&mut *folder.state());
         self.disk = state.disk;
-        // `hit` describes the file operation that a fault has hit. Without it, the process ended before the
-        // planned fault.
+        // The process may have ended before the planned fault.
         let planned = state.plan.filter(|_| state.hit.is_some()).map(|(fault, ..)| fault);
         let fault = planned.or(state.is_full.then_some(Fault::IoError));
         if let (Some(fault), Some(hit)) = (fault, state.hit) {

@@ -1,8 +1,7 @@
 //! Tries each fault at each file operation of a workload, and shrinks a workload that fails.
 //!
-//! A *place* is one file operation, and a *loss* is a choice of the unsynced changes that a power failure
-//! drops there. Systematic losses keep everything, nothing, only one change, or all but one change or sector.
-//! A *process* opens the store and continues the workload until the next crash.
+//! After a power failure, the tester tries several losses of the unsynced changes. The systematic ones keep
+//! everything, nothing, only one change, or all but one change or sector.
 use std::{fmt, ops::Range};
 
 use crate::{

@@ -1,8 +1,8 @@
 //! Damage gives an error with file and offset, and never an older value.
 //!
-//! The tree lives in a folder in memory. All of the sample is synced, so `after_power_failure` only copies
-//! it. A log begins with two *marks* of 20 bytes, at the offsets 0 and 512, which say how far it was synced.
-//! A table's block has a header of 16 bytes, which begins with its length.
+//! The tree lives in a folder in memory. All of the sample is synced, so a power failure only copies it. A
+//! log begins with two *marks* of 20 bytes, at the offsets 0 and 512, which say how far it was synced. A
+//! table's block has a header of 16 bytes, which begins with its length.
 use insta::assert_snapshot;
 use synod_storage::{Error, Folder, Options, Tree};
 use synod_storage_crash::SimFolder;

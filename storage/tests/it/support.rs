@@ -9,6 +9,7 @@ pub(crate) fn tiny() -> Options {
     Options { memtable_bytes: 100, table_bytes: 100, block_bytes: 40, size_ratio: 3, ..Options::default() }
 }
 
+/// Opens a tree in a folder in memory.
 pub(crate) fn simulated(options: Options) -> (SimFolder, Tree) {
     let folder = SimFolder::default();
     (folder.clone(), Tree::open_in(folder, options).expect("the folder is empty"))

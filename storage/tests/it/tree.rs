@@ -1,8 +1,4 @@
 //! The tree's interface, the shapes of its levels, and its refusals.
-//!
-//! `simulated` opens a tree in a folder in memory, and returns both. `tiny()` has memtables and tables of 100
-//! bytes, and a size ratio of
-//! 3. Monkey filters give small runs more Bloom filter bits per key.
 use std::{fs, ops::Bound};
 
 use insta::assert_snapshot;
@@ -100,10 +96,11 @@ fn monkeys_filters_waste_fewer_reads_with_the_same_memory() -> Outcome {
         let stats = tree.stats();
         Ok((stats.wasted_reads, stats.runs.iter().map(|run| run.filter_bits).sum()))
     };
-    let equal = wasted(Filters::Equal)?;
-    let monkey = wasted(Filters::Monkey)?;
-    // Monkey wastes under two thirds of the reads (`.0`), with less than a tenth more filter bits (`.1`).
-    assert!(monkey.0 * 3 < equal.0 * 2 && monkey.1 * 10 < equal.1 * 11, "{monkey:?} {equal:?}");
+    let (equal_reads, equal_bits) = wasted(Filters::Equal)?;
+    let (monkey_reads, monkey_bits) = wasted(Filters::Monkey)?;
+    // Monkey wastes under two thirds of the reads, with less than a tenth more filter bits.
+    assert!(monkey_reads * 3 < equal_reads * 2, "{monkey_reads} wasted reads against {equal_reads}");
+    assert!(monkey_bits * 10 < equal_bits * 11, "{monkey_bits} filter bits against {equal_bits}");
     Ok(())
 }
 

@@ -1,9 +1,6 @@
 //! Tests that invalid input is refused, and changes nothing.
 //!
-//! `text_with(replica, content)` creates a text, and `all` returns all of a text's operations. A character's
-//! id is a Lamport time and a replica, so the letters of "one" have the times 1 to 3. An insertion makes its
-//! text the left or right child of a `parent` character, or of the root (`None`). An operation's `after`
-//! counts its replica's earlier changes.
+//! Ids count in Lamport time, so the letters of "one" have the times 1 to 3.
 use synod_text::{Change, Dot, ElementId, Operation, Place, ProcessId, Side, Text, TextError};
 
 use crate::{all, sync_from, text_with};

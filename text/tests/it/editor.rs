@@ -1,10 +1,5 @@
 //! What an editor needs that shows a text while others change it: what changed, where its cursors are, and
 //! how to undo.
-//!
-//! `steps(n)` generates fewer than `n` random edits and syncs among three replicas: `at` is the replica's
-//! index, and `position` is a fraction of its text. `text_with(replica, content)` creates a text, and
-//! `copy_of(text, replica)` saves a text and loads it as that replica. A character's *name* is its stable id;
-//! `index_of` finds it while it is visible, and `place_of` also after its deletion.
 use proptest::prelude::*;
 use synod_text::{Edit, ElementId, ProcessId, Text, TextError, Undo, VersionVector};
 
@@ -115,7 +110,7 @@ proptest! {
     /// done nothing.
     #[test]
     #[ignore = "slow"]
-    fn what_was_done_can_be_undone(before in "[a-z]{0,12}", steps in steps(40), joined in any::<u64>()) {
+    fn what_was_done_can_be_undone(before in "[a-z]{0,12}", steps in steps(40), choices in any::<u64>()) {
         let base = text_with(1, &before);
         let copy = |replica| copy_of(&base, replica);
         let (mut anna, mut others, mut undo) = (copy(2), [copy(3), copy(4)], Undo::default());
@@ -127,8 +122,7 @@ proptest! {
                         Edit::Delete { range } => undo.delete(&mut anna, range),
                     }
                     .expect("the index is within the text");
-                    // Bit `n` of `joined` says whether step `n` merges with the previous undo step.
-                    if joined >> number & 1 == 1 {
+                    if choices >> number & 1 == 1 {
                         undo.join_last_steps();
                     }
                 }
@@ -147,7 +141,7 @@ proptest! {
         let edited = anna.to_string();
         // She undoes some steps, does them again, and changes her mind once more.
         for _ in 0..3 {
-            (0..joined % 5).for_each(|_| check_edits(&mut anna, |text| undo.undo(text)));
+            (0..choices % 5).for_each(|_| check_edits(&mut anna, |text| undo.undo(text)));
             while undo.can_redo() {
                 check_edits(&mut anna, |text| undo.redo(text));
             }

@@ -1,7 +1,4 @@
 //! A text by many people, each of whom drew a number at random and wrote without a connection.
-//!
-//! `text_with(replica, content)` creates a text, and `copy_of(text, replica)` saves a text and loads it as
-//! that replica. `made_since(made())` returns a replica's own later operations.
 use synod_text::{ProcessId, Text, VersionVector, encode};
 
 use crate::{copy_of, sync_from, text_with};

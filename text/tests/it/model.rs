@@ -46,6 +46,7 @@ fn step() -> impl Strategy<Value = Step> {
     ]
 }
 
+/// Generates fewer than `max` random edits and syncs among three replicas.
 pub(crate) fn steps(max: usize) -> impl Strategy<Value = Vec<Step>> {
     prop::collection::vec(step(), 1..max)
 }

@@ -1,7 +1,6 @@
 //! Thousands of altered texts and operations: each is an error or a text that works, and none a panic.
 //!
-//! `Trial::after(steps)` runs random edits on three replicas. `copy_of(text, replica)` saves a text and loads
-//! it as that replica. The first byte of an encoding is `T` for a saved text and `O` for operations.
+//! The first byte of an encoding is `T` for a saved text and `O` for operations.
 use std::io::{Read, Write};
 
 use flate2::{Compression, Crc, read::DeflateDecoder, write::DeflateEncoder};

@@ -1,7 +1,6 @@
 //! A text and messages that earlier versions wrote: they open as they were.
 //!
-//! The constants are hex dumps that pin the binary formats: `TEXT` is a saved text, and `MESSAGE` has its
-//! encoded operations. `copy_of(text, replica)` saves a text and loads it as that replica.
+//! The hex dumps pin the binary formats of a saved text and of its encoded operations.
 use synod_text::{ProcessId, Text, decode, encode};
 
 use crate::{all, copy_of};

@@ -4,7 +4,7 @@
 //! A [`Link`] is the inbox and the outbox. One record takes a token, makes the change, and sends the next
 //! token, so a message is sent if and only if its change is durable.
 //!
-//! A parked token is stored outside the inbox, and retried on a timer.
+//! A token whose task fails is parked outside the inbox, and retried on a timer.
 use alloc::{vec, vec::Vec};
 
 use synod_protocol::{
@@ -34,7 +34,7 @@ impl Server {
     pub(super) fn relay(&mut self, token: &Token, arrived: Option<Arrived>, out: &mut Effects<Self>) {
         let Some(step) = token.step() else { return };
         let (outcome, change) = self.perform(token.saga, token.task, step, out);
-        // `None` means that the task has failed, and must be tried again.
+        // A task that has failed leads to no next token, and must be tried again.
         let next = token.after(&outcome, self.config.marks);
         let mut changes = Vec::from_iter(change);
         match (&next, arrived) {

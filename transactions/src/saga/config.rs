@@ -1,6 +1,4 @@
 //! The settings of a cluster.
-//!
-//! A stock is a quantity that steps take from or give to. A `Token` is a saga with its next task.
 use alloc::{format, string::String};
 use core::time::Duration;
 

@@ -1,6 +1,4 @@
 //! The events of a node, and descriptions of events, messages and plans.
-//!
-//! A stock is a quantity that steps take from or give to. A task says which step to do, undo or release next.
 use alloc::{format, string::String};
 use core::fmt;
 

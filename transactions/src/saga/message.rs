@@ -1,7 +1,6 @@
 //! Messages and timers.
 //!
-//! A task says which step of a saga to do, undo or release. An orchestrator sends each task as a command. In
-//! a choreography, participants pass on a `Token`, which is the saga with its next task.
+//! An orchestrator sends each task as a command. In a choreography, participants pass on a `Token`.
 use serde::{Deserialize, Serialize};
 use synod_protocol::{ClientId, Message, NodeId, link::Packet};
 

@@ -11,7 +11,8 @@
 //! Compensated ◄─ Undo(0) ◄─ Undo(1)
 //! ```
 //!
-//! [`Token::after`] is this diagram. The two [`Style`]s differ only in who applies it.
+//! [`Token::after`] is this diagram. The two [`Style`]s differ only in who applies it. Nothing is compensated
+//! once the *pivot* has succeeded. A step may hold a *mark*, a semantic lock, on its key until its saga ends.
 //!
 //! | file | contents |
 //! |---|---|
@@ -23,16 +24,6 @@
 //! | `record.rs` | the durable state |
 //!
 //! Section numbers in the source refer to Garcia-Molina and Salem (1987).
-//!
-//! # Terms
-//!
-//! * A `Token` is a saga with its progress. Its task says which step to do, undo or release next, and has no
-//!   `index` once the saga has ended.
-//! * The home of a client is the node that logs its sagas and answers it.
-//! * The pivot is the step after whose success nothing is compensated.
-//! * A mark is a semantic lock that a step holds on its key until its saga ends.
-//! * A barrier is the durable record of the progress of a step, which stops duplicates, and steps that arrive
-//!   after their compensation.
 mod plan;
 mod config;
 mod message;

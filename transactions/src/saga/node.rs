@@ -92,8 +92,6 @@ impl Node for Server {
 
     fn boot(id: NodeId, config: &Config, Disk { state, ends }: Disk, out: &mut Effects<Self>) -> Self {
         let settings = link::Config { resend_after: config.resend, ..link::Config::default() };
-        // `with_link` runs a step of the link, and persists it together with the given changes. Here there
-        // are none.
         let link = with_link(Vec::new(), out, |out| Link::boot(id, &settings, ends, out));
         let server = Server { id, config: *config, state, link };
         match config.style {

@@ -2,8 +2,7 @@
 //!
 //! The *barrier* makes that so: the progress of a step is written in one record with the step's effect.
 //!
-//! A stock is a quantity at each key that must not become negative, and a step's `gain` is what it adds to
-//! that.
+//! No task may make a key's stock negative.
 use synod_protocol::Effects;
 
 use super::{Change, Key, Outcome, Progress, SagaEvent, SagaId, Server, Step, StepId, Task};

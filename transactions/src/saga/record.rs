@@ -1,7 +1,4 @@
 //! The durable state. One record holds all changes of an action, as one local transaction would.
-//!
-//! A `Token` is a saga with its next task. Each key has a list and a stock (a quantity). Releasing a step
-//! drops its semantic lock.
 use alloc::{collections::BTreeMap, sync::Arc, vec::Vec};
 
 use serde::{Deserialize, Serialize};

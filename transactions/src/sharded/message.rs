@@ -1,7 +1,5 @@
 //! Requests and responses, and the messages between controllers and groups. Groups never talk to other
 //! groups.
-//!
-//! An `Image` is a snapshot of a shard's data and client sessions.
 use alloc::sync::Arc;
 
 use serde::{Deserialize, Serialize};

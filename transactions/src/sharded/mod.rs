@@ -11,11 +11,9 @@
 //!   target                                       Installed, and serves
 //! ```
 //!
-//! Every order goes through the log of its group, and carries the number of the configuration. A group keeps
-//! the greatest number for each shard, so an order may come late, twice, or from several controllers.
-//!
-//! The controller moves a shard with three orders: freeze it at the old group, install it at the new one, and
-//! delete the old copy. A group answers each with a report.
+//! Every order goes through the log of its group, carries the number of the configuration, and is answered
+//! with a report. A group keeps the greatest number for each shard, so an order may come late, twice, or from
+//! several controllers.
 //!
 //! # Invariants
 //! 1. At most one group serves a shard, and some group always holds it.

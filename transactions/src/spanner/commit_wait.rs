@@ -8,8 +8,6 @@
 //! 4. and `latest` is at most the timestamp of T2, by the Start rule.
 //!
 //! So T1 has the smaller timestamp, even if the two have no server in common.
-//!
-//! The driver is the server that runs the transaction for its client.
 use core::time::Duration;
 
 use synod_protocol::Effects;

@@ -1,6 +1,4 @@
 //! Which group has which key and which servers, and how far the clocks can be trusted.
-//!
-//! The driver is the server that runs a transaction for its client.
 use alloc::{format, string::String};
 use core::{ops::Range, time::Duration};
 

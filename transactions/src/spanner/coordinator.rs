@@ -1,8 +1,7 @@
 //! The coordinator of two-phase commit (§4.2.1). It takes its locks like a participant, but skips the prepare
 //! phase.
 //!
-//! `active` has the attempts that have not prepared, and `tell` sends to all servers of a group. At the
-//! coordinator, a `Prepared` record is the decision to commit. An outcome without a timestamp is an abort.
+//! At the coordinator, a `Prepared` record is the decision to commit.
 use alloc::collections::BTreeSet;
 
 use synod_protocol::{Effects, NodeId};

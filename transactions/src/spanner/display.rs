@@ -1,7 +1,4 @@
 //! Descriptions of requests, messages and events. Keys 0, 1 and 2 are called x, y and z.
-//!
-//! A `Note` is the text of an event: `major` puts it into the run summary, `routine` keeps it out of
-//! timelines, and `answers` labels a reply in traces.
 use alloc::{format, string::String, vec::Vec};
 use core::fmt::{self, Display, Formatter};
 

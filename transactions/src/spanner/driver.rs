@@ -9,9 +9,6 @@
 //! 1. A coordinator that has not decided aborts after `lock_timeout`.
 //! 2. A prepared participant repeats its vote until the coordinator tells it the outcome.
 //! 3. If the client asks again, the coordinator still lets only one attempt of the call commit.
-//!
-//! Each key holds a list. An attempt's `TxnId` includes the driver's boot count (`life`). `tell` sends to all
-//! servers of a group.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     vec::Vec,
@@ -106,7 +103,6 @@ impl Spanner {
     /// Each transaction that was answered before now has waited until its timestamp was in the past.
     fn read_of_the_present(&self, now: Now) -> Phase {
         let at = now.latest;
-        // `horizon` is an upper bound on the `latest` that any server can have seen by now.
         let limit = if self.config.clock == Clock::Hybrid { now.horizon } else { at };
         Phase::Snapshot { at, limit, told: at }
     }

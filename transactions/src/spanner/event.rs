@@ -1,7 +1,4 @@
 //! The events that a server reports to observers.
-//!
-//! `TT.now()` is TrueTime's interval around the true time. `#[event(action = ..)]` names the matching action
-//! of the TLA+ spec.
 use alloc::vec::Vec;
 use core::time::Duration;
 

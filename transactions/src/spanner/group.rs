@@ -1,7 +1,6 @@
 //! The durable state of a group: all that a new leader must not forget or undercut.
 //!
-//! A `TxnId` is one attempt at a client's call, and sorts by that call first. A `Part` is this group's share
-//! of the transaction's reads and appends.
+//! The attempts of one call are adjacent in its tables, because a `TxnId` sorts by its call first.
 use alloc::{collections::BTreeMap, vec::Vec};
 
 use serde::{Deserialize, Serialize};

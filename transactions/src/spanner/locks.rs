@@ -3,8 +3,6 @@
 //! A younger transaction waits for an older one, and an older one wounds a younger one. All waits therefore
 //! go one way, and there is no deadlock. A prepared transaction cannot give its locks up by itself, so its
 //! coordinator is asked to abort it.
-//!
-//! An age is the time at which the call began. A `Part` is one group's share of the reads and appends.
 use alloc::{collections::BTreeMap, vec::Vec};
 use core::cmp::Reverse;
 

@@ -1,7 +1,4 @@
 //! The messages. A message for a group goes to all of its servers, and the leader handles it.
-//!
-//! Each key holds a list. `age` is the call's start time, for wound-wait, and a `Part` is one group's share
-//! of the reads and appends.
 use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};

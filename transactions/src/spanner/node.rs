@@ -122,8 +122,7 @@ impl Node for Spanner {
             SpannerMessage::Commit { part, .. } => self.on_commit(txn, part, out),
             SpannerMessage::Prepared { at, .. } => self.on_prepared(from, txn, *at, out),
             SpannerMessage::Abort { .. } => self.abort(txn, out),
-            // A follower has a read above the floor. With `false`, a record is written only if the floor
-            // really rises.
+            // A follower has a read above the floor. A record is written only if the floor really rises.
             SpannerMessage::RaiseFloor { at, .. } => self.raise_floor(*at, false, out),
         }
         self.wake_waiters(out);
@@ -242,6 +241,7 @@ impl Spanner {
         self.serve_snapshots(out);
     }
 
+    /// Sends the message to all servers of the group.
     pub(super) fn tell(&self, group: GroupId, message: &SpannerMessage, out: &mut Effects<Self>) {
         self.config.members(group).for_each(|member| out.send(member, message.clone()));
     }

@@ -1,7 +1,5 @@
 //! The leader of a group in a read-write transaction (§4.2.1): it serves reads under locks, prepares, and
 //! applies the outcome.
-//!
-//! A `Part` is this group's share of the reads and appends.
 use alloc::vec::Vec;
 
 use synod_protocol::Effects;
@@ -84,7 +82,7 @@ impl Spanner {
 
     pub(super) fn on_outcome(&mut self, txn: TxnId, at: Option<Timestamp>, out: &mut Effects<Self>) {
         self.remove_entry(txn, out);
-        // `has_committed` is true at a coordinator in its commit wait, which an `Outcome` must not cut short.
+        // An `Outcome` must not cut a coordinator's commit wait short.
         if self.leads && self.group.prepared.contains_key(&txn) && !self.has_committed(txn) {
             out.cancel_timer(Timer::Vote(txn));
             self.apply(txn, at, out);

@@ -10,8 +10,6 @@
 //! 2. A leader takes no read-write transaction while its inherited timestamps lie in the future. With commit
 //!    wait, the transaction would carry them to other groups. Without it, the transaction would be
 //!    acknowledged and stay hidden.
-//!
-//! The driver is the server that runs a call for its client.
 use alloc::vec::Vec;
 use core::time::Duration;
 

@@ -2,9 +2,6 @@
 //!
 //! A replica may serve a read at a timestamp when no write can still appear at or below it. That follows from
 //! committed records alone, so it holds for a follower and for a deposed leader as well as for the leader.
-//!
-//! A read's `limit` is the end of its uncertainty interval with hybrid clocks, and otherwise equals `at`. The
-//! `horizon` is the latest time that any clock within the bound can report.
 use alloc::vec::Vec;
 
 use synod_protocol::Effects;

@@ -1,9 +1,7 @@
 //! The event tree: a counter for each point of the interval (`e` in the paper).
 //!
-//! In an interval tree clock (Almeida, Baquero and Fonte, 2008), each process owns a part of the interval
-//! from 0 to 1, its `Id`, and counts its events only there. Names in parentheses are that paper's. The
-//! counter at a point is the sum of the bases on the path to it, and a parameter `above` is that sum for a
-//! subtree's ancestors.
+//! The counter at a point is the sum of the bases on the path to it, so the functions pass that sum down as
+//! `above`. Names in parentheses are those of Almeida, Baquero and Fonte (2008).
 use alloc::{boxed::Box, vec::Vec};
 
 use super::id::Id;

@@ -1,7 +1,6 @@
 //! Which part of the interval a process owns (`i` in the paper).
 //!
-//! In an interval tree clock (Almeida, Baquero and Fonte, 2008), each process owns a part of the interval
-//! from 0 to 1, its `Id`, and counts its events only there. Names in parentheses are that paper's.
+//! Names in parentheses are those of Almeida, Baquero and Fonte (2008).
 use alloc::{boxed::Box, vec::Vec};
 
 use crate::{DecodeError, encoding::Reader};

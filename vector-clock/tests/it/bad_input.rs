@@ -1,9 +1,9 @@
 //! Tests counters at their maximum, clocks of the far future, copied ids and invalid bytes. Each gives an
 //! error, and changes nothing.
 //!
-//! `HybridClock::new(500)` tolerates timestamps up to 500 ms ahead of the wall clock. An encoded vector clock
-//! is `V`, the number of entries, a (process gap, counter) pair of varints for each, and a CRC-16. After `I`,
-//! for an interval tree clock, each byte 2 opens another level of the tree.
+//! The forged bytes follow the encoding. A vector clock has `V`, the number of entries, a (process gap,
+//! counter) pair of varints for each, and a CRC-16. After `I`, for an interval tree clock, each byte 2 opens
+//! another level of the tree.
 use insta::assert_snapshot;
 use rand::{RngExt, SeedableRng, rngs::Xoshiro256PlusPlus};
 use synod_vector_clock::{

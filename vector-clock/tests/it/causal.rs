@@ -1,7 +1,4 @@
 //! Causal delivery and stability, in any order of arrival.
-//!
-//! A `Dot` identifies a message by its sender and number. `CausalBuffer::new(n)` lets at most `n` messages
-//! wait. A message is *stable* once all members have it, and `stability.has` records what one member has.
 use proptest::prelude::*;
 use synod_vector_clock::{
     CausalBuffer, CausalMessage, ClockError, Dot, ProcessId, StabilityTracker, VersionVector,

@@ -1,8 +1,6 @@
 //! Compares each clock with the happened-before graph.
 //!
-//! `histories()` generates random runs of fewer than 40 events. An event's `from` is the index of the event
-//! whose message it receives, and `pairs()` yields all pairs of event indices. Bit `n` of `restarts` or
-//! `renewals` says whether the process restarts, or forks and rejoins, before event `n`.
+//! The runs are random. Bit masks choose the events before which a process restarts, or forks and rejoins.
 use std::cmp::Ordering;
 
 use proptest::prelude::*;

@@ -1,8 +1,6 @@
 //! Hybrid clocks of processes that crash and come back.
 //!
-//! A hybrid logical clock issues no timestamp above a *bound* that is on disk, and resumes from that bound
-//! after a crash. `for_ms` is how far ahead the server asks the bound to be. Receivers refuse timestamps more
-//! than `max_drift_ms` ahead of their wall clock.
+//! A clock issues no timestamp above a bound that is on disk, and resumes from that bound after a crash.
 use proptest::prelude::*;
 use synod_vector_clock::{ClockError, HybridClock, Timestamp};
 

@@ -1,8 +1,4 @@
 //! Dotted version vector sets beside a model that remembers, for each write, all that its client had seen.
-//!
-//! Such a set holds the concurrent values (*siblings*) of one key. `write(server, context, value)` replaces
-//! the values that the client had read, as its `context` records them. It returns the write's `Dot`: the
-//! server, and the write's number there.
 use std::collections::{BTreeMap, BTreeSet};
 
 use proptest::prelude::*;

@@ -66,8 +66,6 @@ impl Algorithm for Broadcast {
 
 #[synod_lab_core::with_deprecated_names]
 impl Simulated for Broadcast {
-    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, and `narrator`
-    // Jaeger traces.
     crate::forward! {
         coverage_goals: coverage::BroadcastCoverage::default(),
         predicates: coverage::predicates(),

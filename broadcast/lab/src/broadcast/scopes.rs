@@ -1,9 +1,4 @@
 //! The model checker's scopes for broadcast, and the invariants that it checks at each step.
-//!
-//! A scope is a small cluster whose executions are all explored, within a `Budget` of faults, timers and
-//! requests. Its `opening` is a fixed sequence of steps before the search. `scripts` lists each client's
-//! requests, and `Opening::Call(i, node)` sends the next one of script `i`. `ALWAYS` names the invariants,
-//! and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
 use synod_broadcast::{BroadcastEvent, Config, Guarantee, History};
 use synod_model_check::{Budget, Moment, Opening, Scope, Seen, Watch};
 use synod_protocol::{Algorithm as _, Effect, NodeId, Violation};

@@ -1,9 +1,6 @@
 //! Assigns the steps and messages of a broadcast to Jaeger traces. There is a trace for each call, in which
 //! its message reaches one server after the other, by any path. Each server has another trace, in which it
 //! tells the others which messages it has.
-//!
-//! A `Milestone` records an event on a trace's root span. A `Dot` identifies a message by its sender and
-//! sequence number.
 use std::collections::BTreeMap;
 
 use synod_broadcast::{BroadcastEvent, BroadcastMessage, Dot, Timer, View};

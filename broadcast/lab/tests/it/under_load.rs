@@ -1,7 +1,4 @@
 //! A server is down for a while under a steady load.
-//!
-//! `config` takes a seed, a `run_size(nodes, calls, seconds)` and the faults to inject. `with_nodes_down`
-//! takes the listed nodes down for the given time, starting at 1 s.
 use std::time::Duration;
 
 use synod_broadcast_lab::broadcast::{Broadcast, BroadcastNode};

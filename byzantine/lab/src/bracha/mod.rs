@@ -1,7 +1,5 @@
 //! Bracha's reliable broadcast. The algorithm is in the crate `synod-byzantine`; this module connects it to
 //! the harnesses.
-//!
-//! A twin is a second copy of a Byzantine node with the same identity, so the pair can equivocate.
 use std::time::Duration;
 
 use synod_byzantine::bracha::{BrachaEvent, Config, Name, Values, Watch, watch};
@@ -57,8 +55,6 @@ impl Algorithm for Bracha {
 
 #[synod_lab_core::with_deprecated_names]
 impl Simulated for Bracha {
-    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, and `narrator`
-    // Jaeger traces.
     crate::forward! {
         invariants: Watch::<u64>::default(),
         properties: watch::PROPERTIES,

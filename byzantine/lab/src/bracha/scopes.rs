@@ -1,12 +1,7 @@
 //! The scopes of the model checker, and the properties that it checks.
 //!
-//! A scope is a small cluster whose executions are all explored, within a `Budget` of faults, timers and
-//! requests. Its `opening` is a fixed sequence of steps before the search. `scripts` lists each client's
-//! requests, and `Opening::Call(i, node)` sends the next one of script `i`. `ALWAYS` names the invariants,
-//! and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
-//!
-//! A twin is a second copy of a Byzantine node with the same identity, so the pair can equivocate. The
-//! cluster has four nodes, so the twins of n1 and n2 run as nodes 5 and 6.
+//! A Byzantine node equivocates through a twin, a second copy with the same identity. The cluster has four
+//! nodes, so the twins of n1 and n2 run as nodes 5 and 6.
 use synod_byzantine::bracha::{BrachaEvent, Config, watch};
 use synod_model_check::{Budget, Moment, Opening, Scope, Search, Seen, Watch};
 use synod_protocol::{NodeId, Violation, liars::Liars};

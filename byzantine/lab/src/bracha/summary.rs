@@ -1,7 +1,4 @@
 //! The summary of a run, and its traces in Jaeger.
-//!
-//! A `Name` identifies a broadcast by its sender and number. A twin is a second copy of a Byzantine node with
-//! the same identity, so the pair can equivocate.
 use std::collections::BTreeMap;
 
 use serde_json::{Map, Value, json};

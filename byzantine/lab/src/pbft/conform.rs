@@ -1,8 +1,8 @@
 //! Turns the steps of correct replicas into actions of `tla/pbft/PbftTrace.tla`.
 //!
-//! An action is a JSON object. `votes` and `asks` hold the votes and view changes that it sends, and
-//! `{"$set": [...]}` encodes a TLA+ set. `Look` is a placeholder action for what a step sends before its
-//! first event. `Seats` numbers the replicas from 0, and `Null` is the digest of the empty batch.
+//! Each action lists the votes and view changes that it sends. What a step sends before its first event goes
+//! into the placeholder action `Look`. The spec numbers the replicas from 0, and writes the digest of the
+//! empty batch as `Null`.
 use serde_json::{Value as Json, json};
 use synod_byzantine::pbft::{self, Config, Event, Message, Phase, Record, Signed, View, ViewChange, Vote};
 use synod_kv::Store;

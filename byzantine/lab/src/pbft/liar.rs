@@ -1,9 +1,6 @@
 //! A liar that composes PBFT's messages from the signed parts that it has seen, and from its own signature.
 //!
 //! Each part of a message is usually valid, so that most messages pass all but one of the receiver's checks.
-//!
-//! A liar is a Byzantine replica. `Draws` is a seeded random generator: `strategy` gives the same values
-//! throughout a run, and `draws` depends on the message.
 use synod_byzantine::pbft::{
     Batch, Certificate, Certified, Message, NewView, Phase, Request, Signed, Statement, ViewChange, Vote,
     digest, pre_prepares,

@@ -2,8 +2,7 @@
 //!
 //! A cluster of n nodes has n − 1 replicas, and the last node is the clients' gateway.
 //!
-//! The gateway is trusted: it signs requests, and counts the replicas' replies. A liar is a Byzantine
-//! replica.
+//! The gateway is trusted: it signs requests, and counts the replicas' replies.
 use std::time::Duration;
 
 use synod_byzantine::pbft::{self, Config, Event, Message, Watch};
@@ -67,9 +66,6 @@ impl Algorithm for Pbft {
 
 #[synod_lab_core::with_deprecated_names]
 impl Simulated for Pbft {
-    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a
-    // node's rows in the timeline, `narrator` Jaeger traces, `promise` the check of the clients' history, and
-    // `typed` the parser of requests.
     crate::forward! {
         request: key_value::command,
         load: key_value::read_load,

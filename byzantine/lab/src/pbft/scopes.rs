@@ -1,10 +1,6 @@
 //! The model checker's scopes for PBFT. Both have four replicas, of which the first primary, n1, has a twin.
 //!
-//! A twin is a second copy of a Byzantine node with the same identity, so the pair can equivocate. A scope is
-//! a small cluster whose executions are all explored, within a `Budget` of faults, timers and requests. Its
-//! `opening` is a fixed sequence of steps before the search. `scripts` lists each client's requests, and
-//! `Opening::Call(i, node)` sends the next one of script `i`. `ALWAYS` names the invariants, and `SOMETIMES`
-//! the coverage goals, which `seen.see` marks as reached.
+//! The twin runs with n1's identity, so the pair can equivocate.
 use synod_byzantine::pbft::{Config, Event, Facts, PROPERTIES, Timer};
 use synod_kv::{Command, Value};
 use synod_model_check::{Budget, Moment, Opening, Scope, Seen, Watch};

@@ -1,7 +1,4 @@
 //! The traces in Jaeger. They show the phases of a batch and a view change as the primary sees them.
-//!
-//! A `Round` describes one phase: its start, and when each other replica's vote arrived. `question` names the
-//! span of a request between nodes, and `verdict` its outcome.
 use std::collections::BTreeMap;
 
 use synod_byzantine::pbft::{Batch, Event, Invalid, Message, Phase, Record, Timer, View};

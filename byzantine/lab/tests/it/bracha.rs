@@ -1,8 +1,4 @@
 //! Bracha's broadcast with Byzantine nodes (liars). These tests also cover the injection of Byzantine faults.
-//!
-//! A sweep simulates many seeds with random faults. Its goals are rare situations that some seed must reach.
-//! A scope is a small cluster that the model checker explores exhaustively; `scopes/` records (pins) the
-//! expected state counts.
 use synod_byzantine_lab::bracha::Bracha;
 use synod_lab_checks as checks;
 use synod_lab_core::Simulated;
@@ -29,8 +25,7 @@ fn the_smallest_scope_of_bracha_holds() {
     checks::smallest_scope_holds::<Bracha>(include_str!("../../scopes/bracha.toml"));
 }
 
-/// Four nodes tolerate one liar. This sweeps four seeds with two. A twin is a second copy of a Byzantine node
-/// with the same identity, so the pair can equivocate.
+/// Four nodes tolerate one liar. This sweeps four seeds with two, which equivocate through twins.
 #[test]
 fn one_twin_too_many_breaks_agreement() {
     let tally = checks::run_sweep::<Bracha>(4, Bracha::FAULTS, &[("nodes", "4"), ("liars.twins", "2")]);

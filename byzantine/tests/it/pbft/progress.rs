@@ -1,13 +1,7 @@
 //! Progress with impatient clients, under load, and beside a primary that wastes space.
 //!
 //! Sections refer to Castro and Liskov (1999). n1 to n4 are replicas, n1 is the first primary, and n5 is the
-//! clients' gateway. A command appends a digit to the state. The helpers are:
-//!
-//! * `cluster()` takes a checkpoint after every two batches.
-//! * `call(cluster, digit)` runs one command to its end.
-//! * `refusal` gives n3 a message from n1, and returns why n3 ignores it, if it does.
-//! * `without_n3(cluster, n)` runs n commands while n3 is isolated.
-//! * `stall` fires a replica's status timer twice, so that it asks the others for help.
+//! clients' gateway.
 use std::{collections::BTreeMap, time::Duration};
 
 use synod_protocol::Effect;
@@ -28,13 +22,13 @@ fn a_client_that_gives_up_and_calls_again_gets_a_dead_primary_replaced() {
                 cluster.call(5, 1, ms / deadline_ms + 1, 1);
             }
             cluster.deliver();
-            for done in std::mem::take(&mut cluster.told) {
-                for effect in done.effects {
+            for step in std::mem::take(&mut cluster.told) {
+                for effect in step.effects {
                     match effect {
                         Effect::SetTimer(timer, after) => {
-                            _ = deadlines.insert((done.node.0, timer), now + after.start)
+                            _ = deadlines.insert((step.node.0, timer), now + after.start)
                         }
-                        Effect::CancelTimer(timer) => _ = deadlines.remove(&(done.node.0, timer)),
+                        Effect::CancelTimer(timer) => _ = deadlines.remove(&(step.node.0, timer)),
                         _ => {}
                     }
                 }

@@ -1,11 +1,8 @@
 //! How many signatures a busy cluster needs.
 //!
-//! n1 to n4 are PBFT replicas, and n5 is the gateway, which signs the clients' requests. With eight calls
-//! open, it signs groups of up to 32 by their Merkle root, and attaches an inclusion proof to each request.
-//! Its `Timer::Status` flushes an incomplete group.
-//!
-//! `vote` takes a phase, a view, a sequence number and a command. `refusal` gives n3 a message from n1, and
-//! returns why n3 ignores it, if it does.
+//! n1 to n4 are replicas, and n5 is the gateway. With eight calls open, it signs groups of up to 32 requests
+//! by their Merkle root, and attaches an inclusion proof to each. Its `Timer::Status` flushes an incomplete
+//! group.
 use std::collections::BTreeSet;
 
 use super::*;

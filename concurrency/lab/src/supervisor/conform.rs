@@ -1,7 +1,4 @@
 //! Turns the steps of a tree into actions of its spec, as `tla/concurrency/SupervisorTrace.tla` reads them.
-//!
-//! Trace validation checks a recorded run of a supervision tree against the spec with TLC. `life` is a
-//! process's incarnation number, and `link` is that of the supervisor that started it.
 use serde_json::{Value as Json, json};
 use synod_concurrency::{Config, Phase, Process, ProcessEvent as Event, View};
 

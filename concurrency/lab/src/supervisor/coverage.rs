@@ -1,7 +1,4 @@
 //! The coverage goals. A rule that no seed and no scope reaches is untested.
-//!
-//! A goal is a situation that some simulated run, or some model-checked configuration (a scope), must reach.
-//! An orphan is a process that has outlived its supervisor.
 use synod_concurrency::{Process, ProcessEvent, Reason, Strategy};
 use synod_protocol::{Effect, Nodes, Step};
 use synod_simulator::{Sometimes, Tally};

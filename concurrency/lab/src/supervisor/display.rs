@@ -1,7 +1,4 @@
 //! Events, signals and processes, as summaries, diagrams and timelines show them.
-//!
-//! Each node of a supervision tree runs one process at a time, and `life` is that process's incarnation
-//! number. An orphan has outlived its supervisor.
 use synod_concurrency::{ChildState, Packet, Phase, Process, ProcessEvent, Reason, Signal, Strategy, View};
 use synod_protocol::{Message, Node, NodeId, Note, note};
 

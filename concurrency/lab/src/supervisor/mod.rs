@@ -8,10 +8,6 @@
 //! | `spans.rs` | one trace in Jaeger for each restart |
 //! | `scopes.rs` | the trees that the model checker explores |
 //! | `conform.rs` | steps as actions of the spec `tla/concurrency/Supervisor.tla` |
-//!
-//! Each node is one *place* (position) of an Erlang/OTP supervision tree, and runs at most one process at a
-//! time. A sweep simulates many seeds; `random_workload` and `random_config` give each seed its workload and
-//! its random tree.
 use synod_concurrency::{Config, Pid, Process, ProcessEvent, Request, Strategy, Watch, at_rest};
 use synod_protocol::{
     Algorithm, ClientId, Effect,

@@ -1,8 +1,5 @@
 //! The trees that the model checker explores. Clients may crash any process, and any timer may fire at any
 //! moment.
-//!
-//! A scope is one bounded configuration to explore. `Config::with_parents` takes the parents of n2, n3 and so
-//! on, and `place(n)` returns the settings of node `n`.
 use std::time::Duration;
 
 use synod_concurrency::{Command, Config, Phase, Process, Request, Restart, Strategy, at_rest};

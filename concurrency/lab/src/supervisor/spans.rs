@@ -1,8 +1,7 @@
 //! The traces in Jaeger. Each restart is one trace, with the stops and starts that it causes anywhere below
 //! its supervisor. A supervisor that gives up has such a trace too.
 //!
-//! A `TraceKey` identifies a trace, a `Task` begins or ends a span in it, and a `Milestone` assigns an event
-//! to it. A child inherits the trace of the last signal from its supervisor.
+//! A child inherits the trace of the last signal from its supervisor.
 use synod_concurrency::{Packet, Process, ProcessEvent, Request, Signal, Timer, View};
 use synod_protocol::{Effect, NodeId};
 use synod_telemetry::{Milestone, Narrator, Task, TraceKey};

@@ -1,6 +1,4 @@
 //! The random trees of a sweep, and the requests of clients: random ones, or those of `load.script`.
-//!
-//! A *place* is a node of the supervision tree.
 use std::time::Duration;
 
 use synod_concurrency::{Command, Config, Process, Request, Restart, Strategy};

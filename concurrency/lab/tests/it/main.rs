@@ -1,8 +1,4 @@
 //! Supervision trees under the simulator and the model checker.
-//!
-//! A sweep simulates many seeds and checks the invariants; its goals are situations that some seed must
-//! reach. A scope is a bounded configuration for the model checker, whose state counts
-//! `scopes/supervisor.toml` pins.
 use synod_concurrency_lab::supervisor::Supervisor;
 use synod_lab_checks as checks;
 use synod_lab_core::Simulated;
@@ -32,8 +28,8 @@ fn the_smallest_scope_of_supervisor_holds() {
 #[test]
 fn each_restart_is_a_trace_with_its_stops_and_starts() {
     let (spans, _) = checks::spans::<Supervisor>(1, &Supervisor::run_defaults(), &[]);
-    let stories = spans.traces.iter().filter(|trace| trace.is_summary());
-    let rows: Vec<String> = stories
+    let summaries = spans.traces.iter().filter(|trace| trace.is_summary());
+    let rows: Vec<String> = summaries
         .map(|trace| trace.spans.iter().map(|row| &*row.name).collect::<Vec<_>>().join(", "))
         .collect();
     for wanted in [

@@ -1,9 +1,4 @@
 //! Nets with known answers.
-//!
-//! `net.place(name, tokens)` and `net.transition(name, inputs, outputs)` build a Petri net; listing a place
-//! twice gives an arc of weight two. In a condition, a bare place has at least one token, and a comma means
-//! "and". The closure `|states, bytes|` stops an analysis by returning `false`. `fired` returns the marking
-//! after a firing sequence, and a pump is a repeatable sequence that adds tokens.
 use synod_concurrency_nets::{
     Bound, Condition, End, Net, NoInvariants, Reachability, analyse, models, place_invariants,
 };

@@ -1,7 +1,6 @@
 //! Inhibitor arcs, capacities and priorities, PIPE's files, and the names of places.
 //!
-//! PIPE is a Petri net editor with its own dialect of PNML, in which `Default,2` means two tokens of the
-//! class `Default`. A pump is a repeatable firing sequence that adds tokens, which proves a net unbounded.
+//! PIPE writes two tokens of the class `Default` as `Default,2`.
 use std::collections::BTreeMap;
 
 use insta::assert_snapshot;

@@ -1,9 +1,7 @@
 //! Random small nets, against the definitions.
 //!
 //! A plain breadth-first search is the oracle, and a net with 300 or more markings counts as unbounded. The
-//! analysis must then give a pump: a prefix, and a cycle that adds tokens each time. `dies` is a transition
-//! with a firing sequence after which it is never enabled. `fired` returns the marking after a sequence, and
-//! the closure `|states, bytes|` stops an analysis by returning `false`.
+//! analysis must then give a pump: a prefix, and a cycle that adds tokens each time.
 use std::collections::BTreeMap;
 
 use synod_concurrency_nets::{

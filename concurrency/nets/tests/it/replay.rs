@@ -1,8 +1,6 @@
 //! Short runs of one transaction, which node 1 coordinates and in which nodes 2 and 3 take part.
 //!
-//! `replay` fires the events of a two-phase commit trace on a Petri net. A *misfit* is the first event that
-//! the net does not allow, and `lacks` names its empty input places. In a `crashed` step, `records` is how
-//! many of the node's records survive; the coordinator's fourth is its decision.
+//! The coordinator's fourth record is its decision, so a crash that keeps fewer records undoes it.
 use serde_json::{Value, json};
 use synod_concurrency_nets::{ReadError, Replay, replay};
 

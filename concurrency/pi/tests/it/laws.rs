@@ -1,8 +1,6 @@
 //! Pairs from the textbooks (Milner 1999; Sangiorgi and Walker 2001).
 //!
-//! In the syntax, `a(x)` is an input, `'a<x>` an output, `t` a silent move, `(^x)` a restriction and `[x=y]`
-//! a match. In printed labels, `_1` is a new name, and `^_1` a private name that leaves its scope.
-//! `bisimilar` returns `[strongly, weakly]`.
+//! The crate's README describes the syntax of processes and labels.
 use synod_concurrency_pi::{Equivalence, Side};
 
 use crate::{bisimilar, compared};

@@ -1,9 +1,6 @@
 //! Stepping, deadlocks, limits and syntax.
 //!
-//! In the syntax, `a(x)` is an input, `'a<x>` an output, `t` a silent move, `(^x)` a restriction and `[x=y]`
-//! a match. In printed labels, `_1` is a new name, and `^_1` a private name that leaves its scope.
-//! `bisimilar` returns `[strongly, weakly]`. `step` takes the index of each move to make, and the closure
-//! `|states, bytes|` stops a search by returning `false`.
+//! The crate's README describes the syntax of processes and labels.
 use insta::assert_snapshot;
 use synod_concurrency_pi::{Equivalence, Exploration, Program, Stop, compare, explore, step};
 

@@ -1,8 +1,8 @@
 //! Random finite processes, against a plain reading of the definitions that substitutes names and has no
 //! normal form.
 //!
-//! A label is `(kind, channel, name)`, with the kind `t` for a silent move, `?` for an input and `!` for an
-//! output. `bisimilar` runs the real checker, and returns `[strongly, weakly]`.
+//! Labels are written as `(kind, channel, name)`, with the kind `t` for a silent move, `?` for an input and
+//! `!` for an output.
 use crate::bisimilar;
 
 /// Names 0 and 1 are free. Every binder has a number of its own, so no substitution captures a name.

@@ -62,7 +62,7 @@ impl Mix {
 }
 
 /// Picks random workload parameters for one seed.
-pub(super) fn drawn(draws: &mut Draws) -> WorkloadParams {
+pub(super) fn random_workload(draws: &mut Draws) -> WorkloadParams {
     let words = [("keys", ["1", "3", "10", "30"]), ("churn", ["0", "5", "15", "30"])];
     let pick =
         |(name, among): (&str, [&str; 4])| (name.to_owned(), among[draws.below(4) as usize].to_owned());

@@ -3,9 +3,8 @@
 //! The spec has keys but no key ranges. So a parcel is reported as those keys of the run that lie in its
 //! range.
 //!
-//! A parcel hands a range of the identifier circle (a `span`) to another node. Among the constants, `Place`
-//! is each node's rank on the circle, `Base` the nodes of the initial ring, and `R` the length of a successor
-//! list. `Look` is an action that changes nothing.
+//! The spec knows each node by its rank on the circle (`Place`). A step that changes nothing becomes the
+//! action `Look`.
 use std::collections::BTreeSet;
 
 use serde_json::{Map, Value as Json, json};

@@ -1,7 +1,6 @@
 //! The coverage goals of a sweep, and the hops that `synod measure` counts.
 //!
-//! A parcel is a key range that one node hands over to another. A node counts as dead if it is down or
-//! outside the ring.
+//! The goals count a node as dead if it is down or outside the ring.
 use synod_dht::{ChordEvent, ChordMessage};
 use synod_protocol::{Effect, Input, Nodes, Observer, Place, Step, StepKind, Time, Violation};
 use synod_simulator::{Sometimes, Tally};

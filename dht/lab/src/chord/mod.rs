@@ -7,9 +7,6 @@
 //! | `state_view.rs` | the rows of the timeline, and the spans |
 //! | `scopes.rs` | the model checker's scopes |
 //! | `conform.rs` | steps as actions of the spec `tla/dht/Chord.tla` |
-//!
-//! The base is the set of nodes that form the initial ring and never leave. The ring is ideal when all
-//! successor lists and predecessors are correct. A parcel is a key range on its way to another node.
 use std::time::Duration;
 
 use synod_dht::{ChordEvent, Config, Request, Response, Watch, watch};
@@ -66,10 +63,8 @@ impl Algorithm for Chord {
 
 #[synod_lab_core::with_deprecated_names]
 impl Simulated for Chord {
-    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a
-    // node's rows in the timeline, `narrator` Jaeger traces, and `promise` the check of the clients' history.
     crate::forward! {
-        random_workload: clients::drawn,
+        random_workload: clients::random_workload,
         promise: clients::promise(),
         invariants: Watch::default(),
         properties: &[watch::SILENCE, watch::PRINCIPALS, watch::ORDERED_LISTS, watch::SINGLE_HOLDER],

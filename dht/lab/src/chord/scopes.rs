@@ -1,13 +1,6 @@
 //! The model checker's scopes for Chord, and the invariants that it checks at each step.
 //!
-//! A scope is a small cluster whose executions are all explored, within a `Budget` of faults, timers and
-//! requests. Its `opening` is a fixed sequence of steps before the search. `scripts` lists each client's
-//! requests, and `Opening::Call(i, node)` sends the next one of script `i`. `fires` selects the timers that
-//! may fire, and with `due` they fire only when no message is in flight. `ALWAYS` names the invariants, and
-//! `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
-//!
-//! The base is the set of nodes that form the initial ring. The ring's invariants assume that these never
-//! fail.
+//! The ring's invariants assume that the members of the base never fail.
 use synod_dht::{
     ChordEvent, Config, Request, Timer, point_of,
     watch::{self, ONE_RING, ORDERED_LISTS, PRINCIPALS, SINGLE_HOLDER},

@@ -1,12 +1,4 @@
 //! Chord under the simulator and the model checker.
-//!
-//! A sweep simulates many seeds with random faults. Its goals are rare situations that some seed must reach.
-//! A scope is a small cluster that the model checker explores exhaustively; `scopes/` records (pins) the
-//! expected state counts.
-//!
-//! `config` takes a seed, a `run_size(nodes, calls, seconds)` and the faults to inject. `failure_of` returns
-//! what is wrong with a run, if anything. The base is the set of nodes that form the initial ring, which
-//! faults normally spare. `SILENCE` is the assumption that only dead nodes time out.
 use insta::assert_snapshot;
 use synod_dht::watch;
 use synod_dht_lab::chord::Chord;
@@ -50,7 +42,7 @@ fn after_a_partition_two_rings_never_merge() {
     let mut outcome = checks::run::<Chord>(&config, &mut Chord::invariants());
     let violation = outcome.violation.take().expect("the rings stay apart");
     assert_eq!(violation.property, CONVERGENCE);
-    assert_snapshot!(violation.story, @"20s after all were healed, the members form 2 rings: [n1 n2] and [n3 n5 n4]");
+    assert_snapshot!(violation.message(), @"20s after all were healed, the members form 2 rings: [n1 n2] and [n3 n5 n4]");
     assert_eq!(checks::failure_of::<Chord>(&outcome), None);
 }
 

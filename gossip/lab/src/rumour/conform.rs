@@ -1,7 +1,6 @@
 //! Turns the steps of a site into actions of its spec, as `tla/gossip/RumourTrace.tla` reads them.
 //!
-//! A site is a replica, and a rumour is an update, which is hot while the site still spreads it. The spec's
-//! `Seat` maps each site to its number, which breaks ties between versions.
+//! The spec breaks ties between versions by the number of their site (`Seat`).
 use serde_json::{Map, Value as Json, json};
 use synod_gossip::rumour::{Config, Database, Request, RumourEvent, Update, View};
 use synod_protocol::{Answer, Effect, Input};
@@ -61,7 +60,7 @@ struct Calls;
 impl Judge<RumourNode> for Calls {
     fn effect(&mut self, at: &Context<'_, RumourNode>, effect: &Effect<RumourNode>) -> Result<(), String> {
         let Some(Input::Request(_, request)) = at.input else { return Ok(()) };
-        // `written` is `None` for a read, and `Some(None)` for a delete.
+        // A delete writes an absent value, and a read writes nothing.
         let (key, written) = match *request {
             Request::Write { key, value } => (key, Some(Some(value))),
             Request::Delete { key } => (key, Some(None)),

@@ -1,8 +1,4 @@
 //! The coverage goals of epidemic replication. A goal that no seed reaches is untested.
-//!
-//! A site is a replica, and a rumour is an update, which is hot while the site still spreads it. A site with
-//! hot rumours is infective, and loses interest when it stops spreading one. A death certificate is a
-//! tombstone. `Told` reports that rumours were sent.
 use synod_gossip::rumour::{RumourEvent, RumourMessage};
 use synod_protocol::{Input, Node, Nodes, Place, Step, StepKind};
 use synod_simulator::{Predicates, Sometimes, Tally};

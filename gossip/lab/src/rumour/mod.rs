@@ -9,8 +9,6 @@
 //! | `spans.rs` | the grouping of messages into Jaeger traces |
 //! | `scopes.rs` | the model checker's scopes |
 //! | `conform.rs` | steps as actions of the spec `tla/gossip/Rumour.tla` |
-//!
-//! A site is a replica, and a rumour is an update, which is hot while the site still spreads it.
 use synod_gossip::rumour::{
     self, Config, Exchange, Request, RumourEvent, View,
     invariants::{self, Watch},
@@ -69,8 +67,6 @@ impl Algorithm for Rumour {
 
 #[synod_lab_core::with_deprecated_names]
 impl Simulated for Rumour {
-    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a
-    // node's rows in the timeline, and `narrator` Jaeger traces.
     crate::forward! {
         properties: invariants::ALL,
         coverage_goals: coverage::RumourCoverage,

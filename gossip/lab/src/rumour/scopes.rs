@@ -1,13 +1,5 @@
 //! The model checker's scopes for epidemic replication. The checker tries every choice of a partner and every
 //! toss of the coin.
-//!
-//! A scope is a small cluster whose executions are all explored, within a `Budget` of faults, timers and
-//! requests. Its `opening` is a fixed sequence of steps before the search. `scripts` lists each client's
-//! requests, and `Opening::Call(i, node)` sends the next one of script `i`. `ALWAYS` names the invariants,
-//! and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
-//!
-//! A site loses interest in an update (stops spreading it) after `k` useless cycles, or with `coin` at
-//! random. A death certificate is a tombstone.
 use synod_gossip::rumour::{Config, Exchange, Request, RumourEvent, Timer, invariants};
 use synod_model_check::{Budget, Moment, Opening, Scope, Seen, Watch};
 use synod_protocol::{NodeId, Violation};

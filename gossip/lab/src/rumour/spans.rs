@@ -1,8 +1,5 @@
 //! The traces in Jaeger. The trace of a write has the tree in which its update reaches one site after the
 //! other. Each site has two more traces, for its cycles and for its anti-entropy.
-//!
-//! A `Milestone` records an event on a trace's root span, and `question` names the span of a message between
-//! sites.
 use std::collections::BTreeMap;
 
 use synod_gossip::rumour::{Key, Request, RumourEvent, RumourMessage, Timer, Update, Version, View};

@@ -1,7 +1,4 @@
 //! The coverage goals of SWIM. A goal that no seed reaches is untested.
-//!
-//! A member is listed while it counts as alive or suspect. It refutes an accusation by raising its
-//! incarnation number.
 use synod_gossip::swim::{State, SwimEvent};
 use synod_protocol::{Input, Node, Nodes, Place, Step, StepKind};
 use synod_simulator::{Predicates, Sometimes, Tally};

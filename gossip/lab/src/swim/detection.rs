@@ -1,9 +1,7 @@
 //! The guarantees of the failure detector, as invariants of a run. They count each member's own periods, so
 //! no fault can break them.
 //!
-//! Sections refer to the SWIM paper (Das et al. 2002). A member probes one target in each period, and a round
-//! is one pass over its list, which has the members that it believes alive or suspect. The founders are the
-//! initial members, which know each other from the start.
+//! Sections refer to the SWIM paper (Das et al. 2002).
 use std::collections::{BTreeMap, BTreeSet};
 
 use synod_gossip::swim::{Body, State, SwimEvent, Timer, Update};
@@ -128,15 +126,12 @@ impl Prober {
 fn check_first_ack(id: NodeId, node: &SwimNode, to: NodeId, updates: &[Update]) -> Result<(), Violation> {
     let is_mentioned = |member: &NodeId| updates.iter().any(|update| update.member == *member);
     let founders = (1..=node.config().founders).map(NodeId);
-    // The states above `Suspect` are `Failed` and `Left`.
-    founders.filter(|it| node.status(*it).state > State::Suspect).find(|it| !is_mentioned(it)).map_or(
-        Ok(()),
-        |gone| {
-            let message =
-                format!("{to} has booted, and {id} does not tell it that {gone} is {}", node.status(gone));
-            Err(Violation::new(RESTARTS_CATCH_UP, message))
-        },
-    )
+    let has_failed_or_left = |member: &NodeId| node.status(*member).state > State::Suspect;
+    founders.filter(has_failed_or_left).find(|member| !is_mentioned(member)).map_or(Ok(()), |gone| {
+        let message =
+            format!("{to} has booted, and {id} does not tell it that {gone} is {}", node.status(gone));
+        Err(Violation::new(RESTARTS_CATCH_UP, message))
+    })
 }
 
 fn check_answer(id: NodeId, node: &SwimNode, group: &[NodeId]) -> Result<(), Violation> {

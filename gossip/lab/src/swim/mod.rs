@@ -82,8 +82,6 @@ const DEFAULT_LEAVE_PERCENT: u64 = 3;
 
 #[synod_lab_core::with_deprecated_names]
 impl Simulated for Swim {
-    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a
-    // node's rows in the timeline, and `narrator` Jaeger traces.
     crate::forward! {
         invariants: (Watch::default(), detection::Detection::default()),
         coverage_goals: coverage::SwimCoverage,
@@ -137,8 +135,7 @@ impl Simulated for Swim {
     }
 
     /// Picks random settings for one seed. Short suspicions (`alpha`) and few retransmissions (`lambda`) make
-    /// lists differ more often. `k` is the number of indirect pings, and the founders are the initial
-    /// members.
+    /// lists differ more often.
     fn random_config(nodes: u32, draws: &mut Draws) -> Config {
         Config {
             founders: if draws.chance(0.5) { nodes } else { 1 + draws.below(nodes.into()) as u32 },

@@ -1,9 +1,5 @@
 //! The model checker's scopes for SWIM. The checker tries every choice of a target, and lets a period end
 //! before any `Ack` arrives.
-//!
-//! A scope is a small cluster whose executions are all explored, within a `Budget` of faults, timers and
-//! requests. `ALWAYS` names the invariants, and `SOMETIMES` the coverage goals, which `seen.see` marks as
-//! reached.
 use synod_gossip::swim::{Config, Request, State, SwimEvent, Timer, invariants};
 use synod_model_check::{Budget, Moment, Scope, Seen, Watch};
 use synod_protocol::{NodeId, Violation};

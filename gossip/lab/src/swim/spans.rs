@@ -1,7 +1,5 @@
 //! The traces in Jaeger. A suspicion is one trace, from the failed probe through the packets that spread it
 //! to its refutation or confirmation. Each member has another trace for its probes.
-//!
-//! A `Milestone` records an event on a trace's root span, and may end it.
 use std::collections::BTreeMap;
 
 use synod_gossip::swim::{Request, State, SwimEvent, SwimMessage, Timer, View};

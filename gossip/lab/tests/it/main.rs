@@ -1,8 +1,4 @@
 //! Rumours and SWIM under the simulator and the model checker.
-//!
-//! A sweep simulates many seeds with random faults. Its goals are rare situations that some seed must reach.
-//! A scope is a small cluster that the model checker explores exhaustively; `scopes/` records (pins) the
-//! expected state counts.
 use synod_gossip_lab::{rumour::Rumour, swim::Swim};
 use synod_lab_checks as checks;
 use synod_lab_core::Fault;

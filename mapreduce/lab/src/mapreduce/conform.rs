@@ -1,12 +1,9 @@
 //! Turns the steps of MapReduce into actions of its spec, as `tla/mapreduce/MapReduceTrace.tla` reads them.
 //!
-//! This is the input of trace validation. `actions` returns the spec actions of one step (`Done`), each with
-//! the index of its event. The spec compares `post` with its own state after the step, and `on_disk` is the
-//! part of that which follows from the records. `unknown` says why the spec cannot validate a configuration,
-//! and `judge` checks the job contents that the spec omits.
+//! The spec omits the contents of jobs, so a judge checks those.
 //!
-//! In an action, `n` is the attempt number, `m` the handled message, and `life` the worker's incarnation
-//! number.
+//! An action carries the attempt number as `n`, the handled message as `m`, and the worker's incarnation as
+//! `life`.
 use std::collections::BTreeSet;
 
 use serde_json::{Value as Json, json};
@@ -77,7 +74,6 @@ impl Judge<MapReduceNode> for Results {
         match effect {
             Effect::Persist(Record::Accepted { caller, job }) => {
                 self.accepted.insert((caller.client, caller.number));
-                // `asked` returns the requests that the client sent under this call number.
                 let was_asked = at.asked(caller.client, caller.number).contains(job);
                 if was_asked {
                     Ok(())

@@ -1,9 +1,5 @@
 //! The coverage goals of MapReduce. A sweep counts the seeds that reach each goal, and reports unreached
 //! goals as untested.
-//!
-//! A *region* is the output of one map task for one reduce task. A reduce task *gives way* when it is
-//! cancelled so that lost map tasks can run again. An attempt is *fenced off* when the coordinator ignores
-//! its result.
 use synod_mapreduce::{MapReduceEvent, Phase};
 use synod_protocol::{Effect, Node as _, NodeId, Nodes, Place, Step, StepKind};
 use synod_simulator::{Predicates, Sometimes, Tally};

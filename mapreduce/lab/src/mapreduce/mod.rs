@@ -11,8 +11,6 @@
 //! | `spans.rs` | the grouping of messages into Jaeger traces |
 //! | `scopes.rs` | the model checker's scopes |
 //! | `conform.rs` | steps as actions of the spec |
-//!
-//! A *region* is the output of one map task for one reduce task. It stays on the worker that wrote it.
 use std::time::Duration;
 
 use synod_mapreduce::{Config, MapReduceEvent, Response, View, Watch, text::TextJob};
@@ -74,8 +72,6 @@ impl Algorithm for MapReduce {
 
 #[synod_lab_core::with_deprecated_names]
 impl Simulated for MapReduce {
-    // Each entry implements the `Simulated` method of that name. `promise` checks the clients' results, and
-    // `sometimes` detects coverage goals. `holds` shows a node's state.
     crate::forward! {
         promise: clients::promise(),
         invariants: Watch::<TextJob>::default(),

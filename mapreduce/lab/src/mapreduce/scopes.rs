@@ -1,9 +1,4 @@
 //! The model checker's scopes for MapReduce, and the invariants that it checks at each step.
-//!
-//! A scope is a small cluster that is explored exhaustively. Its `Budget` limits the timer firings and
-//! crashes on a path, `scripts` has the requests of each client, and `opening` has the fixed steps before the
-//! search. `ALWAYS` names the invariants, and `SOMETIMES` the coverage goals. A *region* is the output of one
-//! map task for one reduce task.
 use synod_mapreduce::{
     Books, Config, MapReduceEvent, invariants,
     text::{CRASHES_MAP, Program, TextJob},

@@ -1,8 +1,7 @@
 //! Assigns the steps and messages of MapReduce to Jaeger traces. There is a trace for each job: that of the
 //! call which asked for it. The heartbeats of each node have one of their own.
 //!
-//! `Task::Begins` and `Task::Ends` open and close a span in a trace, here one for each attempt (execution of
-//! a task). A `Milestone` adds an event to a trace, and `question` and `answer` mark a request and its reply.
+//! Each attempt at a task gets a span in its job's trace.
 use std::collections::{BTreeMap, BTreeSet};
 
 use synod_mapreduce::{

@@ -1,7 +1,7 @@
 //! The tests of the lab course MIT 6.5840, "MapReduce", in virtual time.
 //!
-//! Quoted names are those of the course's tests. The cluster has a coordinator and three workers. An
-//! *attempt* is one execution of a task. The paper is Dean & Ghemawat (2004).
+//! Quoted names are those of the course's tests. The cluster has a coordinator and three workers. The paper
+//! is Dean & Ghemawat (2004).
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,

@@ -1,8 +1,7 @@
 //! MapReduce under the simulator and the model checker.
 //!
-//! A sweep simulates many seeds with faults, and its goals are the situations that some seed must reach. A
-//! scope is a small cluster that the model checker explores exhaustively. `scopes/mapreduce.toml` pins the
-//! state count of each scope, and Stateright, an independent checker, must agree.
+//! `scopes/mapreduce.toml` pins the state count of each scope, and Stateright, an independent checker, must
+//! agree.
 use synod_lab_checks as checks;
 use synod_mapreduce_lab::mapreduce::MapReduce;
 

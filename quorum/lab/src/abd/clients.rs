@@ -72,7 +72,7 @@ fn number(
 }
 
 /// Draws the workload parameters. With few keys, calls conflict.
-pub(crate) fn drawn(draws: &mut Draws) -> WorkloadParams {
+pub(crate) fn random_workload(draws: &mut Draws) -> WorkloadParams {
     let words = [("keys", ["1", "1", "3", "10"]), ("reads", ["30", "50", "50", "80"])];
     let pick =
         |(name, among): (&str, [&str; 4])| (name.to_owned(), among[draws.below(4) as usize].to_owned());
@@ -106,7 +106,7 @@ fn command(request: &Request<i64>) -> Command {
     }
 }
 
-/// Formats a request in the syntax of [`typed`].
+/// Formats a request in the syntax of [`parse_request`].
 pub(super) fn written(request: &Request<i64>) -> String {
     short::written(&command(request))
 }

@@ -1,9 +1,8 @@
 //! Turns the steps of a server into actions of its spec, as `tla/quorum/AbdTrace.tla` reads them. Each action
 //! includes all that it wrote, sent and answered.
 //!
-//! A copy is a register's value with its tag (logical timestamp). `Seats` numbers the servers from 0, `m` is
-//! the handled message, and `{"$set": [...]}` encodes a TLA+ set. Outputs that no event announces are a
-//! retransmission (`AskAgain`) or a `Redirect`.
+//! Outputs that no event announces become a retransmission (`AskAgain`) or a `Redirect`. The spec numbers the
+//! servers from 0.
 use serde_json::{Value as Json, json};
 use synod_protocol::{Answer, Effect, Input, Node, NodeId};
 use synod_quorum::{

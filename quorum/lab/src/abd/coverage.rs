@@ -1,8 +1,4 @@
 //! The coverage goals of the algorithm. A sweep counts the seeds that reach each goal.
-//!
-//! An ABD call queries a quorum, and then stores a value at a quorum. A tag is the logical timestamp of a
-//! write: a number, with the client as a tie-breaker. In `StoredOwn` (at the coordinator) and `Stored` (at
-//! another server), `tag` is the incoming tag and `had` the previous one.
 use std::collections::BTreeSet;
 
 use synod_protocol::{Effect, NodeId, Nodes, Place, Step, StepKind};

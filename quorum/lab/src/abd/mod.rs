@@ -65,11 +65,8 @@ impl Algorithm for Abd {
 
 #[synod_lab_core::with_deprecated_names]
 impl Simulated for Abd {
-    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a
-    // node's rows in the timeline, `narrator` Jaeger traces, `promise` the check of the clients' history, and
-    // `typed` the parser of requests.
     crate::forward! {
-        random_workload: clients::drawn,
+        random_workload: clients::random_workload,
         parse_request: clients::parse_request,
         promise: clients::promise(),
         invariants: Watch,
@@ -120,7 +117,7 @@ impl Simulated for Abd {
     const SERVES_WITHIN: Duration = Duration::from_secs(30);
 
     fn needed(config: &Config) -> Option<u32> {
-        // Progress needs as many live servers as the larger quorum. `None` means that a majority is enough.
+        // Progress needs as many live servers as the larger quorum. A majority is the default.
         let larger = config.read_quorum.max(config.write_quorum);
         (larger > majority(config.members.len())).then_some(larger as u32)
     }

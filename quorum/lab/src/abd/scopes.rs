@@ -1,12 +1,4 @@
 //! The model checker's scopes for the registers, and the invariants that it checks at each step.
-//!
-//! A scope is a small cluster whose executions are all explored, within a `Budget` of faults, timers and
-//! requests. Its `opening` is a fixed sequence of steps before the search. `scripts` lists each client's
-//! requests, and `Opening::Call(i, node)` sends the next one of script `i`. `ALWAYS` names the invariants,
-//! and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
-//!
-//! An ABD call has two phases: `Query`, answered by `Value`, and `Store`, answered by `Stored`. A tag is the
-//! logical timestamp of a write: a number, with the client as a tie-breaker.
 use synod_model_check::{Budget, Moment, Opening, Scope, Seen, Watch};
 use synod_protocol::{Algorithm as _, NodeId, Violation};
 use synod_quorum::abd::{self, AbdEvent, Request, one_value_per_tag, quorum_has_the_answer};
@@ -99,7 +91,6 @@ impl Watch<AbdNode> for Tags {
         let is_read = moment.events().any(|event| matches!(event, AbdEvent::WritesBack { .. }));
         for event in moment.events() {
             match event {
-                // The call's server offers `tag` to its own replica, which held the tag `had` before.
                 AbdEvent::StoredOwn { tag, had, .. } if had > tag => seen.see(NEWER),
                 AbdEvent::StoredOwn { tag, had, .. } if is_read && had < tag => seen.see(SPREAD),
                 AbdEvent::Resumed { .. } => seen.see(RESUMED),

@@ -1,6 +1,4 @@
 //! The spans of ABD. A call is one trace, with a fan-out of requests for each of its two phases.
-//!
-//! `question` names the span of a request between servers.
 use synod_protocol::{Effect, NodeId};
 use synod_quorum::abd::{AbdMessage, Request, Timer, View};
 use synod_telemetry::{Narrator, TraceKey};

@@ -1,9 +1,8 @@
 //! The summary of a run: a write that is stuck, the read that finishes it, and the reads that still see it
 //! when its server is down.
 //!
-//! A tag is the logical timestamp of a write: a number, with the client as a tie-breaker. A write is stuck if
-//! it is unanswered after `STUCK_AFTER`, and only one server has it. An ABD read writes back the value that
-//! it finds, which completes such a write.
+//! A write counts as stuck if it is unanswered after `STUCK_AFTER`, and only one server has it. A read writes
+//! back the value that it finds, which completes such a write.
 use std::{collections::BTreeMap, time::Duration};
 
 use serde_json::{Map, Value, json};

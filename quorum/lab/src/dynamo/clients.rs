@@ -1,7 +1,5 @@
 //! Clients get, put and delete (`--set load.deletes=50`). A put or delete carries the context of an earlier
 //! get of its key.
-//!
-//! A context is a version vector of what the get saw, and siblings are concurrent values of one key.
 use std::collections::BTreeMap;
 
 use serde_json::{Value as Json, json};
@@ -114,7 +112,7 @@ fn check_history(calls: &[&ClientCall<DynamoNode>]) -> Judged {
     Judged::Kept(format!("each of {read} values that were read had been put"))
 }
 
-/// Formats a request in the syntax of [`typed`]: `x=7 after n1.0.1:2`.
+/// Formats a request in the syntax of [`parse_request`]: `x=7 after n1.0.1:2`.
 pub(super) fn written(request: &Request<i64>) -> String {
     match request {
         Request::Get { key } => format!("get {}", short::name(*key)),

@@ -1,13 +1,6 @@
 //! Turns the steps of a server into actions of its spec, as `tla/quorum/DynamoTrace.tla` reads them. Each
 //! action includes all that it wrote, sent and answered. A message that answers nothing is an action of its
 //! own, `Send`.
-//!
-//! The homes of a key are its N replicas on the hash ring. A stand-in is another server that substitutes for
-//! an unresponsive home, and keeps its writes as a hint to hand off later. Before tombstones are collected, a
-//! census asks all servers whether they still have a value of those keys. Each census starts a numbered era,
-//! and versions sent in earlier eras are rejected. A dot identifies one version, and `seen` is a version
-//! vector. `parts` splits a step's effects at the events that start actions; `set` and `maybe` encode TLA+
-//! sets.
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value as Json, json};

@@ -1,9 +1,4 @@
 //! The coverage goals of Dynamo. A sweep counts the seeds that reach each goal.
-//!
-//! The homes of a key are its N replicas on the hash ring. A stand-in is another server that substitutes for
-//! an unresponsive home, and keeps its writes as a hint to hand off later. Before tombstones are collected, a
-//! census asks all servers whether they still have a value of those keys. Each census starts a numbered era,
-//! and versions sent in earlier eras are rejected.
 use synod_protocol::{Effect, Nodes, Observer as _, Place, Step, StepKind};
 use synod_quorum::dynamo::{DynamoEvent, Watch, Writer};
 use synod_simulator::{Predicates, Sometimes, Tally};

@@ -11,9 +11,6 @@
 //! | `spans.rs` | the grouping of messages into Jaeger traces |
 //! | `scopes.rs` | the model checker's scopes and invariants |
 //! | `conform.rs` | steps as actions of the spec `tla/quorum/Dynamo.tla` |
-//!
-//! The homes of a key are its N replicas on the hash ring. A stand-in is another server that substitutes for
-//! an unresponsive home, and keeps its writes as a hint to hand off later.
 use std::time::Duration;
 
 use synod_protocol::{
@@ -79,9 +76,6 @@ impl Algorithm for Dynamo {
 
 #[synod_lab_core::with_deprecated_names]
 impl Simulated for Dynamo {
-    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a
-    // node's rows in the timeline, `narrator` Jaeger traces, `promise` the check of the clients' history, and
-    // `typed` the parser of requests.
     crate::forward! {
         parse_request: clients::parse_request,
         promise: clients::promise(),
@@ -117,7 +111,7 @@ impl Simulated for Dynamo {
     }
 
     fn random_workload(_: u32, draws: &mut Draws) -> WorkloadParams {
-        let mut words = crate::abd::clients::drawn(draws);
+        let mut words = crate::abd::clients::random_workload(draws);
         words.extend(
             draws.pick(&["10", "30", "70"]).map(|deletes| ("deletes".to_owned(), (*deletes).to_owned())),
         );

@@ -1,13 +1,4 @@
 //! The model checker's scopes for Dynamo, and the invariants that it checks at each step.
-//!
-//! A scope is a small cluster whose executions are all explored, within a `Budget` of faults, timers and
-//! requests. Its `opening` is a fixed sequence of steps before the search. `scripts` lists each client's
-//! requests, and `Opening::Call(i, node)` sends the next one of script `i`. `ALWAYS` names the invariants,
-//! and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
-//!
-//! The homes of a key are its N replicas on the hash ring. A stand-in is another server that substitutes for
-//! an unresponsive home, and keeps its writes as a hint to hand off later. `Timer::Patience` is the timeout
-//! after which a call turns to stand-ins. The `Ledger` tracks acknowledged writes.
 use std::collections::BTreeMap;
 
 use synod_model_check::{Budget, Moment, Opening, Scope, Seen, Watch};

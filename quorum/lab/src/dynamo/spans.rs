@@ -1,10 +1,4 @@
 //! Assigns messages to Jaeger traces. A call is one trace; a handoff is linked to the put that left the hint.
-//!
-//! The homes of a key are its N replicas on the hash ring. A stand-in is another server that substitutes for
-//! an unresponsive home, and keeps its writes as a hint to hand off later. Before tombstones are collected, a
-//! census asks all servers whether they still have a value of those keys. Each census starts a numbered era,
-//! and versions sent in earlier eras are rejected. `Timer::Patience` is a call's timeout, and the event
-//! `Told` is a replica's answer to a get.
 use std::collections::BTreeMap;
 
 use synod_protocol::{Effect, NodeId, Place, Step};

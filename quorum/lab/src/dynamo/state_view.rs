@@ -1,8 +1,5 @@
 //! The rows of a server, for the timeline and the debugger: the siblings of its keys, and its hints with the
 //! homes that they are for.
-//!
-//! The homes of a key are its N replicas, and siblings are its concurrent values. A hint is data that a
-//! server keeps for an unreachable home.
 use synod_quorum::Key;
 
 use super::DynamoNode;

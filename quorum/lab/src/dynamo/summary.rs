@@ -1,8 +1,4 @@
 //! The run summary: stand-ins, hinted handoffs, siblings, and the collection of tombstones.
-//!
-//! The homes of a key are its N replicas on the hash ring. A stand-in is another server that substitutes for
-//! an unresponsive home, and keeps its writes as a hint to hand off later. Siblings are concurrent values of
-//! one key.
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Map, Value, json};

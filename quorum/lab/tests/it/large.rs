@@ -1,6 +1,4 @@
 //! ABD and Dynamo in runs that are larger than those of sweeps.
-//!
-//! `config` takes a seed, a `run_size(nodes, calls, seconds)` and the faults to inject.
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use synod_lab_checks::{config, run, run_size};

@@ -1,9 +1,8 @@
 //! Turns the steps of a run into actions of the specs `Retry` and `Breaker`, as `tla/rpc/RetryTrace.tla`
 //! reads them.
 //!
-//! Nodes form layers of callers, followed by servers. A serial is a node's own number for a call or a job,
-//! `nth` counts a call's attempts, and a receipt identifies one execution at a server. `is` is a circuit
-//! breaker's state after the event.
+//! An action names a call or a job by its node's serial number, and an attempt by its position within the
+//! call. The field `is` carries a circuit breaker's state after the event.
 use serde_json::{Map, Value as Json, json};
 use synod_protocol::{Answer, Effect, NodeId};
 use synod_rpc::{Config, Ledger, Message, Receipt, Rpc, RpcEvent, View};

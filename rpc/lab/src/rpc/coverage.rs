@@ -1,7 +1,4 @@
 //! The settings that a sweep draws, and the coverage goals that it should reach.
-//!
-//! A system collapses when retries keep it overloaded. The ledger is a server's durable record of executed
-//! calls.
 use std::time::Duration;
 
 use synod_protocol::{Effect, Input, Nodes, Observer, Step, StepKind};

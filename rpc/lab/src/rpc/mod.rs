@@ -10,9 +10,6 @@
 //! | `spans.rs` | a span for each attempt |
 //! | `scopes.rs` | the model checker's scopes |
 //! | `conform.rs` | steps as actions of the specs in `tla/rpc` |
-//!
-//! A node is a caller, which retries, or a server, which queues and executes work. Each attempt in flight
-//! holds one permit of the bulkhead, the concurrency limit for its callee.
 use std::time::Duration;
 
 use synod_protocol::{
@@ -72,8 +69,6 @@ impl Algorithm for RemoteCalls {
 
 #[synod_lab_core::with_deprecated_names]
 impl Simulated for RemoteCalls {
-    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `narrator`
-    // Jaeger traces, and `promise` the check of the clients' history.
     crate::forward! {
         promise: clients::promise(),
         invariants: Watch::default(),

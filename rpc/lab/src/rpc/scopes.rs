@@ -1,13 +1,7 @@
 //! The model-checking scopes of remote calls. The checker has no clock, so no scope has deadlines or a rate
 //! limit.
 //!
-//! A scope is a small cluster whose executions are all explored, within a `Budget` of faults, timers and
-//! requests. Its `opening` is a fixed sequence of steps before the search. `scripts` lists each client's
-//! requests, and `Opening::Call(i, node)` sends the next one of script `i`. `ALWAYS` names the invariants,
-//! and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
-//!
-//! n1 is a caller, and the last nodes are servers. Each attempt in flight holds one permit of the bulkhead,
-//! the concurrency limit for its callee.
+//! n1 is a caller, and the last nodes are servers.
 use std::time::Duration;
 
 use synod_model_check::{Budget, Moment, Opening, Scope, Seen, Watch};

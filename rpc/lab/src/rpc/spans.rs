@@ -1,7 +1,4 @@
 //! Each client's call is one trace, in which each attempt of each layer is a span below the call.
-//!
-//! A `Task` begins or ends a span, matched by its title. An `AttemptId` has the caller's own number for the
-//! call (`serial`), and the attempt's number within it (`nth`).
 use std::collections::BTreeMap;
 
 use synod_protocol::{Effect, NodeId, Place, Step, StepKind};

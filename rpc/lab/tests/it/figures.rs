@@ -1,12 +1,12 @@
 //! The figures of the README, on shorter runs. A collapse is no violation, so only these tests notice if it
 //! stops happening.
 //!
-//! A collapse is an overload that retries sustain after its cause has ended. In `OUTAGE`, a server with a
-//! capacity of 300 calls a second is offered 240, and its link stalls from 5 s to 15 s. Callers retry once,
-//! after 1 s. `safety` sets the length of the run.
+//! In `OUTAGE`, a server with a capacity of 300 calls a second is offered 240, and its link stalls from 5 s
+//! to 15 s. Callers retry once, after 1 s. The system collapses if these retries sustain the overload after
+//! the stall.
 //!
-//! Of the columns, `attempts` is per call (or per part of a fan-out), and `slow` is the share of successful
-//! calls that take longer than the 99th percentile of one service time.
+//! The tests read attempts per call (or per part of a fan-out), and the share of slow calls: successful ones
+//! that take longer than the 99th percentile of one service time.
 use synod_lab_core::{
     Subject,
     meter::Readings,

@@ -1,8 +1,4 @@
 //! The ranges of backoff.
-//!
-//! `Backoff::new` takes the jitter, the base and the cap. `wait(retry, previous)` returns the range of the
-//! next wait, from the retry's number (the first is 0) and the previous wait. `draw` maps a random `u64` into
-//! that range.
 use std::time::Duration;
 
 use proptest::prelude::*;

@@ -1,8 +1,4 @@
 //! Settings that are refused, and extremes that must not overflow.
-//!
-//! The constructors are `Bucket::new(tokens, period, burst)`, `Backoff::new(jitter, base, cap)` and
-//! `Hedge::new(delay, attempts)`. A `Budget` takes a share in thousandths and a ceiling. `SETTINGS` is a
-//! valid breaker with a window of three outcomes.
 use std::time::Duration;
 
 use insta::assert_snapshot;

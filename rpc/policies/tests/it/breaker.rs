@@ -1,7 +1,6 @@
 //! The breaker under all orders of calls, outcomes, lost calls and timers.
 //!
-//! The circuit is the breaker's state: closed, open or half open. A period is the time between two changes of
-//! that state. An outcome counts only if its call was admitted in the current period.
+//! An outcome must count only if the breaker has not changed its state since it admitted the call.
 use proptest::{collection::vec, prelude::*};
 use synod_rpc_policies::{Breaker, BreakerSettings, Circuit, Ticket, Time};
 

@@ -1,9 +1,4 @@
 //! How many retries each budget allows.
-//!
-//! A budget starts full, with `ceiling` tokens. Each success (with `per_call`, each call) earns `share`
-//! thousandths of a token, and a retry costs one. `throttle` charges failures instead, and allows retries
-//! while more than half of its tokens are left. A `WindowBudget` takes a window, a reserve of retries per
-//! second, and a share; its tokens expire in ten slots.
 use proptest::{collection::vec, prelude::*};
 use synod_rpc_policies::{Budget, Time, WindowBudget};
 

@@ -1,7 +1,4 @@
 //! One hedged call whose attempts all fail, under a budget and a bulkhead.
-//!
-//! A new `Hedge` has sent its first attempt. On its timer or on a failure, it sends another if the closure
-//! permits that. `on_success` returns the number of attempts that are left to cancel.
 use proptest::{collection::vec, prelude::*};
 use synod_rpc_policies::{Budget, Bulkhead, Hedge, Next};
 

@@ -1,13 +1,9 @@
 //! Turns the steps of a process into actions of its spec, as `tla/snapshot/ChandyLamportTrace.tla` reads
 //! them.
 //!
-//! An action includes its record, and all that it sends and answers. The processes pass money or a token
-//! around. The spec has only money, so the token is `worth` 1.
-//!
-//! `puts`, `takes` and `forgets` are the changes of the reliable channels: messages that are queued,
-//! delivered, and dropped once acknowledged. A message's `colour` is the number of its sender's latest
-//! snapshot, and a marker's `white` counts the messages sent before it. A part is one process's share of a
-//! snapshot.
+//! An action includes its record, and all that it sends and answers. It also lists the messages that the
+//! reliable channels queue (`puts`), deliver (`takes`), and drop once acknowledged (`forgets`). The processes
+//! pass money or a token around. The spec has only money, so the token is worth 1.
 use serde_json::{Map, Value as Json, json};
 use synod_protocol::{Answer, Effect, Event as _, Input, NodeId, link};
 use synod_snapshot::{Application, Body, Change, Config, Marks, Part, Record, Request, Response, View};

@@ -1,10 +1,5 @@
 //! The coverage goals of snapshots. A sweep counts the seeds that reach each goal, and reports unreached
 //! goals as untested.
-//!
-//! The colour of a process is the number of its latest snapshot. A message is white for a snapshot if its
-//! sender sent it before recording that snapshot, and red otherwise. `view.recorded` is that colour, and
-//! `view.open` counts the snapshots for which the process still records its channels. `kept_by` lists the
-//! snapshots in which a message was in flight.
 use synod_protocol::{Answer, Effect, Nodes, Place, Step, StepKind, link::LinkEvent};
 use synod_simulator::{Predicates, Sometimes, Tally};
 use synod_snapshot::Response;

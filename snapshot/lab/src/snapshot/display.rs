@@ -1,10 +1,4 @@
 //! Formats messages, events, requests and responses, and places the line of each cut in the timeline.
-//!
-//! A part is the state and the incoming channels that one process records. The collector, which is the first
-//! member, assembles the parts into a cut (a global snapshot). The colour of a process is the number of its
-//! latest snapshot. A message is white for a snapshot if its sender sent it before recording that snapshot,
-//! and red otherwise. A `Note` is the text of an event: `major` puts it into the run summary, `routine` keeps
-//! it out of timelines, and `answers` labels a reply in traces.
 use synod_protocol::{Effect, Input, NodeId, Note, Step, StepKind, link::LinkEvent, note};
 use synod_snapshot::{Body, Cut, Pay, Request, Response};
 
@@ -78,7 +72,7 @@ pub(super) fn sum(cut: &Cut<Example>) -> String {
     format!("the token is {}", if places.is_empty() { "nowhere".to_owned() } else { places.join(" and ") })
 }
 
-/// Formats a request in the syntax of [`typed`]. People count neighbours from 1.
+/// Formats a request in the syntax of [`parse_request`]. People count neighbours from 1.
 pub(super) fn format_request(request: &Request<Pay>) -> String {
     match request {
         Request::Application(Pay { neighbour: 0, amount }) => format!("send {amount}"),

@@ -1,7 +1,7 @@
 //! The bank and the token as one application, between which a setting chooses.
 //!
 //! In the bank, processes pay each other, and the total is conserved. In the other application, they pass a
-//! single token around. `check` tests these invariants on a global snapshot.
+//! single token around. Each global snapshot is checked against these invariants.
 use std::fmt;
 
 use serde::{Deserialize, Serialize};

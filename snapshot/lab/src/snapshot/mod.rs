@@ -12,9 +12,6 @@
 //! | `spans.rs` | the grouping of messages into Jaeger traces |
 //! | `scopes.rs` | the model checker's scopes |
 //! | `conform.rs` | steps as actions of the spec `tla/snapshot/ChandyLamport.tla` |
-//!
-//! A part is the state and the incoming channels that one process records. The collector, which is the first
-//! member, assembles the parts into a cut (a global snapshot).
 use std::time::Duration;
 
 use synod_protocol::{
@@ -74,8 +71,6 @@ impl Algorithm for Snapshot {
 
 #[synod_lab_core::with_deprecated_names]
 impl Simulated for Snapshot {
-    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a
-    // node's rows in the timeline, and `narrator` Jaeger traces.
     crate::forward! {
         properties: Watch::<Example>::PROPERTIES,
         coverage_goals: coverage::SnapshotCoverage::default(),

@@ -1,12 +1,4 @@
 //! The model checker's scopes for snapshots.
-//!
-//! A scope is a small cluster whose executions are all explored, within a `Budget` of faults, timers and
-//! requests. Its `opening` is a fixed sequence of steps before the search. `scripts` lists each client's
-//! requests, and `Opening::Call(i, node)` sends the next one of script `i`. `ALWAYS` names the invariants,
-//! and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
-//!
-//! Markers (Chandy and Lamport) need FIFO channels. Colours (Lai and Yang) tag each message with its sender's
-//! latest snapshot, and do not.
 use synod_model_check::{Budget, Moment, Opening, Scope, Search, Seen, Watch};
 use synod_protocol::{Algorithm as _, NodeId, Violation};
 use synod_snapshot::{Channels, Config, Marks, Pay, Request};

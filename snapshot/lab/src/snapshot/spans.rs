@@ -1,10 +1,6 @@
 //! Assigns the steps and messages of snapshots to Jaeger traces. Each snapshot is a trace, with a span for
 //! each channel from the recording at its sender to the arrival of its marker. A message of the application
 //! belongs to the call that sent it.
-//!
-//! A `Milestone` records an event on a trace's root span. A part is the state and the incoming channels that
-//! one process records. The collector, which is the first member, assembles the parts into a cut (a global
-//! snapshot). `kept_by` lists the snapshots in which a message was in flight.
 use synod_protocol::NodeId;
 use synod_snapshot::{Body, Pay, Request, Response};
 use synod_telemetry::{Milestone, Narrator, TraceKey};

@@ -1,8 +1,4 @@
 //! A process in the timeline: its band, and the rows of what it has recorded.
-//!
-//! The band is the coloured strip along a process's lane; `Rank::Tries` selects its hatched style. A part is
-//! the state and the incoming channels that one process records. The collector, which is the first member,
-//! assembles the parts into a cut (a global snapshot).
 use synod_protocol::NodeId;
 use synod_snapshot::View;
 

@@ -2,10 +2,7 @@
 //!
 //! An action includes its record and all that it sends and answers, except the acknowledgements of its link.
 //!
-//! Log entries flow as items from the source through mappers to a join, which pairs left and right entries by
-//! key, and on to a sink, which counts the pairs. An epoch is the number of a checkpoint, and a copy is the
-//! state that one operator saves for it. An attempt is one run of the pipeline, from a checkpoint (its
-//! `base`) to the next crash. The constant `Turn` gives each mapper's position in the source's round robin.
+//! The spec gets each mapper's position in the source's round robin as the constant `Turn`.
 use serde_json::{Map, Value as Json, json};
 use synod_protocol::{Answer, Effect, Event, Input, NodeId, link::Packet};
 use synod_snapshot::stream::{

@@ -1,10 +1,5 @@
 //! The coverage goals of a stream. A sweep counts the seeds that reach each goal, and reports unreached goals
 //! as untested.
-//!
-//! An epoch is the number of a checkpoint, and a copy is the state that one operator saves for it. An attempt
-//! is one run of the pipeline, from a checkpoint (its `base`) to the next crash. An aligned barrier blocks
-//! its input, and later items are held behind it. An unaligned one overtakes queued items, which are stored
-//! with the copy.
 use synod_protocol::{Effect, Node, Nodes, Step};
 use synod_simulator::{Predicates, Sometimes, Tally};
 use synod_snapshot::stream::{Attempt, Role, StreamEvent};

@@ -1,10 +1,4 @@
 //! Formats messages, events, requests and responses, and places the line of each checkpoint in the timeline.
-//!
-//! Log entries flow as items from the source through mappers to a join, which pairs left and right entries by
-//! key, and on to a sink, which counts the pairs. An epoch is the number of a checkpoint, and a copy is the
-//! state that one operator saves for it. An attempt is one run of the pipeline, from a checkpoint (its
-//! `base`) to the next crash. A `Note` is the text of an event: `major` puts it into the run summary,
-//! `routine` keeps it out of timelines, and `answers` labels a reply in traces.
 use synod_protocol::{Effect, Input, Note, Step, StepKind, link::Packet, note};
 use synod_snapshot::stream::{
     Body, Checkpoint, Counts, Entry, Request, Response, Side, StreamEvent, StreamMessage,
@@ -95,7 +89,7 @@ fn format_checkpoint(Checkpoint { offset, stored, pairs, .. }: &Checkpoint) -> S
     format!("{}{stored}, {pairs}", entries(*offset))
 }
 
-/// Formats a request in the syntax of [`typed`].
+/// Formats a request in the syntax of [`parse_request`].
 pub(super) fn format_request(request: &Request) -> String {
     match request {
         Request::Append(Entry { side: Side::Left, value }) => format!("left {value}"),

@@ -11,10 +11,6 @@
 //! | `spans.rs` | the grouping of messages into Jaeger traces |
 //! | `scopes.rs` | the model checker's scopes |
 //! | `conform.rs` | steps as actions of the spec `tla/snapshot/Stream.tla` |
-//!
-//! Log entries flow as items from the source through mappers to a join, which pairs left and right entries by
-//! key, and on to a sink, which counts the pairs. A copy is the state that one operator saves for a
-//! checkpoint. `skew` is the time that the one slow mapper takes for an entry.
 use std::time::Duration;
 
 use synod_protocol::{
@@ -70,8 +66,6 @@ impl Algorithm for Stream {
 
 #[synod_lab_core::with_deprecated_names]
 impl Simulated for Stream {
-    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a
-    // node's rows in the timeline, and `narrator` Jaeger traces.
     crate::forward! {
         properties: Watch::PROPERTIES,
         coverage_goals: coverage::StreamCoverage,

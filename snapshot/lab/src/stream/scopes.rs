@@ -1,13 +1,7 @@
 //! The model checker's scopes for a stream. Each acknowledgement in flight doubles the states, so a scope
 //! begins in the middle of a checkpoint.
 //!
-//! A scope is a small cluster whose executions are all explored, within a `Budget` of faults, timers and
-//! requests. Its `opening` is a fixed sequence of steps before the search. `scripts` lists each client's
-//! requests, and `Opening::Call(i, node)` sends the next one of script `i`. `ALWAYS` names the invariants,
-//! and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
-//!
-//! n1 is the source, n2 and n3 are mappers, n4 is the join, and n5 the sink. `Copied` tells the source that
-//! an operator has saved its state.
+//! n1 is the source, n2 and n3 are mappers, n4 is the join, and n5 the sink.
 use std::time::Duration;
 
 use synod_model_check::{Budget, Moment, Opening, Scope, Search, Seen, Watch};

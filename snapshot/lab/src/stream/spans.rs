@@ -1,10 +1,6 @@
 //! Assigns the steps and messages of a stream to Jaeger traces. Each checkpoint is a trace, with a span for
 //! each barrier and each copy, and so is each recovery. An entry belongs to the call that appended it, until
 //! a queue delays it.
-//!
-//! A `Milestone` records an event on a trace's root span. An epoch is the number of a checkpoint, and a copy
-//! is the state that one operator saves for it. An attempt is one run of the pipeline, from a checkpoint (its
-//! `base`) to the next crash. n1 is the source.
 use synod_protocol::{Effect, NodeId, link::Packet};
 use synod_snapshot::stream::{Body, Request, StreamEvent, StreamMessage, Timer, View};
 use synod_telemetry::{Milestone, Narrator, TraceKey};

@@ -1,8 +1,4 @@
 //! A node of a stream in the timeline: its band, and the rows of its queues and counts.
-//!
-//! The band is the coloured strip along a node's lane, and a `Rank` selects its style. Log entries flow as
-//! items from the source through mappers to a join, which pairs left and right entries by key, and on to a
-//! sink, which counts the pairs.
 use synod_protocol::NodeId;
 use synod_snapshot::stream::{Role as Operator, View};
 

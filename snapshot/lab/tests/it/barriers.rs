@@ -1,9 +1,5 @@
 //! The figures of `snapshot/README.md` keep their shape: a slow mapper makes aligned barriers block, and
 //! unaligned ones store.
-//!
-//! The skew is the time that the slow mapper takes for an entry. An aligned checkpoint barrier blocks an
-//! input until the others have theirs. An unaligned one overtakes queued entries, which the checkpoint must
-//! store. `SummaryCollector` collects the run's summary, which has the means.
 use std::{cell::RefCell, time::Duration};
 
 use synod_lab_checks::config;

@@ -1,8 +1,4 @@
 //! Global snapshots and stream checkpoints under the simulator and the model checker.
-//!
-//! A sweep simulates many seeds with random faults. Its goals are rare situations that some seed must reach.
-//! A scope is a small cluster that the model checker explores exhaustively; `scopes/` records (pins) the
-//! expected state counts.
 use synod_lab_checks as checks;
 use synod_snapshot_lab::{snapshot::Snapshot, stream::Stream};
 

@@ -1,6 +1,4 @@
 //! A power failure can leave each state that the README allows, and no other.
-//!
-//! `inject(fault, n, seed)` fails a later file operation, where 0 is the next one.
 use std::{collections::BTreeSet, io};
 
 use synod_storage_crash::{Fault, Folder, SimFolder};

@@ -1,9 +1,8 @@
 //! The stores of the detection benchmark: each bug is found, and its report says where the disk lost what.
 //!
-//! `Log(bug)` is a log with snapshots. `Slots(bug, value_bytes)` alternates between two slots, each a header
-//! sector, a label sector and the value. With 32 KiB a slot has 66 sectors, and the second one begins at
-//! offset 33,792. Its state reads as (label, whether the value is whole). The last argument of `check` is a
-//! range of seeds.
+//! The store with two slots gives each a header sector, a label sector and the value. With a value of 32 KiB
+//! a slot has 66 sectors, and the second one begins at offset 33,792. Its state reads as (label, whether the
+//! value is whole).
 use std::{fs, path::Path};
 
 use insta::assert_snapshot;

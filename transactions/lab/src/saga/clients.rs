@@ -1,8 +1,5 @@
 //! The workload. Its appends and reads are drawn like those of two-phase commit, so that the anomalies can be
 //! compared.
-//!
-//! Each key has a list, for appends and reads, and a stock, a quantity that steps take from or give to. The
-//! pivot is the step after whose success nothing is compensated.
 use synod_linearizability::transactions::{Model, Operation, Transaction};
 use synod_protocol::ClientId;
 use synod_simulator::{ClientCall, Draws, KnobError};

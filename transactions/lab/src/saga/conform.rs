@@ -1,9 +1,8 @@
 //! Turns the steps of a node into actions of `tla/saga/SagaTrace.tla`. The spec numbers the steps of a saga
 //! from 1.
 //!
-//! A task says which step of a saga to do, undo or release. Orchestration sends tasks as commands, and
-//! choreography passes them on in tokens; the spec has one message for both. `m` is the handled message.
-//! Outputs before a step's first event form the action `Resend`.
+//! Orchestration sends tasks as commands, and choreography passes them on in tokens; the spec has one message
+//! for both. Outputs before a step's first event form the action `Resend`.
 use serde_json::{Value as Json, json};
 use synod_protocol::{Answer, Effect, Input, NodeId, link};
 use synod_transactions::saga::{
@@ -33,12 +32,12 @@ impl Conforms for Saga {
     }
 
     /// Returns a step's spec actions, each with the index of the effect that reports it.
-    fn actions(done: &NodeStep<'_, Server>) -> Vec<(usize, Json)> {
+    fn actions(step: &NodeStep<'_, Server>) -> Vec<(usize, Json)> {
         let mut actions = vec![(0, json!({ "action": "Resend" }))];
-        actions.extend(done.events().map(|(at, name, event)| (at, action(done, name, event))));
-        let ends: Vec<_> = actions.iter().skip(1).map(|(at, _)| *at).chain([done.effects.len()]).collect();
+        actions.extend(step.events().map(|(at, name, event)| (at, action(step, name, event))));
+        let ends: Vec<_> = actions.iter().skip(1).map(|(at, _)| *at).chain([step.effects.len()]).collect();
         for ((at, action), end) in actions.iter_mut().zip(ends) {
-            let (sent, answers) = outputs(&done.effects[*at..end]);
+            let (sent, answers) = outputs(&step.effects[*at..end]);
             action["sent"] = json!({ "$set": sent });
             action["answers"] = json!({ "$set": answers });
         }
@@ -54,9 +53,9 @@ impl Conforms for Saga {
     }
 }
 
-fn action(done: &NodeStep<'_, Server>, name: &str, event: &SagaEvent) -> Json {
-    let handled = |saga, task| json!({ "action": name, "m": command(done.node, saga, task) });
-    match (*event, done.input) {
+fn action(step: &NodeStep<'_, Server>, name: &str, event: &SagaEvent) -> Json {
+    let handled = |saga, task| json!({ "action": name, "m": command(step.node, saga, task) });
+    match (*event, step.input) {
         (SagaEvent::Began { saga }, Some(Input::Request(_, plan))) => {
             json!({ "action": name, "call": call(saga, plan) })
         }
@@ -69,7 +68,7 @@ fn action(done: &NodeStep<'_, Server>, name: &str, event: &SagaEvent) -> Json {
         (SagaEvent::Released { id }, _) => handled(id.saga, Task::Release(id.index)),
         (SagaEvent::Repeated { saga, task } | SagaEvent::Finished { saga, task }, _) => handled(saga, task),
         (SagaEvent::TimedOut { saga, .. }, _) => json!({ "action": name, "id": id(saga) }),
-        (_, Some(Input::Message(_, reply))) => json!({ "action": name, "m": message(done.node, reply) }),
+        (_, Some(Input::Message(_, reply))) => json!({ "action": name, "m": message(step.node, reply) }),
         _ => json!({ "action": name }),
     }
 }

@@ -1,9 +1,4 @@
 //! Coverage goals, and the conditions that a scenario can wait for.
-//!
-//! The home of a client is the node that logs its sagas and answers it. A mark is a semantic lock that a step
-//! holds on its key until its saga ends. A barrier is the durable record of the progress of a step, which
-//! stops duplicates, and steps that arrive after their compensation. The pivot is the step after whose
-//! success nothing is compensated.
 use synod_protocol::{Effect, Nodes, Place, Step, StepKind};
 use synod_simulator::{Predicates, Sometimes, Tally};
 use synod_transactions::saga::{Progress, SagaEvent, Server, StepId, Task, Token};

@@ -7,9 +7,6 @@
 //! | `pictures.rs` | rows for timelines, and traces for Jaeger |
 //! | `scopes.rs` | the model checker's scopes |
 //! | `conform.rs` | steps as actions of `tla/saga/Saga.tla` |
-//!
-//! A mark is a semantic lock that a step holds on its key until its saga ends. A stock is a quantity at each
-//! key that steps take from or give to.
 use std::time::Duration;
 
 use synod_protocol::{
@@ -60,8 +57,6 @@ impl Algorithm for Saga {
 
 #[synod_lab_core::with_deprecated_names]
 impl Simulated for Saga {
-    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a
-    // node's rows in the timeline, `narrator` Jaeger traces, and `promise` the check of the clients' history.
     crate::forward! {
         request: clients::request,
         renumber: clients::renumber,

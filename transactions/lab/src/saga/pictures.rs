@@ -1,9 +1,5 @@
 //! The rows of a node in the timeline, and the traces in Jaeger. A saga is one trace: that of the call which
 //! asked for it.
-//!
-//! A `Token` is a saga with its progress. Its task says which step to do, undo or release next, and has no
-//! `index` once the saga has ended. A mark is a semantic lock that a step holds on its key until its saga
-//! ends.
 use synod_protocol::{Effect, Message as _, NodeId, link::Packet};
 use synod_telemetry::{Milestone, Narrator, TraceKey, Verdict};
 use synod_transactions::saga::{

@@ -1,13 +1,7 @@
 //! The model checker's scopes.
 //!
-//! A scope is a small cluster whose executions are all explored, within a `Budget` of faults, timers and
-//! requests. `ALWAYS` names the invariants, and `SOMETIMES` the coverage goals, which `seen.see` marks as
-//! reached.
-//!
-//! A saga is written as its steps. Its pivot, after which nothing is compensated, is the step before the
-//! semicolon, or else the last. Each key starts with a stock of 10, so `take y 11` is refused. A mark is a
-//! semantic lock that a step holds on its key until its saga ends. The home of a client is the node that logs
-//! its sagas and answers it.
+//! A saga is written as its steps. Its pivot is the step before the semicolon, or else the last. Each key
+//! starts with a stock of 10, so `take y 11` is refused.
 use synod_model_check::{Budget, Moment, Opening, Scope, Seen, Watch};
 use synod_protocol::{NodeId, Violation};
 use synod_transactions::saga::{Config, Marks, SagaEvent, Server, Style, invariants};
@@ -98,8 +92,9 @@ impl Watch<Server> for Checked {
     fn watch(&mut self, moment: &Moment<'_, Server>, seen: &mut Seen) -> Result<(), Violation> {
         for event in moment.events() {
             match event {
-                // `done` is the step that was compensated, or `None` if that step had not taken effect.
-                SagaEvent::Undid { done, .. } => seen.see(if done.is_some() { UNDONE } else { BARRED }),
+                SagaEvent::Undid { done: compensated, .. } => {
+                    seen.see(if compensated.is_some() { UNDONE } else { BARRED })
+                }
                 SagaEvent::Stuck { .. } => seen.see(STUCK),
                 // The flag says that the saga has ended as completed, rather than as compensated.
                 _ if matches!(event.ending(), Some((_, true))) => seen.see(COMPLETED),

@@ -1,6 +1,4 @@
 //! The workload: calls of the key–value store, and an occasional join, leave or move.
-//!
-//! A change is a reconfiguration: a replica group joins or leaves, or a shard moves.
 use std::sync::LazyLock;
 
 use synod_kv::{Command, operation};
@@ -66,7 +64,7 @@ pub(super) fn load(words: &WorkloadParams) -> Result<Load<ShardedNode>, KnobErro
 }
 
 /// Picks random workload parameters for one seed.
-pub(super) fn drawn(draws: &mut Draws) -> WorkloadParams {
+pub(super) fn random_workload(draws: &mut Draws) -> WorkloadParams {
     let mut words = key_value::drawn(draws);
     for (name, values) in [("changes", ["10", "25", "50"]), ("groups", ["2", "2", "3"])] {
         words.insert(name.to_owned(), values[draws.below(3) as usize].to_owned());

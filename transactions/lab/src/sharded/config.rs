@@ -1,6 +1,4 @@
 //! The settings of a cluster: which nodes form which group, how many shards there are, and the timeouts.
-//!
-//! The leader of group 0 is the controller, which sends the other groups orders to move shards.
 use std::{ops::Range, time::Duration};
 
 use serde::{Deserialize, Serialize};

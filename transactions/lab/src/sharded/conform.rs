@@ -2,11 +2,8 @@
 //! server.
 //!
 //! An entry takes effect when the first server of its group applies it. The other servers must apply it with
-//! the same outcome.
-//!
-//! The controller moves a shard with three orders: freeze it at the old group, install it at the new one, and
-//! delete the old copy. A group answers each with a report. `number` is that of a configuration, or beside a
-//! client that of its call.
+//! the same outcome. The field `number` of an action counts configurations, or beside a client that client's
+//! calls.
 use std::collections::BTreeMap;
 
 use serde_json::{Value as Json, json};
@@ -46,7 +43,7 @@ impl Conforms for Sharded {
             Effect::Event(Event::Controller(event)) => Some(action(event)),
             // The validator assigns a record to the action just before it in its step, and drops that action
             // if a crash loses the record. Raft's records do not belong to the spec's actions, so each gets a
-            // placeholder, which `arranged` removes.
+            // placeholder, which `postprocess` removes.
             Effect::Persist(_) => Some(json!({ "action": "Log" })),
             _ => None,
         };

@@ -1,9 +1,5 @@
 //! The leader of group 0 runs the controller. A deposed leader may go on for a while beside its successor,
 //! which does no harm.
-//!
-//! Group 0 stores the numbered configurations, which assign shards to groups. A change leads from the
-//! `current` one to the `next`. The controller moves a shard with three orders: freeze it at the old group,
-//! install it at the new one, and delete the old copy. A group answers each with a report.
 use std::time::Duration;
 
 use synod_transactions::sharded::{Controller, Entry, GroupId, Machine, Orders, Report, Stamped};

@@ -1,9 +1,4 @@
 //! The coverage goals, the predicates for scenarios, and the columns of `synod measure`.
-//!
-//! The controller moves a shard with three orders: freeze it at the old group, install it at the new one, and
-//! delete the old copy. A group answers each with a report. A change is a numbered reconfiguration.
-//! `Recognised` reports a duplicate call, and `TurnedAway` a call for a shard that the group does not serve.
-//! `holdings()` returns bit sets of the served and the frozen shards.
 use std::collections::BTreeMap;
 
 use synod_protocol::{ClientId, Effect, NodeId, Nodes, Observer, Place, Step, Time, Violation};

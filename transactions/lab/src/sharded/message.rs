@@ -1,8 +1,4 @@
 //! The messages, timers, events and view of a node: those of Raft, and those of the sharded store.
-//!
-//! The controller moves a shard with three orders: freeze it at the old group, install it at the new one, and
-//! delete the old copy. A group answers each with a report. `Stamped` adds the shard and the number of the
-//! configuration.
 use serde::{Deserialize, Serialize};
 use synod_protocol::{NodeId, Note, macros::Event, note::Importance};
 use synod_raft::{self as raft, Index, RaftEvent, RaftMessage, RoleName, Term};

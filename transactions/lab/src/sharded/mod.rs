@@ -9,10 +9,6 @@
 //! | `watch.rs`, `scopes.rs`, `conform.rs` | the invariants, the model checker's scopes, and the mapping to the spec |
 //! | `coverage.rs`, `pictures.rs` | coverage goals and measurements; rows of timelines, and spans |
 //! | `phrases.rs` | the sentences that a student reads about events |
-//!
-//! Group 0 stores the numbered configurations, which assign shards to groups. The controller moves a shard
-//! with three orders: freeze it at the old group, install it at the new one, and delete the old copy. A group
-//! answers each with a report.
 use std::time::Duration;
 
 use synod_kv::Output;
@@ -79,14 +75,11 @@ impl Algorithm for Sharded {
 
 #[synod_lab_core::with_deprecated_names]
 impl Simulated for Sharded {
-    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a
-    // node's rows in the timeline, `narrator` Jaeger traces, `promise` the check of the clients' history, and
-    // `typed` the parser of requests.
     crate::forward! {
         request: clients::request,
         renumber: clients::renumber,
         load: clients::load,
-        random_workload: clients::drawn,
+        random_workload: clients::random_workload,
         parse_request: clients::parse_request,
         promise: clients::promise(),
         invariants: Watch::default(),

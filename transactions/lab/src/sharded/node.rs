@@ -1,13 +1,8 @@
 //! A node: a server of one Raft group, which puts calls and orders into the group's log and passes on their
 //! outcomes.
 //!
-//! Group 0 stores the numbered configurations, which assign shards to groups. Its leader is the controller.
-//! The controller moves a shard with three orders: freeze it at the old group, install it at the new one, and
-//! delete the old copy. A group answers each with a report.
-//!
-//! An outcome is the event and the reply that applying an entry produces. The node reads outcomes from Raft's
-//! session table, which keeps the last `OUTCOMES` of them. Raft applies no more entries than that in one
-//! step.
+//! Applying an entry produces an outcome: an event and a reply. The node reads outcomes from Raft's session
+//! table, which keeps the last `OUTCOMES` of them. Raft applies no more entries than that in one step.
 use synod_kv::{Command, Output};
 use synod_protocol::{Caller, ClientId, DiskId, Effect, Effects, Node, NodeId, Seen, Shared};
 use synod_raft::{self as raft, Index, RaftEvent, Server};

@@ -1,8 +1,4 @@
 //! The rows of a node in the timeline, and the traces in Jaeger.
-//!
-//! Group 0 stores the numbered configurations, which assign shards to groups. The controller moves a shard
-//! with three orders: freeze it at the old group, install it at the new one, and delete the old copy. A group
-//! answers each with a report.
 use synod_kv::Command;
 use synod_protocol::{Effect, NodeId};
 use synod_raft::{Body, Payload, RaftMessage};

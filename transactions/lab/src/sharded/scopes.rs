@@ -1,12 +1,6 @@
 //! The model checker's scopes. Each group is one server, and the only shard begins at n2.
 //!
-//! n1 is the controller, and n2 and n3 are the groups 1 and 2. The controller moves a shard with three
-//! orders: freeze it at the old group, install it at the new one, and delete the old copy. A group answers
-//! each with a report.
-//!
-//! A scope is a small cluster whose executions are all explored, within a `Budget` of faults, timers and
-//! requests. Its `opening` is a fixed sequence of steps before the search. `scripts` lists each client's
-//! requests, and `Opening::Call(i, node)` sends the next one of script `i`.
+//! n1 is the controller, and n2 and n3 are the groups 1 and 2.
 use synod_kv::Command;
 use synod_model_check::{Budget, Opening, Scope};
 use synod_protocol::NodeId;

@@ -1,9 +1,5 @@
 //! The invariants, for the simulator and the model checker. They are about groups, and a group's state is
 //! that of its server that has applied most.
-//!
-//! Group 0 stores the numbered configurations, which assign shards to groups. The controller moves a shard
-//! with three orders: freeze it at the old group, install it at the new one, and delete the old copy. A group
-//! answers each with a report.
 use std::collections::BTreeMap;
 
 use synod_model_check::{self as model_check, Moment, Seen};

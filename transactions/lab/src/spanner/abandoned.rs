@@ -1,8 +1,7 @@
 //! Checks that abandoned calls end. A driver that retried a call forever would take the locks from clients
 //! that still wait.
 //!
-//! The driver is the server that runs a transaction for its client. It retransmits on the timer `Again`, and
-//! should stop once the client has been silent for `lock_timeout`.
+//! A driver should stop retransmitting once its client has been silent for `lock_timeout`.
 use std::collections::BTreeMap;
 
 use synod_protocol::{

@@ -82,7 +82,7 @@ impl Mix {
 }
 
 /// Draws the workload parameters. With few keys, calls conflict.
-pub(super) fn drawn(draws: &mut Draws) -> WorkloadParams {
+pub(super) fn random_workload(draws: &mut Draws) -> WorkloadParams {
     let mut word =
         |name: &str, among: [u64; 3]| (name.to_owned(), among[draws.below(3) as usize].to_string());
     WorkloadParams::from([word("keys", [2, 5, 12]), word("reads", [20, 50, 70]), word("size", [1, 2, 3])])

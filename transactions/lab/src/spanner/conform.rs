@@ -1,9 +1,7 @@
 //! Turns the steps of a server into actions of its spec, as `tla/spanner/SpannerTrace.tla` reads them.
 //!
-//! Only groups of one server are validated, so node n is group n − 1. A fact is the spec's form of a sent
-//! message. The driver is the server that runs a call for its client, in one or more attempts (`TxnId`). Its
-//! `life` counts its boots. The floor of a group is the greatest timestamp that it has assigned, applied or
-//! served a read at.
+//! Only groups of one server are validated, so node n is group n − 1. The spec records each sent message as a
+//! fact.
 use serde_json::{Value as Json, json};
 use synod_protocol::{Answer, Effect, NodeId};
 use synod_transactions::spanner::{

@@ -1,7 +1,4 @@
 //! The coverage goals of Spanner. A sweep counts the seeds that reach each goal.
-//!
-//! `Waits` and `Released` report the start and the end of a commit wait. A transaction is wounded when an
-//! older one wants its locks. A call may take several attempts (`TxnId`).
 use std::collections::{BTreeMap, BTreeSet};
 
 use synod_protocol::{NodeId, Nodes, Place, Step, StepKind};

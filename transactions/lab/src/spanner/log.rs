@@ -10,8 +10,6 @@
 //!    committed records alone.
 //! 3. A leader that steps down drops its waiting outputs and its state, as in a crash, and learns the log
 //!    again.
-//!
-//! The floor of a group is the greatest timestamp that it has assigned, applied or served a read at.
 use std::collections::VecDeque;
 
 use serde::{Deserialize, Serialize};

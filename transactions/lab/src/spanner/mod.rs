@@ -74,10 +74,8 @@ const WITHIN_THE_BOUND: [Fault; Fault::DEFAULT.len() - 2] = {
 
 #[synod_lab_core::with_deprecated_names]
 impl Simulated for Spanner {
-    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a
-    // node's rows in the timeline, `narrator` Jaeger traces, and `promise` the check of the clients' history.
     crate::forward! {
-        random_workload: clients::drawn,
+        random_workload: clients::random_workload,
         promise: clients::promise(),
         invariants: (Watch::default(), Abandoned::default()),
         coverage_goals: coverage::CoverageGoals::default(),

@@ -1,7 +1,4 @@
 //! A node: a server of Spanner, and its replica of the group's Raft log unless the group has one server.
-//!
-//! `out.nest` runs one of the two inner nodes, and translates its effects. `Log::run_server` proposes the
-//! server's records to Raft, and `Log::catch_up` passes commits and changes of leader back to the server.
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};

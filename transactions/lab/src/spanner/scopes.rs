@@ -2,11 +2,6 @@
 //! and is behind by ε.
 //!
 //! Time passes by a little more than ε with each timer, so a commit wait at n1 takes two timers.
-//!
-//! ε is the bound on clock error. A scope is a small cluster whose executions are all explored, within a
-//! `Budget` of faults, timers and requests. Its `opening` is a fixed sequence of steps before the search.
-//! `scripts` lists each client's requests, and `Opening::Call(i, node)` sends the next one of script `i`.
-//! `ALWAYS` names the invariants, and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
 use std::time::Duration;
 
 use synod_model_check::{Budget, Moment, Opening, Scope, Seen, Watch};

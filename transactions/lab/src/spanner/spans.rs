@@ -1,7 +1,5 @@
 //! The spans of Spanner. A transaction is one trace with all its attempts, and its commit wait is a span of
 //! its own.
-//!
-//! A `Task` begins or ends a span, matched by its title. The timer `Again` retransmits a call's requests.
 use synod_protocol::{Effect, Message as _, NodeId};
 use synod_raft::{Body, Timer as RaftTimer};
 use synod_telemetry::{Narrator, Task, TraceKey};

@@ -1,6 +1,4 @@
 //! The rows of a server, for the timeline and the debugger: its versions, its locks, and the reads that wait.
-//!
-//! The floor of a group is the greatest timestamp that it has assigned, applied or served a read at.
 use synod_transactions::spanner::{Locks, Mode, Timestamp, TxnId};
 
 use super::SpannerNode;

@@ -1,7 +1,6 @@
 //! The sharded store without a log: one test for each claim about configurations, groups and controllers.
 //!
-//! Group 0 stores the numbered configurations, which assign shards to groups. The helpers' `number` is the
-//! client's call number, so the same number again is a retry.
+//! A test retries a call by using its number again.
 use std::sync::Arc;
 
 use proptest::{collection::vec, prelude::*, sample::select};

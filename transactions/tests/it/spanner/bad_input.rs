@@ -1,7 +1,6 @@
 //! No sequence of messages makes a server panic.
 //!
-//! n1 holds the key `X`, and n2 holds `Y`. Two transactions, `txn(reads, appends)`, are open when the random
-//! messages arrive. `settle` delivers all messages, and ends all commit waits.
+//! n1 holds the key `X`, and n2 holds `Y`. Two transactions are open when the random messages arrive.
 use proptest::{collection::vec, prelude::*, test_runner::RngSeed};
 use synod_protocol::{ClientId, NodeId};
 use synod_transactions::spanner::{

@@ -56,7 +56,7 @@ fn settle(cluster: &mut Cluster) {
 }
 
 /// Returns the timestamp and the lists of a call's answer.
-fn done(cluster: &Cluster, caller: Caller) -> Option<(Timestamp, Vec<Vec<Value>>)> {
+fn result_of(cluster: &Cluster, caller: Caller) -> Option<(Timestamp, Vec<Vec<Value>>)> {
     cluster.answers_to(caller).first().map(|answer| match answer {
         Answer::Done(Response::Done { at, lists }) => (*at, lists.clone()),
         other => panic!("{caller:?} is told {other:?}"),

@@ -2,21 +2,17 @@
 //! show.
 //!
 //! Each server is a group: n1 holds the lists `X` and `Z`, and n2 holds `Y`. Clocks start at 100 ms with an
-//! uncertainty of 7 ms, so `latest` starts at 107 ms. The driver is the server that a client calls, and the
-//! coordinator is the group of the first appended key.
-//!
-//! `txn` takes reads and appends. `done` returns a call's timestamp and the lists that it read, `prepared`
-//! returns the transaction that is prepared at a server, and `settle` delivers all messages and ends all
-//! commit waits.
+//! uncertainty of 7 ms, so `latest` starts at 107 ms. The group of the first appended key coordinates a
+//! transaction.
 use synod_protocol::{Answer, Caller, ClientId, Effect, Message as _, NodeId};
 use synod_transactions::spanner::{
     Clock, Config, Refusal, Request, Response, Snapshot, SpannerEvent, SpannerMessage, Timer, Timestamp,
 };
 
-use super::{Cluster, X, Y, Z, advance_micros, cluster, done, ms, prepared, settle, txn};
+use super::{Cluster, X, Y, Z, advance_micros, cluster, ms, prepared, result_of, settle, txn};
 
 fn lists(cluster: &Cluster, caller: Caller) -> Option<Vec<Vec<i64>>> {
-    done(cluster, caller).map(|(_, lists)| lists)
+    result_of(cluster, caller).map(|(_, lists)| lists)
 }
 
 /// The coordinator picks `TT.now().latest`, and withholds the outcome until `earliest` is greater. Its timer
@@ -32,14 +28,18 @@ fn a_commit_is_hidden_until_its_timestamp_has_passed() {
     cluster.fire(2, Timer::Vote(waiting));
     let read = cluster.call(2, 2, 1, txn(&[X, Y], &[]));
     cluster.deliver();
-    assert_eq!((done(&cluster, write), done(&cluster, read)), (None, None), "earliest equals the timestamp");
+    assert_eq!(
+        (result_of(&cluster, write), result_of(&cluster, read)),
+        (None, None),
+        "earliest equals the timestamp"
+    );
     assert_eq!(prepared(&cluster, 2), waiting, "the participant is not told either");
 
     advance_micros(&mut cluster, 1);
     cluster.fire(1, Timer::CommitWait(waiting));
     cluster.deliver();
-    assert_eq!(done(&cluster, write), Some((ms(107), vec![])));
-    assert_eq!(done(&cluster, read), Some((ms(121), vec![vec![1], vec![2]])));
+    assert_eq!(result_of(&cluster, write), Some((ms(107), vec![])));
+    assert_eq!(result_of(&cluster, read), Some((ms(121), vec![vec![1], vec![2]])));
 }
 
 #[test]
@@ -50,9 +50,9 @@ fn a_coordinator_that_reboots_goes_on_waiting() {
     cluster.crash(1);
     cluster.restart(1);
     cluster.deliver();
-    assert_eq!(done(&cluster, write), None);
+    assert_eq!(result_of(&cluster, write), None);
     settle(&mut cluster);
-    assert_eq!(done(&cluster, write), Some((ms(107), vec![])));
+    assert_eq!(result_of(&cluster, write), Some((ms(107), vec![])));
 }
 
 /// A read raises the floor permanently, and the commit timestamp is no less than any prepare timestamp
@@ -65,11 +65,11 @@ fn nothing_commits_below_a_read_that_was_served() {
     advance_micros(&mut cluster, 5_000);
     let read = cluster.call(2, 2, 1, txn(&[Y], &[]));
     cluster.deliver_link(2, 2);
-    assert_eq!(done(&cluster, read), Some((ms(112), vec![vec![]])));
+    assert_eq!(result_of(&cluster, read), Some((ms(112), vec![vec![]])));
     cluster.crash(2);
     cluster.restart(2);
     settle(&mut cluster);
-    assert_eq!(done(&cluster, write), Some((ms(112).next(), vec![])));
+    assert_eq!(result_of(&cluster, write), Some((ms(112).next(), vec![])));
 }
 
 /// A read-only transaction takes no locks, and waits only for a writer of its own keys (§4.1, §4.2.4).
@@ -94,7 +94,7 @@ fn a_snapshot_reads_the_past() {
     for (number, at, list) in [(1, ms(107).previous(), vec![]), (2, ms(107), vec![1])] {
         let read = cluster.call(2, 2, number, Request::Snapshot { reads: vec![X], at });
         cluster.deliver();
-        assert_eq!(done(&cluster, read), Some((at, vec![list])));
+        assert_eq!(result_of(&cluster, read), Some((at, vec![list])));
     }
 }
 
@@ -180,7 +180,7 @@ fn a_driver_that_is_stuck_cannot_renew_its_locks_for_ever() {
         cluster.drop_if(|it| it.to == NodeId(2));
         cluster.fire(2, Timer::Again(ClientId(1)));
     }
-    let effects = cluster.told.iter().flat_map(|done| &done.effects);
+    let effects = cluster.told.iter().flat_map(|step| &step.effects);
     // The lock's timer is set once, and renewed at most eight times.
     assert_eq!(effects.filter(|it| matches!(it, Effect::SetTimer(Timer::Abandon(_), _))).count(), 1 + 8);
 }
@@ -202,12 +202,12 @@ fn with_hybrid_clocks_a_read_restarts_for_an_uncertain_version_below_a_prepared_
     advance_micros(&mut cluster, 5_000);
     let write = cluster.call(2, 2, 1, txn(&[], &[(Y, 1)]));
     cluster.deliver_link(2, 2);
-    assert_eq!(done(&cluster, write), Some((ms(110), vec![])), "a writer does not wait");
+    assert_eq!(result_of(&cluster, write), Some((ms(110), vec![])), "a writer does not wait");
     advance_micros(&mut cluster, 15_000);
     cluster.call(2, 2, 2, txn(&[], &[(X, 2), (Y, 2)]));
     cluster.deliver_link(2, 2);
     cluster.deliver_if(|it| it.message.txn().call.client == ClientId(1));
-    assert_eq!(done(&cluster, read), Some((ms(110), vec![vec![1]])));
+    assert_eq!(result_of(&cluster, read), Some((ms(110), vec![vec![1]])));
     assert_eq!(
         cluster.events().iter().filter(|(_, it)| matches!(it, SpannerEvent::Restarted { .. })).count(),
         1
@@ -225,7 +225,7 @@ fn with_hybrid_clocks_a_read_waits_for_an_uncertain_writer() {
     cluster.deliver_if(|it| {
         (it.to, it.message.kind()) != (NodeId(2), "Outcome") && it.message.kind() != "ReadAt"
     });
-    assert!(done(&cluster, write).is_some());
+    assert!(result_of(&cluster, write).is_some());
     cluster.deliver_link(2, 2);
     cluster.deliver();
     assert_eq!(lists(&cluster, read), Some(vec![vec![1]]));

@@ -1,8 +1,7 @@
 //! The history checker counts the anomalies that it expects, and fails on all others.
 //!
-//! A `Promise` is a consistency model, and `expecting` sets the anomalies that it tolerates. The verdict is
-//! `Kept` or `Broken`. G0 is a write cycle, G1a a read of an aborted write, and `internal` a read that
-//! contradicts its own transaction. T2 and T3 are the calls with those indices.
+//! The anomalies have Adya's names: G0 for a write cycle, and G1a for a read of an aborted write. Reports
+//! number the transactions by the indices of their calls.
 use synod_lab_core::{Op, Output, Promise, Simulated, promise::Judged};
 use synod_protocol::{ClientCall, ClientId, Time};
 use synod_transactions::saga::{Plan, Response, Server, Step};

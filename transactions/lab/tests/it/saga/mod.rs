@@ -1,11 +1,4 @@
 //! Sagas under the simulator and the model checker.
-//!
-//! A sweep simulates many seeds with random faults. Its goals are rare situations that some seed must reach.
-//! A scope is a small cluster that the model checker explores exhaustively; `scopes/` records (pins) the
-//! expected state counts. `run_sweep` takes the number of seeds, the faults and the settings.
-//!
-//! A mark is a semantic lock that a step holds on its key until its saga ends. G1a is a read of an aborted
-//! write, and G-single is read skew.
 use synod_lab_checks as checks;
 use synod_lab_core::Simulated;
 use synod_protocol::ClientId;

@@ -1,13 +1,7 @@
 //! The sharded store with Raft: sweeps, scopes, bad input, and messages that no correct node sends.
 //!
-//! A sweep simulates many seeds with random faults. Its goals are rare situations that some seed must reach.
-//! A scope is a small cluster that the model checker explores exhaustively; `scopes/` records (pins) the
-//! expected state counts.
-//!
 //! n1 to n3 are group 0, whose leader is the controller; n4 to n6 are g1, and n7 to n9 are g2. The key x is
-//! in shard 0. The controller moves a shard with three orders: freeze it at the old group, install it at the
-//! new one, and delete the old copy. A group answers each with a report. `call` takes the receiving node, the
-//! client, the number of its call, and the request.
+//! in shard 0.
 use std::sync::Arc;
 
 use insta::assert_snapshot;

@@ -1,9 +1,7 @@
 //! Tests the guarantees of each kind of clock, and what clients see when a clock exceeds its bound.
 //!
-//! With TrueTime, writers wait out the clock uncertainty `EPSILON`. With hybrid clocks, readers restart
-//! instead, and plain clocks ignore it. `Fault::Clock` makes clocks drift within the bound, and
-//! `Fault::ClockJump` breaks it. `config` takes a seed, a `run_size(nodes, calls, seconds)` and the faults to
-//! inject.
+//! With TrueTime, writers wait out the clock uncertainty. With hybrid clocks, readers restart instead, and
+//! plain clocks ignore it.
 use std::time::Duration;
 
 use synod_lab_checks as checks;

@@ -1,8 +1,6 @@
 //! A scripted change of leader in one Raft group of three.
 //!
 //! Timestamps are in microseconds. The clock uncertainty is 7 ms, so TrueTime's `latest` starts at 107,000.
-//! The floor of a group is the greatest timestamp that it has assigned, applied or served a read at. With
-//! hybrid clocks, a read's limit is the end of its uncertainty interval.
 use std::time::Duration;
 
 use synod_protocol::{Answer, Caller, Time, by_hand};

@@ -1,9 +1,4 @@
 //! Spanner under the simulator and the model checker.
-//!
-//! A sweep simulates many seeds with random faults. Its goals are rare situations that some seed must reach.
-//! A scope is a small cluster that the model checker explores exhaustively; `scopes/` records (pins) the
-//! expected state counts. `run_size` takes nodes, calls and seconds, and `run_sweep_with_coverage` takes a
-//! number of seeds.
 use synod_lab_checks as checks;
 use synod_lab_core::{Fault, Simulated};
 use synod_transactions_lab::spanner::Spanner;
@@ -56,13 +51,13 @@ fn commit_wait_is_a_span_in_the_trace_of_its_transaction() {
 
 #[test]
 fn a_typed_request_reads_as_it_is_displayed() {
-    let typed =
+    let round_trip =
         |text| Spanner::parse_request(synod_protocol::ClientId(1), text).map(|request| request.to_string());
     for text in ["x", "x k7 y+=-2", "x y @12.005"] {
-        assert_eq!(typed(text).as_deref(), Ok(text));
+        assert_eq!(round_trip(text).as_deref(), Ok(text));
     }
     for text in ["", "@1", "x @", "x @1.2345", "x+=1 @2", "x=1"] {
-        assert!(typed(text).is_err(), "{text}");
+        assert!(round_trip(text).is_err(), "{text}");
     }
 }
 
